@@ -16,6 +16,11 @@ internal sealed class JournalTable : IDisposable
     // SQLite error: the disk is full.
     private const int Full = 13;
 
+    // A checkpoint copies the write-ahead log into the file, and writes wait meanwhile. All nodes write the same records. With SQLite's fixed
+    // limit of 1,000 pages, they would all wait at the same time, and no quorum would answer. So each node picks a random limit.
+    private const int MinCheckpointPages = 700;
+    private const int MaxCheckpointPages = 1000;
+
     // The columns of Akka.Persistence.Sql, without AUTOINCREMENT and two indexes, which would each add a page to every write. [ordering]
     // still grows, because the last record of each actor is never deleted.
     private const string Layout = """
@@ -93,6 +98,8 @@ internal sealed class JournalTable : IDisposable
             using var settings = connection.CreateCommand();
             // Syncs each commit, because the safety of Paxos depends on it.
             settings.CommandText = "PRAGMA synchronous = FULL";
+            settings.ExecuteNonQuery();
+            settings.CommandText = $"PRAGMA wal_autocheckpoint = {Random.Shared.Next(MinCheckpointPages, MaxCheckpointPages)}";
             settings.ExecuteNonQuery();
             SqliteFiles.SyncLog(connection);
             if (mayInitialize)
