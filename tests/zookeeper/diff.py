@@ -446,9 +446,13 @@ class Maker:
         if x < 0.925:
             return ['removeWatches', self.path(), r.choice([1, 2, 3, 4, 5] if args.odd else [1, 2, 3])]
         if x < 0.94:
-            return (
-                ['checkWatches', self.path(), r.choice([1, 2, 3])] if args.odd else ['exists', self.path(), False]
-            )  # Apache looks at every connection's watches
+            path = self.path()
+            # Apache looks at every connection's watches, also at recursive ones above the path.
+            is_shared = any(
+                (other != session and watched == path) or (mode == 1 and path.startswith(watched))
+                for (other, watched), mode in self.modes.items()
+            )
+            return ['exists', path, False] if is_shared and not args.odd else ['checkWatches', path, r.choice([1, 2, 3])]
         if x < 0.955:
             return ['getAllChildrenNumber', self.path()]
         if x < 0.97:

@@ -31,6 +31,7 @@ if [[ -z $is_short ]]; then
   if unshare --mount true 2>/dev/null; then disk=(DISK=64m); fi
   check ./compare.sh 3 --ops "$operations" --seed "$seed"
   check env "${disk[@]}" ./nodes.sh with 3 ./server.sh
+  check ./nodes.sh with 3 ./curator.sh
   check ./import.sh --seed "$seed"
   check ./crashes.sh 60
 fi
