@@ -16,11 +16,7 @@ internal sealed class SameThreadExecutor(Config config, IDispatcherPrerequisites
 
     private sealed class Service(string id) : ExecutorService(id)
     {
-        public override void Execute(IRunnable run)
-        {
-            if (SameThreadQueue.Current?.TryAdd(run) != true)
-                SameThreadQueue.Start(run);
-        }
+        public override void Execute(IRunnable run) => SameThreadQueue.Add(run);
 
         public override void Shutdown()
         {

@@ -13,7 +13,8 @@ namespace Paxos.Remoting;
 /// <see cref="BlockingWork"/>.
 /// </param>
 /// <param name="isTimed">False: only a call of <see cref="Break"/> breaks the queue.</param>
-internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = true)
+/// <param name="mayBlock">False: after the other turns, the queue hands <see cref="BlockingWork"/> to another thread.</param>
+internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = true, bool mayBlock = true)
 {
     // Other threads may add turns without end. After this time, the thread pool runs the rest.
     private static readonly TimeSpan MaxTime = TimeSpan.FromMilliseconds(20);
@@ -35,6 +36,13 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
 
     /// <summary>Odd during a turn, and even between two turns.</summary>
     public long Turn => Volatile.Read(ref turn);
+
+    /// <summary>Runs the turn after the current one. If this thread runs no queue, the thread pool runs the turn.</summary>
+    public static void Add(IRunnable turn)
+    {
+        if (Current?.TryAdd(turn) != true)
+            Start(turn);
+    }
 
     public static void Start(IRunnable first) => ThreadPool.UnsafeQueueUserWorkItem(
         static first =>
@@ -145,7 +153,7 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
                 return false;
             if (!turns.TryDequeue(out next))
             {
-                if (!last.TryDequeue(out var waiting))
+                if (!mayBlock || !last.TryDequeue(out var waiting))
                     return false;
                 (next, of) = waiting;
             }

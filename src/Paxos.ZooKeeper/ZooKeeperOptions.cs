@@ -72,6 +72,14 @@ public sealed record ZooKeeperOptions
     /// <summary>The maximum size of a request in bytes (jute.maxbuffer), at most 1,048,575.</summary>
     public int MaxRequestBytes { get; init; } = MaxMaxRequestBytes;
 
+    /// <summary>
+    /// Writes wait to share a disk write only if the node expects a group of at least this many. 0: they never wait.
+    /// </summary>
+    public int GroupCommitMinWrites { get; init; } = 32;
+
+    /// <summary>The longest time for which a write waits for others. It waits less if the log is fast.</summary>
+    public TimeSpan GroupCommitMaxDelay { get; init; } = TimeSpan.FromMilliseconds(10);
+
     /// <summary>True: "exists" needs the permission READ, as in ZooKeeper since 3.8.4. Otherwise it needs none.</summary>
     public bool ExistsNeedsRead { get; init; }
 
@@ -140,6 +148,8 @@ public sealed record ZooKeeperOptions
             MaxWatchesPerConnection = section.Number("max-watches-per-connection", 0, int.MaxValue),
             FirstRequestWithin = section.Duration("first-request-within"),
             MaxRequestBytes = section.Number("max-request-bytes", 1, MaxMaxRequestBytes),
+            GroupCommitMinWrites = section.Number("group-commit.min-writes", 0, int.MaxValue),
+            GroupCommitMaxDelay = section.Duration("group-commit.max-delay"),
             ExistsNeedsRead = section.Flag("exists-needs-read"),
             Words = section.Texts("four-letter-words"),
         };

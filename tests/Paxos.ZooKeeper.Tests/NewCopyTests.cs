@@ -28,7 +28,7 @@ public sealed class NewCopyTests
         new ZooKeeperOptions(),
         new IPEndPoint(IPAddress.Loopback, 2181),
         new TroubleLog(NoLogger.Instance),
-        () => nowMs);
+        new VirtualTime(() => nowMs, (_, _) => { }));
 
     [Fact]
     public void The_clients_must_connect_again_because_the_server_has_missed_events()

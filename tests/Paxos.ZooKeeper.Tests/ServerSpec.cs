@@ -52,6 +52,34 @@ public sealed class ServerSpec
         Assert.Equal(0, late!.Session.SessionId);
     }
 
+    [Theory]
+    [InlineData(0, 4, 5)]
+    [InlineData(1, 5, 4)]
+    public async Task A_client_finds_only_its_own_watches_and_removes_a_lasting_one_without_the_others(int mode, int type, int otherType)
+    {
+        const int AnyType = 3;
+        var port = FreePorts.Take(1)[0];
+        var options = new ZooKeeperOptions { Address = $"127.0.0.1:{port}" };
+        await using var cluster = await PaxosCluster.StartAsync(nodes: 1, setup: PaxosSetup.Empty.WithZooKeeper(options));
+        using var ann = await Client.ConnectAsync(cluster, port);
+        using var bob = await Client.ConnectAsync(cluster, port);
+        await ann.SendAsync(1, RequestType.Exists, new PathAndWatch("/", true));
+        await ann.ReceiveAsync();
+
+        await ExpectAsync(ann, RequestType.AddWatch, mode, ErrorCode.Ok);
+        await ExpectAsync(bob, RequestType.CheckWatches, AnyType, ErrorCode.NoWatcher);
+        await ExpectAsync(ann, RequestType.RemoveWatches, otherType, ErrorCode.NoWatcher);
+        await ExpectAsync(ann, RequestType.RemoveWatches, type, ErrorCode.Ok);
+        await ExpectAsync(ann, RequestType.CheckWatches, type, ErrorCode.NoWatcher);
+        await ExpectAsync(ann, RequestType.CheckWatches, AnyType, ErrorCode.Ok);
+
+        static async Task ExpectAsync(Client client, RequestType request, int number, ErrorCode error)
+        {
+            await client.SendAsync(2, request, new PathAndVersion("/", number));
+            Assert.Equal((2, error), await client.ReceiveAsync());
+        }
+    }
+
     [Fact]
     public async Task The_last_request_of_a_client_renews_its_session_although_the_connection_ends_at_once()
     {

@@ -18,6 +18,14 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     public SessionContext Sessions { get; } = new(
         settings.OperationTimeout, settings.Log.Sessions.SessionMaxInFlight, clock ?? TimeProvider.System, group.Ended);
 
+    private bool ContinuesInline { get; init; }
+
+    /// <summary>
+    /// Returns a copy whose callers continue inside the actor that completes their command, so no other thread must wake up. The log waits
+    /// for them meanwhile.
+    /// </summary>
+    public LogCalls WithInlineContinuations() => new(group, settings, clock) { ContinuesInline = true };
+
     public async Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct)
     {
         CheckKey(idempotencyKey);
@@ -120,7 +128,7 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
 
     private async Task<Value> AskAsync(Action<Completion> ask, Activity? span, CancellationToken ct)
     {
-        var done = new AwaitedCompletion { Span = span };
+        var done = new AwaitedCompletion(ContinuesInline) { Span = span };
         ask(done);
         try
         {
@@ -133,9 +141,10 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
         }
     }
 
-    private sealed class AwaitedCompletion : Completion
+    private sealed class AwaitedCompletion(bool continuesInline) : Completion
     {
-        private readonly TaskCompletionSource<Value> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<Value> done =
+            new(continuesInline ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task<Value> Task => done.Task;
 

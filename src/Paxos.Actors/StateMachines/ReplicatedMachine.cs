@@ -11,6 +11,12 @@ internal sealed class ReplicatedMachine<TCommand, TResult>(
         IReplicatedMachine<TCommand, TResult>
 {
     private readonly LogCalls calls = calls;
+    private readonly ICodec<TCommand> commands = commands;
+    private readonly ICodec<TResult> results = results;
+
+    /// <inheritdoc cref="LogCalls.WithInlineContinuations"/>
+    public ReplicatedMachine<TCommand, TResult> WithInlineContinuations() =>
+        new(Name, calls.WithInlineContinuations(), rules, commands, results);
 
     public Task<TAnswer> QueryAsync<TMachine, TAnswer>(
         Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)

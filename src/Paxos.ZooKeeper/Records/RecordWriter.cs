@@ -4,8 +4,10 @@ using System.Text;
 namespace Paxos.ZooKeeper.Records;
 
 /// <summary>Writes records in ZooKeeper's binary format (jute).</summary>
-internal sealed class RecordWriter(int capacity = 256)
+internal sealed class RecordWriter(int capacity = RecordWriter.DefaultBytes)
 {
+    public const int DefaultBytes = 256;
+
     // A buffer that has grown beyond this is not kept, because every connection has some.
     private const int MaxGrownBytes = 64 * 1024;
 

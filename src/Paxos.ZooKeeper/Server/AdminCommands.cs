@@ -70,7 +70,7 @@ internal sealed class AdminCommands(ZooKeeperServer server, LocalTree local, Ser
             case "configuration":
                 return report.Configuration().Select(setting => (SnakeCase(setting.Name), (JsonNode?)setting.Value));
             case "connections":
-                return [("connections", Connections()), ("secure_connections", new JsonArray())];
+                return [("connections", Connections(useTls: false)), ("secure_connections", Connections(useTls: true))];
             case "connection_stat_reset":
                 foreach (var connection in local.Connections.Values)
                     connection.Counts.Reset();
@@ -79,7 +79,8 @@ internal sealed class AdminCommands(ZooKeeperServer server, LocalTree local, Ser
                 server.Counts.Reset();
                 return [];
             case "dirs":
-                return [("datadir_size", tree.Tree.DataSize), ("logdir_size", 0)];
+                var bytes = server.DataBytes;
+                return [("datadir_size", bytes), ("logdir_size", bytes)];
             case "dump":
                 return
                 [
@@ -107,7 +108,7 @@ internal sealed class AdminCommands(ZooKeeperServer server, LocalTree local, Ser
             case "server_stats":
                 return Stats();
             case "stats":
-                return [.. Stats(), ("connections", Connections()), ("secure_connections", new JsonArray())];
+                return [.. Stats(), .. Fields("connections")];
             case "voting_view":
                 return [("current_config", new JsonArray([.. tree.Members.Select(line => JsonValue.Create(line))]))];
             case "watch_summary":
@@ -157,7 +158,10 @@ internal sealed class AdminCommands(ZooKeeperServer server, LocalTree local, Ser
         ("node_count", report.Nodes),
     ];
 
-    private JsonArray Connections() => new([.. local.Connections.Values.Select(connection => new JsonObject
+    private JsonArray Connections(bool useTls) =>
+        new([.. local.Connections.Values.Where(connection => connection.UsesTls == useTls).Select(Describe)]);
+
+    private static JsonObject Describe(Connection connection) => new()
     {
         ["remote_socket_address"] = connection.Address.ToString(),
         ["outstanding_requests"] = connection.Waiting,
@@ -169,7 +173,7 @@ internal sealed class AdminCommands(ZooKeeperServer server, LocalTree local, Ser
         ["min_latency"] = connection.Counts.MinMs,
         ["avg_latency"] = connection.Counts.AverageMs,
         ["max_latency"] = connection.Counts.MaxMs,
-    })]);
+    };
 
     private static JsonObject Grouped<T>(IEnumerable<(string Key, T Item)> items)
         where T : JsonNode? =>

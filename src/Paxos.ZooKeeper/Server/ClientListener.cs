@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
+using Paxos.Actors.StateMachines;
 using Paxos.Remoting;
 
 namespace Paxos.ZooKeeper.Server;
@@ -46,14 +47,17 @@ internal sealed class ClientListener : IAsyncDisposable
     {
         foreach (var port in options.OpenPorts)
             OpenPort.Check(paxos.Settings, port, paxos.Logger);
+        var machine = paxos.StateMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>(ZooKeeperSetup.Name);
         var server = new ZooKeeperServer(
-            paxos.StateMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>(ZooKeeperSetup.Name),
+            machine,
             new Ensemble(() => paxos.Status),
             options,
             await ResolveAsync(options.Address, ct).ConfigureAwait(false),
             new TroubleLog(paxos.Logger, paxos.Ports),
-            () => Environment.TickCount64)
+            TimeProvider.System)
         {
+            DataDirectory = new DirectoryInfo(paxos.Settings.DataDirectory),
+            AtomicBroadcast = ((ReplicatedMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>)machine).WithInlineContinuations(),
             SecureAddress = await ResolveAsync(options.SecureAddress, ct).ConfigureAwait(false),
         };
         return new ClientListener(server, paxos, server.SecureAddress is null ? null : CertificatesOf(paxos));

@@ -13,7 +13,9 @@ internal sealed class ClientStream(Socket socket, ServerCertificates? certificat
     /// <summary>The type of a record with a message of the TLS handshake. No request of ZooKeeper begins with it.</summary>
     public const char FirstByteOfTls = '\x16';
 
-    public Stream Stream { get; } = certificates is null ? new NetworkStream(socket) : new SslStream(new NetworkStream(socket));
+    public Stream Stream { get; } = certificates is not null ? new SslStream(new NetworkStream(socket))
+        : EventLoop.IsSupported ? new EventLoopStream(socket)
+        : new NetworkStream(socket);
 
     public IPEndPoint Address { get; } = (IPEndPoint)socket.RemoteEndPoint!;
 
@@ -41,7 +43,12 @@ internal sealed class ClientStream(Socket socket, ServerCertificates? certificat
         return true;
     }
 
-    public void Close() => socket.Dispose();
+    public void Close()
+    {
+        socket.Dispose();
+        // Wakes the reader, because epoll does not report a local close.
+        (Stream as EventLoopStream)?.Dispose();
+    }
 
     public ValueTask DisposeAsync() => Stream.DisposeAsync();
 }

@@ -10,7 +10,8 @@ namespace Paxos.ZooKeeper.Server;
 internal readonly record struct ClientRequest(int Xid, RequestType Type, byte[] Body, long ArrivedAtMs);
 
 /// <summary>
-/// A client's connection after the handshake. Requests are served in their order: writes go to the log, and reads use the tree of this node.
+/// ZooKeeper's request processor, for one connection after its handshake. Requests are served in their order: writes go to the atomic
+/// broadcast, which is the log, and reads use this node's copy of the replicated tree.
 /// All members need <see cref="LocalTree.Gate"/>, except those that say otherwise.
 /// </summary>
 internal sealed class Connection
@@ -18,6 +19,9 @@ internal sealed class Connection
     // The log refuses commands if too many bytes wait, and then their clients are disconnected. So one client must not fill much of it.
     private const int MaxBatchBytes = 128 * 1024;
     private const int MaxBatchRequests = 1000;
+
+    // The type and the length of a request in a batch.
+    private const int LoggedHeaderBytes = 2 * sizeof(int);
 
     // Batches of one connection that can be on their way through the log. With several, more requests share a slot and its disk write.
     private const int MaxBatches = 4;
@@ -42,6 +46,10 @@ internal sealed class Connection
     private readonly ReadProcessor reads;
     private readonly Queue<ClientRequest> waiting = [];
     private readonly Queue<(long Batch, ClientRequest Request)> inLog = [];
+
+    // The requests of the last batch, while it waits for the group commit. They are in inLog too.
+    private readonly List<LoggedRequest> pending = [];
+    private int pendingBytes;
     private RecordWriter outgoing = new(1024);
     private RecordWriter spare = new(1024);
     private TaskCompletionSource? room;
@@ -74,6 +82,8 @@ internal sealed class Connection
     public int TimeoutMs { get; }
 
     public bool IsReadOnly { get; }
+
+    public bool UsesTls => link.UsesTls;
 
     public bool ExistsNeedsRead => server.Options.ExistsNeedsRead;
 
@@ -150,6 +160,7 @@ internal sealed class Connection
     public void OnApplied(long zxid, ErrorCode error, ReadOnlySpan<byte> record)
     {
         var (batch, request) = inLog.Dequeue();
+        server.GroupCommit.OnReplied();
         // Nothing follows the reply to the end of the session.
         if (!closesAfterReplies)
             Reply(request, zxid, error, record);
@@ -167,7 +178,7 @@ internal sealed class Connection
         }
         var start = Begin(-1, -1, ErrorCode.Ok);
         new WatcherEvent((int)type, 3, path).Write(outgoing);
-        End(start);
+        End(start, isReply: false);
     }
 
     /// <summary>Sends a reply.</summary>
@@ -177,7 +188,7 @@ internal sealed class Connection
         var start = Begin(request.Xid, zxid, error);
         if (error == ErrorCode.Ok)
             outgoing.WriteRaw(record);
-        End(start);
+        End(start, isReply: true);
         waitingBytes -= request.Body.Length;
         Counts.OnReplied(request, zxid);
         server.Counts.OnReplied(request, zxid);
@@ -256,6 +267,8 @@ internal sealed class Connection
             new CredentialEntry(credential.Scheme, credential.Id).Write(encoded);
         if (encoded.Length > MaxCredentialBytes)
             return false;
+        // The pending batch goes first, because earlier writes must not get the permissions of the new users.
+        Submit();
         Credentials = all;
         return true;
     }
@@ -292,9 +305,9 @@ internal sealed class Connection
             }
             else if (IsWrite(next.Type))
             {
-                if (inLog.TryPeek(out var oldest) && lastBatch - oldest.Batch >= MaxBatches - 1)
+                if (pending.Count == 0 && inLog.TryPeek(out var oldest) && lastBatch - oldest.Batch >= MaxBatches - 1)
                     return;
-                Log();
+                Gather();
             }
             else if (inLog.Count > 0)
             {
@@ -310,6 +323,7 @@ internal sealed class Connection
             {
                 waiting.Dequeue();
                 reads.Serve(next);
+                server.GroupCommit.OnRead();
                 if (server.NowMs - start > MaxTurnMs)
                     Pause();
             }
@@ -344,44 +358,61 @@ internal sealed class Connection
         or RequestType.Delete or RequestType.SetData or RequestType.SetAcl or RequestType.Check or RequestType.Multi or RequestType.Reconfig;
 
     // All writes that wait go to the log in one command, so a client with many requests is not slowed down.
-    private void Log()
+    private void Gather()
     {
-        var bytes = 0;
-        var requests = new List<LoggedRequest>();
-        lastBatch++;
-        while (requests.Count < MaxBatchRequests
-            && waiting.TryPeek(out var next)
-            && IsWrite(next.Type)
-            && (requests.Count == 0 || bytes + next.Body.Length < MaxBatchBytes))
+        if (pending.Count == 0)
         {
-            bytes += next.Body.Length;
-            requests.Add(new LoggedRequest((int)next.Type, next.Body));
+            lastBatch++;
+            server.GroupCommit.Add(Submit);
+        }
+        var count = 0;
+        for (; waiting.TryPeek(out var next) && IsWrite(next.Type); count++)
+        {
+            if (pending.Count == MaxBatchRequests || (pending.Count > 0 && pendingBytes + next.Body.Length >= MaxBatchBytes))
+            {
+                Submit();
+                break;
+            }
+            pendingBytes += next.Body.Length;
+            pending.Add(new LoggedRequest((int)next.Type, next.Body));
             inLog.Enqueue((lastBatch, waiting.Dequeue()));
         }
+        server.GroupCommit.OnWrites(count);
+    }
+
+    private void Submit()
+    {
+        if (pending.Count == 0)
+            return;
         var batch = new RequestBatch(
             Session,
             Attachment,
             lastBatch,
             (int)server.Options.ForRequests,
             [.. Credentials.Select(credential => new CredentialEntry(credential.Scheme, credential.Id))],
-            [.. requests]);
-        lastLogged = LogAsync(batch, lastLogged);
+            [.. pending]);
+        var command = ReplicatedTree.Encode(CommandKind.Requests, batch, pendingBytes + (pending.Count * LoggedHeaderBytes));
+        pending.Clear();
+        pendingBytes = 0;
+        lastLogged = LogAsync(lastBatch, command, lastLogged);
     }
 
-    private async Task LogAsync(RequestBatch batch, Task earlier)
+    private async Task LogAsync(long batch, ReadOnlyMemory<byte> command, Task earlier)
     {
         try
         {
-            while (ReplicatedTree.IsTooEarly(await server.ApplyAsync(CommandKind.Requests, batch).ConfigureAwait(false)))
+            var sentAt = server.Time.GetTimestamp();
+            while (ReplicatedTree.IsTooEarly(await server.AtomicBroadcast.ApplyAsync(command).ConfigureAwait(false)))
             {
                 await earlier.ConfigureAwait(false);
                 if (isClosed)
                     return;
             }
-            // Usually, the tree has sent the replies by now. It has not if the node had to start from a snapshot.
             lock (local.Gate)
             {
-                if (inLog.TryPeek(out var next) && next.Batch <= batch.Number)
+                server.GroupCommit.OnLogged(server.Time.GetElapsedTime(sentAt));
+                // Usually, the tree has sent the replies by now. It has not if the node had to start from a snapshot.
+                if (inLog.TryPeek(out var next) && next.Batch <= batch)
                     Close();
             }
         }
@@ -418,37 +449,42 @@ internal sealed class Connection
         return start;
     }
 
-    private void End(int start)
+    private void End(int start, bool isReply)
     {
         outgoing.Patch(start, outgoing.Length - start - sizeof(int));
         if (isSending || isClosed)
             return;
         isSending = true;
-        link.Start(SendAllAsync);
+        // One change can cause events for thousands of connections.
+        if (isReply)
+            link.StartShort(SendAsync);
+        else
+            link.Start(SendAsync);
     }
 
-    private async Task SendAllAsync()
+    private async Task SendAsync()
     {
         try
         {
-            while (true)
+            RecordWriter ready;
+            lock (local.Gate)
             {
-                RecordWriter ready;
-                lock (local.Gate)
-                {
-                    if (outgoing.Length == 0 || isClosed)
-                    {
-                        isSending = false;
-                        if (closesAfterReplies)
-                            Close();
-                        return;
-                    }
-                    (ready, outgoing) = (outgoing, spare);
-                    outgoing.Clear();
-                    Continue();
-                }
-                await link.SendAsync(ready.Written).ConfigureAwait(false);
+                if (isClosed)
+                    return;
+                (ready, outgoing) = (outgoing, spare);
+                outgoing.Clear();
+                Continue();
+            }
+            await link.SendAsync(ready.Written).ConfigureAwait(false);
+            lock (local.Gate)
+            {
                 spare = ready;
+                isSending = outgoing.Length > 0;
+                // Not a loop, because a client that keeps reading would keep this thread from the log.
+                if (isSending)
+                    link.Start(SendAsync);
+                else if (closesAfterReplies)
+                    Close();
             }
         }
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)

@@ -58,7 +58,8 @@ internal sealed class FourLetterWords(ZooKeeperServer server, LocalTree local, S
                 var settings = report.Configuration().Select(setting => $"{setting.Name}={setting.Value}");
                 return Lines([.. settings, "membership: ", .. server.Ensemble.Lines()]);
             case "dirs":
-                return $"datadir_size: {local.Tree!.Tree.DataSize}\nlogdir_size: 0\n";
+                var bytes = server.DataBytes;
+                return $"datadir_size: {bytes}\nlogdir_size: {bytes}\n";
             case "dump":
                 return Dump();
             case "wchs":

@@ -82,11 +82,11 @@ internal sealed class ReadProcessor(Connection connection, LocalTree local)
                 AddWatch(PathAndVersion.Read(ref reader));
                 break;
             case RequestType.CheckWatches:
-                if (!WatchesOf(PathAndVersion.Read(ref reader)).Any(watch => local.Watches.Has(connection, watch)))
+                if (WatchesOf(PathAndVersion.Read(ref reader)).Count == 0)
                     throw new RequestException(ErrorCode.NoWatcher);
                 break;
             case RequestType.RemoveWatches:
-                var found = WatchesOf(PathAndVersion.Read(ref reader)).Where(watch => local.Watches.Has(connection, watch)).ToList();
+                var found = WatchesOf(PathAndVersion.Read(ref reader));
                 if (found.Count == 0)
                     throw new RequestException(ErrorCode.NoWatcher);
                 found.ForEach(watch => local.Watches.Remove(connection, watch));
@@ -224,16 +224,22 @@ internal sealed class ReadProcessor(Connection connection, LocalTree local)
         local.Watches.Add(connection, watch);
     }
 
-    private static IEnumerable<Watch> WatchesOf(PathAndVersion request)
+    // Returns this connection's watches of the type in the request. The types 4 and 5 are from ZooKeeper 3.9 (ZOOKEEPER-4466).
+    private List<Watch> WatchesOf(PathAndVersion request)
     {
-        WatchSubject[] subjects = request.Version switch
+        var all = Enum.GetValues<WatchSubject>()
+            .SelectMany(subject => Enum.GetValues<WatchMode>().Select(mode => new Watch(subject, mode, PathOf(request.Path))))
+            .Where(watch => local.Watches.Has(connection, watch))
+            .ToList();
+        return request.Version switch
         {
-            1 => [WatchSubject.Children],
-            2 => [WatchSubject.Node],
-            3 => [WatchSubject.Children, WatchSubject.Node],
+            1 => all.FindAll(watch => watch.Subject == WatchSubject.Children),
+            2 => all.FindAll(watch => watch.Subject == WatchSubject.Node),
+            3 => all,
+            4 => all.FindAll(watch => watch.Mode == WatchMode.Persistent),
+            5 => all.FindAll(watch => watch.Mode == WatchMode.Recursive),
             _ => throw new RequestException(ErrorCode.MarshallingError),
         };
-        return subjects.SelectMany(subject => Enum.GetValues<WatchMode>().Select(mode => new Watch(subject, mode, PathOf(request.Path))));
     }
 
     private static string UserOf(Credential credential) => credential.Scheme == AccessRules.Digest ? credential.Id.Split(':')[0] : credential.Id;

@@ -15,21 +15,21 @@ internal sealed class ZooKeeperServer
 {
     private readonly IReplicatedMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> machine;
     private readonly LocalTree local = new();
-    private readonly Func<long> clock;
     private readonly SessionTracker tracker;
     private readonly Handshake handshake;
 
     /// <param name="address">The address on which clients connect without TLS. Null: there is none.</param>
-    /// <param name="clock">Returns the time in milliseconds. It never goes back.</param>
     public ZooKeeperServer(
         IReplicatedMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> machine,
         Ensemble ensemble,
         ZooKeeperOptions options,
         IPEndPoint? address,
         TroubleLog troubles,
-        Func<long> clock)
+        TimeProvider time)
     {
-        (this.machine, Ensemble, Options, Address, Troubles, this.clock) = (machine, ensemble, options, address, troubles, clock);
+        (this.machine, Ensemble, Options, Address, Troubles, Time) = (machine, ensemble, options, address, troubles, time);
+        AtomicBroadcast = machine;
+        GroupCommit = new GroupCommit(options.GroupCommitMinWrites, options.GroupCommitMaxDelay, local.Gate, time);
         tracker = new SessionTracker(this, local, ensemble, machine);
         handshake = new Handshake(this, local);
         var report = new ServerReport(this, local);
@@ -44,7 +44,22 @@ internal sealed class ZooKeeperServer
     /// <summary>The address on which clients connect with TLS. Null: there is none.</summary>
     public IPEndPoint? SecureAddress { get; init; }
 
+    /// <summary>Null: the node is simulated.</summary>
+    public DirectoryInfo? DataDirectory { get; init; }
+
+    /// <summary>The size of the journal, the snapshots and the other files of this node.</summary>
+    public long DataBytes => DataDirectory is { Exists: true }
+        ? DataDirectory.EnumerateFiles("*", new EnumerationOptions { RecurseSubdirectories = true }).Sum(file => file.Exists ? file.Length : 0)
+        : 0;
+
     public Ensemble Ensemble { get; }
+
+    public TimeProvider Time { get; }
+
+    public GroupCommit GroupCommit { get; }
+
+    /// <summary>The log, which gives clients' writes to all nodes in one order. Its tasks may complete inside an actor.</summary>
+    public IReplicatedMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> AtomicBroadcast { get; init; }
 
     public TroubleLog Troubles { get; }
 
@@ -54,7 +69,7 @@ internal sealed class ZooKeeperServer
 
     public ServingMode Mode => tracker.Mode;
 
-    public long NowMs => clock();
+    public long NowMs => (long)Time.GetElapsedTime(0).TotalMilliseconds;
 
     public ZooKeeperStatus Status
     {
@@ -136,6 +151,10 @@ internal sealed class ZooKeeperServer
         }
         finally
         {
+            // Replies to the last requests may still wait for this thread.
+            var hasYielded = new TaskCompletionSource();
+            link.StartShort(() => Task.FromResult(hasYielded.TrySetResult()));
+            await hasYielded.Task.ConfigureAwait(false);
             lock (local.Gate)
                 connection.Close();
         }

@@ -30,7 +30,8 @@ internal static class PathRules
             if (path.AsSpan(1)[name] is "" or "." or "..")
                 return false;
         }
-        return path.All(IsAllowed);
+        // Most paths are printable ASCII, which is faster to check.
+        return !path.AsSpan().ContainsAnyExceptInRange(' ', '~') || path.All(IsAllowed);
     }
 
     // Surrogates are excluded, and so is everything that needs them.

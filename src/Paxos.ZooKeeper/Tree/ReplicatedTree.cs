@@ -75,9 +75,10 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
     public IReadOnlyList<string> Members => Writer.Ensemble.Members!;
 
     /// <summary>Returns a command as it is in the log.</summary>
-    public static ReadOnlyMemory<byte> Encode(CommandKind kind, IRecord command)
+    /// <param name="extraBytes">Room for a large command, so that the buffer need not grow.</param>
+    public static ReadOnlyMemory<byte> Encode(CommandKind kind, IRecord command, int extraBytes = 0)
     {
-        var writer = new RecordWriter();
+        var writer = new RecordWriter(RecordWriter.DefaultBytes + extraBytes);
         writer.WriteRaw([(byte)kind]);
         command.Write(writer);
         return writer.Written;

@@ -72,7 +72,7 @@ public sealed class ChainSpec : IAsyncLifetime
     public async Task Who_waits_for_a_disk_takes_no_thread_that_cannot_be_spared()
     {
         var (disk, threads) = (new BlockingWork("disk"), new List<Task<Thread>>());
-        // The turns are added from outside, from the pool, and from a broken queue.
+        // The turns are added from outside, from the pool, from a broken queue, and from a queue that may not block.
         threads.Add(Waits());
         SameThreadQueue.Start(new Turn(() => threads.Add(Waits())));
         await Eventually.HoldsAsync(() => threads.Count == 2, () => "the pool ran nothing");
@@ -84,6 +84,7 @@ public sealed class ChainSpec : IAsyncLifetime
             broken.Break(broken.Turn);
         })));
         threads.Add(third);
+        new SameThreadQueue(() => { }, mayBlock: false).Run(() => threads.Add(Waits()));
         foreach (var thread in threads)
             Assert.Equal("disk", (await thread.WaitAsync(Bound)).Name);
         disk.End();

@@ -17,7 +17,13 @@ internal sealed class SimulatedServer(SimulatedNode node, LogSimulation world)
     public const int TickMs = 400;
     private const int RoundUs = TickMs * 1000 / 8;
 
-    private static readonly ZooKeeperOptions Options = new() { Tick = TimeSpan.FromMilliseconds(TickMs) };
+    // A storm has few clients, and they pause between requests. With these settings, their writes still wait for each other.
+    private static readonly ZooKeeperOptions Options = new()
+    {
+        Tick = TimeSpan.FromMilliseconds(TickMs),
+        GroupCommitMinWrites = 2,
+        GroupCommitMaxDelay = TimeSpan.FromMilliseconds(50),
+    };
 
     private readonly Dictionary<NodeId, long> heardUs = [];
     private (ZooKeeperServer Server, SimulatedMachine Machine)? process;
@@ -67,9 +73,12 @@ internal sealed class SimulatedServer(SimulatedNode node, LogSimulation world)
         {
             var machine = new SimulatedMachine(node, () => Tree, world);
             var troubles = new TroubleLog(new BugLog(OnBug));
-            var server = new ZooKeeperServer(
-                machine, new Ensemble(Status), Options, new IPEndPoint(IPAddress.Loopback, 2181), troubles,
-                () => (long)node.Now.MonotonicMs);
+            var time = new VirtualTime(() => (long)node.Now.MonotonicMs, (delay, fire) =>
+            {
+                world.Marks.Hit(true, StormMarks.WriteWaited);
+                node.At(world.Schedule.NowUs + (long)delay.TotalMicroseconds, () => machine.Soon(fire));
+            });
+            var server = new ZooKeeperServer(machine, new Ensemble(Status), Options, new IPEndPoint(IPAddress.Loopback, 2181), troubles, time);
             (process, round) = ((server, machine), Task.CompletedTask);
         }
         if (round.IsCompleted)

@@ -20,12 +20,13 @@ internal static class StormMarks
     public const string SyncNeeded = "a sync began at a server that lacked acknowledged writes";
     public const string VersionRefused = "a write was refused because the version had changed";
     public const string TooEarly = "a write reached the log before an earlier one of the same client";
+    public const string WriteWaited = "a write waited for others, to share a disk write";
     public const string TreeReplaced = "a server got a new copy of the tree while a client was connected";
 
     public static readonly string[] All =
     [
         LinkBroken, LinkSilent, ServerGone, Moved, LeaderChanged, ServerWasBehind, Paused, Expired, EphemeralExpired, ToldExpired,
         OldSessionRefused, Missed, Event, OwnEvent, SyncNeeded, VersionRefused, TooEarly,
-        TreeReplaced,
+        WriteWaited, TreeReplaced,
     ];
 }
