@@ -4,7 +4,8 @@ namespace Paxos.Node.Tests.Processes;
 
 internal static class Eventually
 {
-    public static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
+    // Dozens of processes can share two cores, and a node with PostgreSQL needs several seconds of processor time to start.
+    public static readonly TimeSpan Bound = TimeSpan.FromMinutes(3);
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     public static async Task HoldsAsync(Func<Task<bool>> condition, Func<string> otherwise)
