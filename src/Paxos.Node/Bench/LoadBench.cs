@@ -104,7 +104,8 @@ internal sealed class LoadBench(IReadOnlyList<Uri> endpoints, IBenchOperation op
         if (rate is null)
             return Stopwatch.GetTimestamp();
         var meant = began + (long)(n * (double)Stopwatch.Frequency / rate.Value);
-        if (Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), meant) is { Ticks: > 0 } early)
+        // A timer can fire early. The start would then lie in the future, and a write of the warm-up could count as a measured one.
+        while (Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), meant) is { Ticks: > 0 } early)
             await Task.Delay((int)Math.Ceiling(early.TotalMilliseconds), ct);
         return meant;
     }
