@@ -10,11 +10,17 @@ trap 'kill "$node" 2>/dev/null; wait; rm -rf "$TLS"' EXIT
 "$PAXOS" node --id a --members "a=127.0.0.1:$((BASE + 101))" --data "$TLS/data" --bootstrap --http "127.0.0.1:$((BASE + 201))" \
   --certificate "$TLS/a.pem" --authority "$TLS/authority.pem" --zookeeper "tls://$ZK" >"$TLS/log" 2>&1 &
 node=$!
-for _ in $(seq 300); do
-  if grep -q "clients are served" "$TLS/log"; then break; fi
-  kill -0 "$node" || { cat "$TLS/log"; exit 2; }
-  sleep 0.2
-done
+await_line() { # TEXT: the node writes its log in the background
+  for _ in $(seq 300); do
+    if grep -q "$1" "$TLS/log"; then return; fi
+    kill -0 "$node" || break
+    sleep 0.2
+  done
+  echo "The log does not say '$1':"
+  cat "$TLS/log"
+  exit 1
+}
+await_line "clients are served"
 
 /usr/bin/python3 - <<'PY'
 import os
@@ -64,5 +70,5 @@ echo "zkCli: CN=shop is a user of the scheme x509"
 
 # A client without TLS is refused.
 (exec 3<>"/dev/tcp/${ZK/://}" && printf srvr >&3 && timeout 5 cat <&3) 2>/dev/null || true
-grep -q "127.0.0.1 was refused. It does not use TLS" "$TLS/log" || { echo "The log does not say that a client uses no TLS:"; cat "$TLS/log"; exit 1; }
+await_line "127.0.0.1 was refused. It does not use TLS"
 echo "A client without TLS gets one line in the log"
