@@ -3,9 +3,9 @@
 # docs/production.md shows how to start a node with it.
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 COPY . /source
-RUN dotnet publish /source/src/Paxos.Node -c Release -o /app
+RUN dotnet publish /source/src/Paxos.Node -c Release --self-contained -o /app
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
 COPY --from=build /app /app
 RUN install -d -o $APP_UID -m 700 /data
 USER $APP_UID

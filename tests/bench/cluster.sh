@@ -31,8 +31,7 @@ trap 'exit 130' INT TERM
 if [[ -n ${PAXOS:-} ]]; then
   read -ra paxos <<<"$PAXOS"
 else
-  dotnet publish "$root/src/Paxos.Node" -c Release -o "$root/src/Paxos.Node/bin/published" -v q >&2
-  paxos=(dotnet exec "$root/src/Paxos.Node/bin/published/paxos.dll")
+  paxos=("$("$here/publish.sh")")
 fi
 
 fail() {

@@ -10,10 +10,8 @@
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../.." && pwd)
-if [[ -z ${PAXOS:-} ]]; then
-  dotnet publish "$root/src/Paxos.Node" -c Release -o "$root/src/Paxos.Node/bin/published" -v q >&2
-  export PAXOS="dotnet exec $root/src/Paxos.Node/bin/published/paxos.dll"
-fi
+PAXOS=${PAXOS:-$("$root/tests/bench/publish.sh")}
+export PAXOS
 
 in_turns() { # COMMAND...
   local protocol config

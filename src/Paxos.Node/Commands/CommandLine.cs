@@ -10,32 +10,10 @@ internal static class CommandLine
 
     public static async Task<int> RunAsync(string[] args, TextWriter output, TextWriter error)
     {
-        var root = new RootCommand("Run and use a cluster of Paxos for Akka.NET.")
-        {
-            UpCommand.Create(),
-            NodeCommand.Create(),
-            CertificatesCommand.Create(),
-            DecideCommand.Create(),
-            GetCommand.Create(),
-            WriteCommands.Set(),
-            WriteCommands.CompareAndSet(),
-            WriteCommands.Delete(),
-            WatchCommand.Create(),
-            StatusCommand.Create(),
-            MembersCommand.Create(),
-            MembersCommand.Leader(),
-            UsersCommand.Create(),
-            BackupCommands.Backup(),
-            BackupCommands.Restore(),
-            RecoverCommand.Create(),
-            DoctorCommand.Create(),
-            ScenarioCommand.Create(),
-            CheckCommand.Create(),
-            TortureCommand.Create(),
-            BenchCommand.Create(),
-            LockCommand.Create(),
-            ZooKeeperCommand.Create(),
-        };
+        var root = new RootCommand("Run and use a cluster of Paxos for Akka.NET.");
+        // A node starts sooner if it does not load the code of the other commands.
+        foreach (var command in args is [NodeCommand.Name, ..] ? [NodeCommand.Create()] : AllCommands())
+            root.Add(command);
         // Without this, an argument that begins with '@' would be read as a file with more arguments.
         var parsed = root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false });
         var invocation = new InvocationConfiguration
@@ -83,6 +61,33 @@ internal static class CommandLine
             return ExitCode.Unknown;
         }
     }
+
+    private static Command[] AllCommands() =>
+    [
+        UpCommand.Create(),
+        NodeCommand.Create(),
+        CertificatesCommand.Create(),
+        DecideCommand.Create(),
+        GetCommand.Create(),
+        WriteCommands.Set(),
+        WriteCommands.CompareAndSet(),
+        WriteCommands.Delete(),
+        WatchCommand.Create(),
+        StatusCommand.Create(),
+        MembersCommand.Create(),
+        MembersCommand.Leader(),
+        UsersCommand.Create(),
+        BackupCommands.Backup(),
+        BackupCommands.Restore(),
+        RecoverCommand.Create(),
+        DoctorCommand.Create(),
+        ScenarioCommand.Create(),
+        CheckCommand.Create(),
+        TortureCommand.Create(),
+        BenchCommand.Create(),
+        LockCommand.Create(),
+        ZooKeeperCommand.Create(),
+    ];
 
     private static void Print(TextWriter error, string line)
     {
