@@ -165,6 +165,33 @@ public sealed class RemoteSpec
         }
     }
 
+    [Fact]
+    public async Task An_app_is_warned_if_its_host_name_means_a_loopback_address()
+    {
+        var directory = Directory.CreateTempSubdirectory("paxos-remote-");
+        var ports = FreePorts.Take(1);
+        // Stands for a Debian machine's own name. It resolves to loopback on every machine, and only "localhost" gets no warning.
+        var host = ConfigurationFactory.ParseString("""
+            akka.remote.dot-netty.tcp { hostname = LocalHost, public-hostname = "127.0.0.1" }
+            paxos.insecure = [nodes]
+            """);
+        var system = ActorSystem.Create(
+            "paxos", host.WithFallback(Settings("remote", "a", ports[0], ports, directory.FullName)).WithFallback(PaxosExtension.RemotingConfig()));
+        try
+        {
+            var told = new ConcurrentBag<LogEvent>();
+            Listener.Begin(system, told);
+            PaxosExtension.For(system);
+            await Eventually.HoldsAsync(
+                () => told.Any(entry => $"{entry}".Contains("public-hostname = \"LocalHost\"", StringComparison.Ordinal)), () => string.Join('\n', told));
+        }
+        finally
+        {
+            await system.Terminate();
+            directory.Delete(recursive: true);
+        }
+    }
+
     [Theory]
     [InlineData("paxos.node = \"\"", "paxos.node")]
     [InlineData("paxos.node = z", "paxos.node")]

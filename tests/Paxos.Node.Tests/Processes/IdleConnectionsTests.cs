@@ -9,17 +9,19 @@ public sealed class IdleConnectionsTests : IDisposable
     private const int MaxOpenFiles = 300;
 
     private readonly string data = Directory.CreateTempSubdirectory("paxos-idle-").FullName;
-    private readonly int[] ports = FreePorts.Take(2);
+    private readonly int[] ports = FreePorts.Take(3);
 
     public void Dispose() => Directory.Delete(data, recursive: true);
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_node_closes_those_beyond_its_limit_and_serves_when_the_clients_have_left(bool overHttp)
+    [InlineData("other actor systems", 0)]
+    [InlineData("HTTP connections", 1)]
+    [InlineData("ZooKeeper's clients", 2)]
+    public async Task A_node_closes_those_beyond_its_limit_and_serves_when_the_clients_have_left(string refused, int port)
     {
         string[] arguments = ["node", "--id", "a", "--data", data, "--members", $"a=127.0.0.1:{ports[0]}", "--http", $"127.0.0.1:{ports[1]}", "--bootstrap"];
-        await using var node = new NodeProcess(NodeProcess.Built, arguments, maxOpenFiles: MaxOpenFiles);
+        string[] zooKeeper = [$"PAXOS__ZOOKEEPER__ADDRESS=127.0.0.1:{ports[2]}", "PAXOS__ZOOKEEPER__MAX_CONNECTIONS_PER_ADDRESS=0"];
+        await using var node = new NodeProcess(NodeProcess.Built, arguments, maxOpenFiles: MaxOpenFiles, environment: port == 2 ? zooKeeper : null);
         await node.WaitForLineAsync("ready:");
 
         var connections = Enumerable.Range(0, MaxOpenFiles).Select(_ => new TcpClient()).ToList();
@@ -27,13 +29,13 @@ public sealed class IdleConnectionsTests : IDisposable
         {
             try
             {
-                await connection.ConnectAsync(IPAddress.Loopback, ports[overHttp ? 1 : 0]);
+                await connection.ConnectAsync(IPAddress.Loopback, ports[port]);
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionReset)
             {
             }
         }
-        await node.WaitForLineAsync($"are closed, because most of the {MaxOpenFiles} file descriptors are in use");
+        await node.WaitForLineAsync($"{refused} are closed, because most of the {MaxOpenFiles} file descriptors are in use");
         connections.ForEach(connection => connection.Dispose());
 
         await ProcessCluster.RunAsync($"http://127.0.0.1:{ports[1]}", "set", "color", "blue");
