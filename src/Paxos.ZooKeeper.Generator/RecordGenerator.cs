@@ -9,8 +9,8 @@ namespace Paxos.ZooKeeper.Generator;
 
 /// <summary>
 /// Writes a C# record with Read and Write methods for each record of a *.records file. A line "record NAME" begins a record, and each
-/// indented line "TYPE NAME" below it is a field. The types are int, long, bool, string, buffer, and the names of records. "[]" makes a
-/// vector.
+/// indented line "TYPE NAME" below it is a field. The types are int, long, bool, string, buffer, slice, and the names of records. "[]"
+/// makes a vector. A slice is a buffer that is not copied when it is read.
 /// </summary>
 [Generator]
 public sealed class RecordGenerator : IIncrementalGenerator
@@ -28,6 +28,7 @@ public sealed class RecordGenerator : IIncrementalGenerator
         ["bool"] = ("bool", "Bool"),
         ["string"] = ("string?", "String"),
         ["buffer"] = ("byte[]?", "Buffer"),
+        ["slice"] = ("System.ReadOnlyMemory<byte>", "Slice"),
     };
 
     public void Initialize(IncrementalGeneratorInitializationContext context) => context.RegisterSourceOutput(

@@ -22,5 +22,8 @@ public sealed class ZooKeeperAdmin
     public static string List() => string.Concat(AdminCommands.Names.Select(name => $"<a href=\"/commands/{name}\">{name}</a>\n<br/>\n"));
 
     /// <summary>Returns the command's answer as JSON. It has the field "error" if there is no such command.</summary>
-    public string Answer(string name) => (Server?.Commands.Answer(name) ?? AdminCommands.Failed(name, AdminCommands.NotServing)).ToString();
+    /// <param name="name">The name of the command, or its four-letter word.</param>
+    /// <param name="traceMask">The request's parameter traceMask. Only set_trace_mask uses it.</param>
+    public string Answer(string name, string? traceMask = null) =>
+        (Server?.Commands.Answer(name, traceMask) ?? AdminCommands.Failed(name, AdminCommands.NotServing)).ToString();
 }

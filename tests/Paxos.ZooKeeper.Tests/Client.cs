@@ -69,6 +69,9 @@ internal sealed class Client(Stream stream, ConnectResponse session) : IDisposab
         return (header.Xid, (ErrorCode)header.Error);
     }
 
+    public async Task<(ErrorCode Error, T Record)> ReceiveAsync<T>(RecordReader.Reading<T> read) =>
+        Read((await ReadAsync(stream))!, (ref RecordReader reader) => ((ErrorCode)ReplyHeader.Read(ref reader).Error, read(ref reader)));
+
     public void Dispose() => stream.Dispose();
 
     private static byte[] Frame(params IRecord[] records)

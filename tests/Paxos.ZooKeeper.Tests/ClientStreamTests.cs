@@ -4,7 +4,7 @@ using Paxos.ZooKeeper.Server;
 
 namespace Paxos.ZooKeeper.Tests;
 
-/// <summary>On Linux, these tests use the event loop, which hears of each arrival only once.</summary>
+/// <summary>On Linux, these tests use the event loop. epoll reports new bytes only once, so a reader must not leave any behind.</summary>
 public sealed class ClientStreamTests : IDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);

@@ -59,6 +59,8 @@ public sealed class RecordFuzzTests
             return Convert.ChangeType(1, type, provider: null);
         if (type.IsAssignableTo(typeof(IRecord)))
             return Sample(type, isNull);
+        if (type == typeof(ReadOnlyMemory<byte>))
+            return new ReadOnlyMemory<byte>((byte[]?)Value(typeof(byte[]), isNull));
         if (isNull)
             return null;
         if (type == typeof(string))

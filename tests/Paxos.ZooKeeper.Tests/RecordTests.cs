@@ -16,6 +16,17 @@ public sealed class RecordTests
     }
 
     [Fact]
+    public void A_slice_shares_the_bytes_only_if_the_reader_is_allowed_to()
+    {
+        byte[] bytes = [9, 0, 0, 0, 2, 1, 2, 9];
+        var shared = RecordReader.Sharing(bytes.AsMemory(1)).Slice();
+        var copied = new RecordReader(bytes.AsSpan(1)).Slice();
+        bytes[5] = 7;
+        Assert.Equal([7, 2], shared.ToArray());
+        Assert.Equal([1, 2], copied.ToArray());
+    }
+
+    [Fact]
     public void Numbers_are_big_endian_and_text_has_its_length_in_front()
     {
         var writer = new RecordWriter();

@@ -34,6 +34,7 @@ public sealed class ServerSettingsSpec
         Assert.Equal((4, ErrorCode.Ok), await client.ReceiveAsync());
 
         Assert.Equal("ruok is not executed because it is not in the whitelist.\n", await Client.AskWordAsync(port, "ruok"));
+        Assert.Equal("stmk is not executed because it is not in the whitelist.\n", await Client.AskWordAsync(port, "stmk"));
         Assert.StartsWith("Zookeeper version: 3.8.0-", await Client.AskWordAsync(port, "srvr"));
         Assert.Equal("", await Client.AskWordAsync(port, "nope"));
 
@@ -127,6 +128,16 @@ public sealed class ServerSettingsSpec
         await user.SendAsync((-4, RequestType.Auth, LongUser('a')), (1, RequestType.Exists, read));
         Assert.Equal((-4, ErrorCode.Ok), await user.ReceiveAsync());
         Assert.Equal((1, ErrorCode.Ok), await user.ReceiveAsync());
+    }
+
+    [Fact]
+    public async Task A_refusal_of_SASL_has_an_empty_token_because_the_Java_client_reads_one()
+    {
+        await using var cluster = await StartAsync(new ZooKeeperOptions { SaslUsers = ["ann:secret"] });
+        using var client = await Client.ConnectAsync(cluster, port);
+        await client.SendAsync(1, RequestType.Sasl, new SaslToken(Requests.Bytes("username=\"bob\"")));
+        Assert.Equal((ErrorCode.AuthFailed, new SaslToken(null)), await client.ReceiveAsync(SaslToken.Read));
+        Assert.Null(await client.ReceiveAsync());
     }
 
     private static AuthRequest LongUser(char letter) => new(0, AccessRules.Digest, Requests.Bytes(new string(letter, 8000) + ":secret"));

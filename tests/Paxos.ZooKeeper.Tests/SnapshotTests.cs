@@ -28,6 +28,18 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    public void A_tree_knows_the_zxid_of_the_last_snapshot_that_it_has_written_or_read()
+    {
+        var tree = new LoggedTree();
+        var session = tree.Open();
+        var (zxid, write) = (tree.Replica.Zxid, tree.Replica.Freeze());
+        tree.Create(session, "/later");
+        Assert.Null(tree.Replica.LastSnapshot);
+        Assert.Equal(zxid, Restore(write).Replica.LastSnapshot?.Zxid);
+        Assert.Equal(zxid, tree.Replica.LastSnapshot?.Zxid);
+    }
+
+    [Fact]
     public void A_restored_copy_goes_on_like_the_others()
     {
         var tree = new LoggedTree();

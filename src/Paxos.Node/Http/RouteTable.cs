@@ -101,7 +101,7 @@ internal static class RouteTable
         yield return new Route(ZooKeeperRoutes.Import, Rule.Admin, (context, _, _) => routes.ImportAsync(context));
         // ZooKeeper's own access control lists do not apply here.
         yield return new Route(ZooKeeperRoutes.Nodes, Rule.Admin, (context, _, target) => routes.ReadAsync(context, target));
-        yield return new Route(ZooKeeperRoutes.All, Rule.ReadAll, (context, path, _) => routes.HandleAsync(context, path));
-        yield return new Route(ZooKeeperRoutes.Prefix, Rule.ReadAll, (context, path, _) => routes.HandleAsync(context, path));
+        yield return new Route(ZooKeeperRoutes.All, Rule.ReadAll, routes.HandleAsync);
+        yield return new Route(ZooKeeperRoutes.Prefix, Rule.ReadAll, routes.HandleAsync);
     }
 }

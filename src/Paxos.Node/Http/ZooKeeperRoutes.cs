@@ -50,13 +50,15 @@ internal sealed class ZooKeeperRoutes(ZooKeeperAdmin admin)
         return null;
     }
 
-    public async Task<Problem?> HandleAsync(HttpContext context, string path)
+    public async Task<Problem?> HandleAsync(HttpContext context, string path, string target)
     {
         if (Problem.UnlessRead(context.Request.Method) is { } notRead)
             return notRead;
         var isList = path.Length <= Prefix.Length;
         context.Response.ContentType = isList ? "text/html; charset=utf-8" : "application/json";
-        var answer = isList ? ZooKeeperAdmin.List() : admin.Answer(RequestTarget.Name(path[Prefix.Length..]));
+        var answer = isList
+            ? ZooKeeperAdmin.List()
+            : admin.Answer(RequestTarget.Name(path[Prefix.Length..]), RequestTarget.Parameter(target, "traceMask"));
         await context.Response.WriteAsync(answer, context.RequestAborted);
         return null;
     }

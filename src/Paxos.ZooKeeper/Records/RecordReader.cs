@@ -17,6 +17,12 @@ internal ref struct RecordReader(ReadOnlySpan<byte> bytes)
 
     public readonly int Remaining => rest.Length;
 
+    // Empty if the reader was made from a span.
+    private ReadOnlyMemory<byte> Shared { get; init; }
+
+    /// <summary>Returns a reader whose slices share these bytes.</summary>
+    public static RecordReader Sharing(ReadOnlyMemory<byte> bytes) => new(bytes.Span) { Shared = bytes };
+
     /// <exception cref="FormatException">The bytes end too soon.</exception>
     public int Int() => BinaryPrimitives.ReadInt32BigEndian(Take(sizeof(int)));
 
@@ -31,6 +37,14 @@ internal ref struct RecordReader(ReadOnlySpan<byte> bytes)
 
     /// <inheritdoc cref="Int"/>
     public byte[]? Buffer() => Int() is >= 0 and var length ? Take(length).ToArray() : null;
+
+    /// <summary>Reads a buffer. A reader from <see cref="Sharing"/> does not copy it. Null is read as empty.</summary>
+    /// <inheritdoc cref="Int"/>
+    public ReadOnlyMemory<byte> Slice()
+    {
+        var taken = Take(Math.Max(0, Int()));
+        return Shared.IsEmpty ? taken.ToArray() : Shared.Slice(Shared.Length - rest.Length - taken.Length, taken.Length);
+    }
 
     /// <inheritdoc cref="Int"/>
     public T[]? Vector<T>(Reading<T> read)

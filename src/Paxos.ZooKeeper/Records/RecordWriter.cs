@@ -49,6 +49,13 @@ internal sealed class RecordWriter(int capacity = RecordWriter.DefaultBytes)
         WriteRaw(value);
     }
 
+    /// <inheritdoc cref="Write(byte[])"/>
+    public void Write(ReadOnlyMemory<byte> value)
+    {
+        Write(value.Length);
+        WriteRaw(value.Span);
+    }
+
     public void Vector<T>(T[]? items, Action<RecordWriter, T> write)
     {
         Write(items?.Length ?? -1);

@@ -47,20 +47,35 @@ internal sealed class AdminCommands(ZooKeeperServer server, LocalTree local, Ser
     /// <summary>Returns the answer to a command that does not exist, or cannot be answered now.</summary>
     public static JsonObject Failed(string command, string error) => new() { ["command"] = command, ["error"] = error };
 
-    public JsonObject Answer(string name)
+    /// <param name="traceMask">The argument of set_trace_mask.</param>
+    public JsonObject Answer(string name, string? traceMask)
     {
         var command = Aliases.GetValueOrDefault(name, name);
         if (!Names.Contains(command))
             return Failed(name, $"Unknown command: {name}");
         if (server.Mode == ServingMode.None && command is not ("ruok" or "environment" or "system_properties"))
             return Failed(command, NotServing);
-        lock (local.Gate)
+        switch (command)
         {
-            var answer = new JsonObject(Fields(command).Select(field => KeyValuePair.Create(field.Name, field.Value))) { ["command"] = command };
-            answer["error"] = null;
-            return answer;
+            case "dirs":
+                var bytes = report.CountDataBytes();
+                return Done(command, [("datadir_size", bytes), ("logdir_size", bytes)]);
+            case "hash":
+                var (zxid, digest) = report.HashTree();
+                return Done(command, [("digests", new JsonArray(new JsonObject { ["zxid"] = zxid, ["digest"] = digest }))]);
+            case "set_trace_mask":
+                if (!long.TryParse(traceMask, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var mask))
+                    return Failed(command, $"setTraceMask requires long traceMask argument{(traceMask is null ? "" : $", got {traceMask}")}");
+                report.TraceMask = mask;
+                return Done(command, [("tracemask", mask)]);
+            default:
+                lock (local.Gate)
+                    return Done(command, Fields(command));
         }
     }
+
+    private static JsonObject Done(string command, IEnumerable<(string Name, JsonNode? Value)> fields) =>
+        new(fields.Select(field => KeyValuePair.Create(field.Name, field.Value))) { ["command"] = command, ["error"] = null };
 
     private IEnumerable<(string Name, JsonNode? Value)> Fields(string command)
     {
@@ -78,9 +93,6 @@ internal sealed class AdminCommands(ZooKeeperServer server, LocalTree local, Ser
             case "stat_reset":
                 server.Counts.Reset();
                 return [];
-            case "dirs":
-                var bytes = server.DataBytes;
-                return [("datadir_size", bytes), ("logdir_size", bytes)];
             case "dump":
                 return
                 [
@@ -89,16 +101,16 @@ internal sealed class AdminCommands(ZooKeeperServer server, LocalTree local, Ser
                 ];
             case "environment" or "system_properties":
                 return ServerReport.Environs().Select(property => (property.Name, (JsonNode?)property.Value));
-            case "get_trace_mask" or "set_trace_mask":
-                return [("tracemask", 306)];
-            case "hash":
-                return [("digests", new JsonArray())];
+            case "get_trace_mask":
+                return [("tracemask", report.TraceMask)];
             case "initial_configuration":
-                return [("initial_configuration", null)];
+                return [("initial_configuration", report.ConfigurationText())];
             case "is_read_only":
                 return [("read_only", server.Mode == ServingMode.ReadOnly)];
             case "last_snapshot":
-                return [("zxid", "0x0"), ("timestamp", 0)];
+                return tree.LastSnapshot is { } last
+                    ? [("zxid", last.Zxid.ToString("x", CultureInfo.InvariantCulture)), ("timestamp", last.At.ToUnixTimeSeconds())]
+                    : [("zxid", "-1"), ("timestamp", -1)];
             case "leader":
                 return [("is_leader", report.State is "leader" or "standalone")];
             case "monitor":

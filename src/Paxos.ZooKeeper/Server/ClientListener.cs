@@ -201,8 +201,13 @@ internal sealed class ClientListener : IAsyncDisposable
         if (await reader.ReadWordAsync().ConfigureAwait(false) is not { } word)
             return await reader.ReadAsync().ConfigureAwait(false);
         if (word[0] == ClientStream.FirstByteOfTls)
+        {
             Server.Troubles.OnTls(client.Address.Address);
-        else if (Server.Words.Answer(word) is { } answer)
+            return null;
+        }
+        var mask = Server.Words.NeedsArgument(word) ? await reader.ReadArgumentAsync().ConfigureAwait(false) : null;
+        // Some answers take long, and other clients must not wait for this thread.
+        if (await Task.Run(() => Server.Words.Answer(word, mask)).ConfigureAwait(false) is { } answer)
             await client.Stream.WriteAsync(Encoding.UTF8.GetBytes(answer)).ConfigureAwait(false);
         return null;
     }

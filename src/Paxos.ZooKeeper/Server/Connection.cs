@@ -16,16 +16,6 @@ internal readonly record struct ClientRequest(int Xid, RequestType Type, byte[] 
 /// </summary>
 internal sealed class Connection
 {
-    // The log refuses commands if too many bytes wait, and then their clients are disconnected. So one client must not fill much of it.
-    private const int MaxBatchBytes = 128 * 1024;
-    private const int MaxBatchRequests = 1000;
-
-    // The type and the length of a request in a batch.
-    private const int LoggedHeaderBytes = 2 * sizeof(int);
-
-    // Batches of one connection that can be on their way through the log. With several, more requests share a slot and its disk write.
-    private const int MaxBatches = 4;
-
     // A client that sends faster than it is served must wait. So must one that does not read its replies.
     private const int MaxWaiting = 5000;
     private const int MaxWaitingBytes = 4 * 1024 * 1024;
@@ -44,23 +34,16 @@ internal sealed class Connection
     private readonly LocalTree local;
     private readonly IClientLink link;
     private readonly ReadProcessor reads;
+    private readonly WriteProcessor writes;
     private readonly Queue<ClientRequest> waiting = [];
-    private readonly Queue<(long Batch, ClientRequest Request)> inLog = [];
-
-    // The requests of the last batch, while it waits for the group commit. They are in inLog too.
-    private readonly List<LoggedRequest> pending = [];
-    private int pendingBytes;
     private RecordWriter outgoing = new(1024);
     private RecordWriter spare = new(1024);
     private TaskCompletionSource? room;
     private SaslExchange? sasl;
     private bool isSending;
     private bool isBusy;
-    private bool isClosed;
     private bool closesAfterReplies;
     private int waitingBytes;
-    private long lastBatch;
-    private Task lastLogged = Task.CompletedTask;
 
     /// <param name="isReadOnly">True: there is no leader, so the client can only read.</param>
     public Connection(ZooKeeperServer server, LocalTree local, IClientLink link, SessionResult session, bool isReadOnly)
@@ -69,9 +52,10 @@ internal sealed class Connection
         (Session, Attachment, TimeoutMs) = (session.Session, session.Attachment, session.TimeoutMs);
         Address = link.Address;
         Credentials = [new Credential(AccessRules.Ip, (Address.Address.IsIPv4MappedToIPv6 ? Address.Address.MapToIPv4() : Address.Address).ToString())];
+        reads = new ReadProcessor(this, local);
+        writes = new WriteProcessor(this, server, local);
         if (link.Subject is { } subject)
             TryAdd(new Credential(AccessRules.X509, subject));
-        reads = new ReadProcessor(this, local);
     }
 
     public long Session { get; }
@@ -82,6 +66,8 @@ internal sealed class Connection
     public int TimeoutMs { get; }
 
     public bool IsReadOnly { get; }
+
+    public bool IsClosed { get; private set; }
 
     public bool UsesTls => link.UsesTls;
 
@@ -104,10 +90,10 @@ internal sealed class Connection
 
     public DateTimeOffset OpenedAt { get; } = DateTimeOffset.UtcNow;
 
-    public int Waiting => waiting.Count + inLog.Count;
+    public int Waiting => waiting.Count + writes.Count;
 
     /// <summary>Completes when the client may send more.</summary>
-    public Task HasRoom => !IsFull || isClosed
+    public Task HasRoom => !IsFull || IsClosed
         ? Task.CompletedTask
         : (room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
@@ -153,13 +139,13 @@ internal sealed class Connection
     }
 
     /// <summary>Returns true if the next reply is one to a request of this batch.</summary>
-    public bool Awaits(long batch) => inLog.TryPeek(out var next) && next.Batch == batch;
+    public bool Awaits(long batch) => writes.OldestBatch == batch;
 
     /// <summary>The next request of the batch was applied to the tree.</summary>
     /// <param name="record">Only if there is no error.</param>
     public void OnApplied(long zxid, ErrorCode error, ReadOnlySpan<byte> record)
     {
-        var (batch, request) = inLog.Dequeue();
+        var (batch, request) = writes.TakeOldest();
         server.GroupCommit.OnReplied();
         // Nothing follows the reply to the end of the session.
         if (!closesAfterReplies)
@@ -182,11 +168,12 @@ internal sealed class Connection
     }
 
     /// <summary>Sends a reply.</summary>
-    /// <param name="record">Only if there is no error.</param>
+    /// <param name="record">Ignored if there is an error, except with SASL.</param>
     public void Reply(in ClientRequest request, long zxid, ErrorCode error, ReadOnlySpan<byte> record)
     {
         var start = Begin(request.Xid, zxid, error);
-        if (error == ErrorCode.Ok)
+        // Java's client reads a token also from a failed reply of SASL.
+        if (error == ErrorCode.Ok || request.Type == RequestType.Sasl)
             outgoing.WriteRaw(record);
         End(start, isReply: true);
         waitingBytes -= request.Body.Length;
@@ -205,9 +192,9 @@ internal sealed class Connection
 
     public void Close()
     {
-        if (isClosed)
+        if (IsClosed)
             return;
-        isClosed = true;
+        IsClosed = true;
         room?.TrySetResult();
         local.Remove(this);
         link.Close();
@@ -250,12 +237,9 @@ internal sealed class Connection
     private ErrorCode Authenticate(SaslToken token, RecordWriter answer)
     {
         sasl ??= new SaslExchange(server.Options.SaslUsers);
-        if (!sasl.TryAnswer(token.Token, out var next, out var user))
-            return ErrorCode.AuthFailed;
-        if (user is { } known && !TryAdd(known))
-            return ErrorCode.AuthFailed;
-        new SaslToken(next).Write(answer);
-        return ErrorCode.Ok;
+        var isAccepted = sasl.TryAnswer(token.Token, out var next, out var user) && (user is not { } known || TryAdd(known));
+        new SaslToken(isAccepted ? next : null).Write(answer);
+        return isAccepted ? ErrorCode.Ok : ErrorCode.AuthFailed;
     }
 
     // Returns false if the connection has too many users.
@@ -268,7 +252,7 @@ internal sealed class Connection
         if (encoded.Length > MaxCredentialBytes)
             return false;
         // The pending batch goes first, because earlier writes must not get the permissions of the new users.
-        Submit();
+        writes.Submit();
         Credentials = all;
         return true;
     }
@@ -297,19 +281,19 @@ internal sealed class Connection
         if (waiting.Count == 0)
             return;
         var start = server.NowMs;
-        while (!isBusy && !isClosed && !closesAfterReplies && outgoing.Length <= MaxUnsentBytes && waiting.TryPeek(out var next))
+        while (!isBusy && !IsClosed && !closesAfterReplies && outgoing.Length <= MaxUnsentBytes && waiting.TryPeek(out var next))
         {
-            if (IsReadOnly && (IsWrite(next.Type) || next.Type == RequestType.Sync))
+            if (IsReadOnly && (WriteProcessor.IsWrite(next.Type) || next.Type == RequestType.Sync))
             {
                 RefuseWrite(waiting.Dequeue());
             }
-            else if (IsWrite(next.Type))
+            else if (WriteProcessor.IsWrite(next.Type))
             {
-                if (pending.Count == 0 && inLog.TryPeek(out var oldest) && lastBatch - oldest.Batch >= MaxBatches - 1)
+                if (!writes.HasRoom)
                     return;
-                Gather();
+                writes.Gather(waiting);
             }
-            else if (inLog.Count > 0)
+            else if (writes.Count > 0)
             {
                 return;
             }
@@ -353,75 +337,6 @@ internal sealed class Connection
             CloseAfterReplies();
     }
 
-    private static bool IsWrite(RequestType type) => type
-        is RequestType.CloseSession or RequestType.Create or RequestType.Create2 or RequestType.CreateContainer or RequestType.CreateTtl
-        or RequestType.Delete or RequestType.SetData or RequestType.SetAcl or RequestType.Check or RequestType.Multi or RequestType.Reconfig;
-
-    // All writes that wait go to the log in one command, so a client with many requests is not slowed down.
-    private void Gather()
-    {
-        if (pending.Count == 0)
-        {
-            lastBatch++;
-            server.GroupCommit.Add(Submit);
-        }
-        var count = 0;
-        for (; waiting.TryPeek(out var next) && IsWrite(next.Type); count++)
-        {
-            if (pending.Count == MaxBatchRequests || (pending.Count > 0 && pendingBytes + next.Body.Length >= MaxBatchBytes))
-            {
-                Submit();
-                break;
-            }
-            pendingBytes += next.Body.Length;
-            pending.Add(new LoggedRequest((int)next.Type, next.Body));
-            inLog.Enqueue((lastBatch, waiting.Dequeue()));
-        }
-        server.GroupCommit.OnWrites(count);
-    }
-
-    private void Submit()
-    {
-        if (pending.Count == 0)
-            return;
-        var batch = new RequestBatch(
-            Session,
-            Attachment,
-            lastBatch,
-            (int)server.Options.ForRequests,
-            [.. Credentials.Select(credential => new CredentialEntry(credential.Scheme, credential.Id))],
-            [.. pending]);
-        var command = ReplicatedTree.Encode(CommandKind.Requests, batch, pendingBytes + (pending.Count * LoggedHeaderBytes));
-        pending.Clear();
-        pendingBytes = 0;
-        lastLogged = LogAsync(lastBatch, command, lastLogged);
-    }
-
-    private async Task LogAsync(long batch, ReadOnlyMemory<byte> command, Task earlier)
-    {
-        try
-        {
-            var sentAt = server.Time.GetTimestamp();
-            while (ReplicatedTree.IsTooEarly(await server.AtomicBroadcast.ApplyAsync(command).ConfigureAwait(false)))
-            {
-                await earlier.ConfigureAwait(false);
-                if (isClosed)
-                    return;
-            }
-            lock (local.Gate)
-            {
-                server.GroupCommit.OnLogged(server.Time.GetElapsedTime(sentAt));
-                // Usually, the tree has sent the replies by now. It has not if the node had to start from a snapshot.
-                if (inLog.TryPeek(out var next) && next.Batch <= batch)
-                    Close();
-            }
-        }
-        catch (Exception e)
-        {
-            server.OnFailed(this, e);
-        }
-    }
-
     // A read that asks a quorum: later reads on this connection see everything that was acknowledged before.
     private async Task SyncAsync(ClientRequest request)
     {
@@ -452,7 +367,7 @@ internal sealed class Connection
     private void End(int start, bool isReply)
     {
         outgoing.Patch(start, outgoing.Length - start - sizeof(int));
-        if (isSending || isClosed)
+        if (isSending || IsClosed)
             return;
         isSending = true;
         // One change can cause events for thousands of connections.
@@ -469,7 +384,7 @@ internal sealed class Connection
             RecordWriter ready;
             lock (local.Gate)
             {
-                if (isClosed)
+                if (IsClosed)
                     return;
                 (ready, outgoing) = (outgoing, spare);
                 outgoing.Clear();

@@ -7,22 +7,22 @@ namespace Paxos.ZooKeeper.Server;
 /// <summary>Answers the four-letter words by which ZooKeeper's servers are monitored, with the text that monitoring tools expect.</summary>
 internal sealed class FourLetterWords(ZooKeeperServer server, LocalTree local, ServerReport report)
 {
-    private const string TraceMask = "306";
-
     private static readonly HashSet<string> Known =
     [
         "conf", "cons", "crst", "dirs", "dump", "envi", "gtmk", "hash", "isro", "mntr", "ruok", "srst", "srvr", "stat", "stmk",
         "wchc", "wchp", "wchs",
     ];
 
+    /// <summary>Returns true if the answer needs the number of eight bytes that follows the word.</summary>
+    public bool NeedsArgument(string word) => word == "stmk" && IsAllowed(word);
+
     /// <summary>Null: the word is unknown.</summary>
-    public string? Answer(string word)
+    /// <param name="mask">The argument of "stmk".</param>
+    public string? Answer(string word, long? mask = null)
     {
         if (!Known.Contains(word))
             return null;
-        var allowed = server.Options.Words;
-        var isAllowed = allowed.Contains("*") || allowed.Contains(word) || (word == "isro" && server.Options.ReadOnlyMode);
-        if (!isAllowed)
+        if (!IsAllowed(word))
             return $"{word} is not executed because it is not in the whitelist.\n";
         switch (word)
         {
@@ -33,13 +33,26 @@ internal sealed class FourLetterWords(ZooKeeperServer server, LocalTree local, S
             case "envi":
                 return "Environment:\n" + Lines(ServerReport.Environs().Select(property => $"{property.Name}={property.Value}"));
             case "gtmk" or "stmk":
-                return TraceMask;
+                report.TraceMask = mask ?? report.TraceMask;
+                return report.TraceMask.ToString(CultureInfo.InvariantCulture);
         }
         if (server.Mode == ServingMode.None)
             return AdminCommands.NotServing + "\n";
-        lock (local.Gate)
-            return Report(word);
+        switch (word)
+        {
+            case "dirs":
+                return string.Format(CultureInfo.InvariantCulture, "datadir_size: {0}\nlogdir_size: {0}\n", report.CountDataBytes());
+            case "hash":
+                var (zxid, digest) = report.HashTree();
+                return string.Create(CultureInfo.InvariantCulture, $"{zxid:x}: {digest}\n");
+            default:
+                lock (local.Gate)
+                    return Report(word);
+        }
     }
+
+    private bool IsAllowed(string word) =>
+        server.Options.Words.Contains("*") || server.Options.Words.Contains(word) || (word == "isro" && server.Options.ReadOnlyMode);
 
     private string Report(string word)
     {
@@ -55,11 +68,7 @@ internal sealed class FourLetterWords(ZooKeeperServer server, LocalTree local, S
             case "mntr":
                 return Lines(report.Metrics().Select(metric => $"zk_{metric.Name}\t{metric.Value}"));
             case "conf":
-                var settings = report.Configuration().Select(setting => $"{setting.Name}={setting.Value}");
-                return Lines([.. settings, "membership: ", .. server.Ensemble.Lines()]);
-            case "dirs":
-                var bytes = server.DataBytes;
-                return $"datadir_size: {bytes}\nlogdir_size: {bytes}\n";
+                return report.ConfigurationText() + Lines(["membership: ", .. server.Ensemble.Lines()]);
             case "dump":
                 return Dump();
             case "wchs":

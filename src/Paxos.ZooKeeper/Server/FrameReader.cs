@@ -30,6 +30,11 @@ internal sealed class FrameReader(Stream stream, int maxBytes)
         return Encoding.ASCII.GetString(buffer, start, sizeof(int));
     }
 
+    /// <summary>Returns the number that follows the four-letter word, or null if the connection has ended.</summary>
+    public async Task<long?> ReadArgumentAsync() => await FillAsync(sizeof(int) + sizeof(long)).ConfigureAwait(false)
+        ? BinaryPrimitives.ReadInt64BigEndian(buffer.AsSpan(start + sizeof(int)))
+        : null;
+
     /// <summary>Returns the next frame, or null if the connection has ended.</summary>
     /// <exception cref="FormatException">The frame is too long.</exception>
     public async Task<byte[]?> ReadAsync()

@@ -1,18 +1,28 @@
 using System.Diagnostics;
+using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
 using Paxos.Remoting;
+using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Tree;
 
 namespace Paxos.ZooKeeper.Server;
 
-/// <summary>The figures that both the four-letter words and the admin commands report. It needs <see cref="LocalTree.Gate"/>.</summary>
+/// <summary>
+/// The figures that both the four-letter words and the admin commands report. Its members need <see cref="LocalTree.Gate"/>, except those
+/// that say otherwise.
+/// </summary>
 internal sealed class ServerReport(ZooKeeperServer server, LocalTree local)
 {
     // Clients and monitoring tools read the numbers at the beginning, and decide by them what they can use.
     public static readonly string Version = $"3.8.0-paxos, built on {RuntimeInformation.FrameworkDescription}";
 
+    private const long DefaultTraceMask = 306;
+
     private readonly long startedAt = Environment.TickCount64;
+
+    /// <summary>Selects Apache's trace messages. This server has none, and only remembers the number. Any thread may use it.</summary>
+    public long TraceMask { get; set; } = DefaultTraceMask;
 
     public string State =>
         server.Mode == ServingMode.ReadOnly ? "read-only"
@@ -25,6 +35,32 @@ internal sealed class ServerReport(ZooKeeperServer server, LocalTree local)
     public int Nodes => (local.Tree?.Tree.Count ?? 0) + 1;
 
     public int Outstanding => local.Connections.Values.Sum(connection => connection.Waiting);
+
+    /// <summary>Returns the size of all files of this node. Do not hold the gate, because the log would wait for the disk.</summary>
+    public long CountDataBytes() => server.DataDirectory is { Exists: true } directory
+        ? directory.EnumerateFiles("*", new EnumerationOptions { RecurseSubdirectories = true }).Sum(file => file.Exists ? file.Length : 0)
+        : 0;
+
+    /// <summary>
+    /// Returns a hash of all znodes. It is the same on all servers with the same zxid. Do not hold the gate, because this reads the whole
+    /// tree.
+    /// </summary>
+    public (long Zxid, long Digest) HashTree()
+    {
+        long zxid, digest = 0;
+        IEnumerable<ZNode> nodes;
+        lock (local.Gate)
+            (zxid, nodes) = (local.Zxid, local.Tree!.Tree.Freeze());
+        var encoded = new RecordWriter();
+        foreach (var node in nodes)
+        {
+            encoded.Clear();
+            node.Write(encoded);
+            // A sum, because the order of the nodes differs between servers.
+            digest = unchecked(digest + (long)XxHash3.HashToUInt64(encoded.Written.Span));
+        }
+        return (zxid, digest);
+    }
 
     /// <summary>The environment of this process, with the names that Java's properties have.</summary>
     public static IEnumerable<(string Name, string Value)> Environs()
@@ -50,6 +86,9 @@ internal sealed class ServerReport(ZooKeeperServer server, LocalTree local)
         yield return ("maxSessionTimeout", JsonValue.Create(20 * tickMs));
         yield return ("serverId", JsonValue.Create(server.Ensemble.Number));
     }
+
+    /// <summary>The settings as lines of zoo.cfg.</summary>
+    public string ConfigurationText() => string.Concat(Configuration().Select(setting => $"{setting.Name}={setting.Value}\n"));
 
     /// <summary>The metrics of "mntr", without the "zk_" before the names.</summary>
     public IEnumerable<(string Name, JsonValue Value)> Metrics()

@@ -47,11 +47,6 @@ internal sealed class ZooKeeperServer
     /// <summary>Null: the node is simulated.</summary>
     public DirectoryInfo? DataDirectory { get; init; }
 
-    /// <summary>The size of the journal, the snapshots and the other files of this node.</summary>
-    public long DataBytes => DataDirectory is { Exists: true }
-        ? DataDirectory.EnumerateFiles("*", new EnumerationOptions { RecurseSubdirectories = true }).Sum(file => file.Exists ? file.Length : 0)
-        : 0;
-
     public Ensemble Ensemble { get; }
 
     public TimeProvider Time { get; }

@@ -23,6 +23,9 @@ internal enum CommandKind : byte
 /// <param name="CleanEveryMs">The interval at which containers and TTL nodes are deleted.</param>
 internal sealed record TreeSettings(uint TickMs = 2000, uint CleanEveryMs = 60_000);
 
+/// <summary>The last zxid in a snapshot, and when this node has written or read the snapshot.</summary>
+internal sealed record SnapshotMark(long Zxid, DateTimeOffset At);
+
 /// <summary>The state machine of ZooKeeper: the tree and the sessions. Every node has a copy.</summary>
 internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>
 {
@@ -68,6 +71,9 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
 
     /// <summary>The last zxid that was used.</summary>
     public long Zxid { get; private set; } = FirstZxid;
+
+    /// <summary>Only for monitoring, so it is not replicated. A backup counts too. Null: there was none.</summary>
+    public SnapshotMark? LastSnapshot { get; private set; }
 
     public IReadOnlyCollection<SessionState> Sessions => sessions.Values;
 
@@ -119,7 +125,7 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
             result.Clear();
             SkipZxids(context);
             local.OnCommand(command.Length);
-            var reader = new RecordReader(command.Span);
+            var reader = RecordReader.Sharing(command);
             switch ((CommandKind)reader.Take(1)[0])
             {
                 case CommandKind.OpenSession:
@@ -257,7 +263,7 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
             result.Clear();
             events.Clear();
             if (sessions.ContainsKey(batch.Session))
-                error = Writer.Execute((RequestType)request.Type, request.Body, now, result, events);
+                error = Writer.Execute((RequestType)request.Type, request.Body.Span, now, result, events);
             var isEnd = error == ErrorCode.Ok && (RequestType)request.Type == RequestType.CloseSession;
             if (isEnd)
                 End(batch.Session, now);
@@ -340,7 +346,10 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
 
     public override Action<Stream> Freeze()
     {
-        var nodes = tree.Freeze();
+        IEnumerable<ZNode> nodes;
+        // The command "hash" freezes the tree on another thread.
+        lock (local.Gate)
+            nodes = tree.Freeze();
         var state = new TreeState(tree.Count, Zxid, nextCheckMs, Writer.Ensemble, [.. sessions.Values]);
         var batches = new LastBatches([.. sessions.Keys.Select(id => lastBatches[id])]);
         var (imported, importState) = (import?.Tree.Freeze() ?? [], import?.Freeze());
@@ -355,6 +364,7 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
             WriteFrame(stream, frame);
             WriteNodes(stream, nodes, frame);
             WriteNodes(stream, imported, frame);
+            LastSnapshot = new SnapshotMark(state.Zxid, DateTimeOffset.UtcNow);
         };
     }
 
@@ -411,6 +421,7 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
             {
                 throw new InvalidDataException($"The snapshot does not contain a valid tree: {e.Message}", e);
             }
+            LastSnapshot = new SnapshotMark(Zxid, DateTimeOffset.UtcNow);
             local.OnRestored();
         }
     }
