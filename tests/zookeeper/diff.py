@@ -7,8 +7,8 @@
 The replies (error, value, stat), the watch events and the end of each connection are compared in order. Zxids and session ids may differ,
 but there must be a one-to-one map that keeps their order. Times may differ, but each zxid has one time. Children may have any order.
 
-Both services must be fresh, or have run the same histories. They need the same tickTime, the password "test" for the super user, and must
-not delete containers during the run. The exit code is 0 if there is no difference.
+Both services must be fresh, or have run the same histories. compare.sh starts them with the settings that they need. The exit code is 0 if
+there is no difference, and if each operation and error code was compared at least once for every 10,000 operations.
 """
 import argparse
 import bisect
@@ -19,10 +19,11 @@ import signal
 import sys
 import time
 
-from wire import Conn, Owner, Silent, Time, Zxid, digest
+from wire import OPS, Conn, Owner, Silent, Time, Zxid, digest, sasl_response
 
 OPEN, READ, NONE = [[31, 'world', 'anyone']], [[1, 'world', 'anyone']], [[0, 'world', 'anyone']]
 USERS = {'ann': 'a1', 'bob': 'b2'}
+SASL_USER = ['jaasuser', 'jaas_password']
 ACLS = [OPEN] * 12 + [
     READ,
     NONE,
@@ -31,6 +32,7 @@ ACLS = [OPEN] * 12 + [
     [[31, 'auth', '']],
     [[31, 'digest', digest('ann', 'a1')]],
     [[1, 'digest', digest('bob', 'b2')], [16, 'digest', digest('ann', 'a1')]],
+    [[31, 'sasl', 'jaasuser']],
     [[31, 'ip', '127.0.0.1']],
     [[31, 'ip', '127.0.0.0/8']],
     [[31, 'ip', '10.1.2.3']],
@@ -49,6 +51,9 @@ ACLS = [OPEN] * 12 + [
     [[64, 'world', 'anyone']],
     [[31, 'digest', 'super:D/InIHSb7yEEbrWz8b9l71RjZJU=']],
 ]
+# A single server of Apache's with a quorum cannot answer -13, -14 and -119. No reply has -112 or -118, because the connection ends instead.
+ERRORS = [-2, -5, -6, -8, -101, -102, -103, -108, -110, -111, -114, -115, -121, -123, -125]
+LIMITED = '/limited'  # the part of each history's tree with hard quotas
 NEAR_LIMIT = [1048000, 1048540, 1048576, 1100000]  # bytes, near the largest request that a server accepts
 BAD = [
     'a',
@@ -169,8 +174,16 @@ class Round:
             kind = p[0] if p[0] != 'reply' else p[1]
             self.counts[kind, p[2] if p[0] == 'reply' else p[1] if p[0] == 'event' else 0] += 1
             if kind in ('multi', 'multiRead') and isinstance(p[3], list):
-                self.counts[kind, tuple(r[1] for r in p[3] if r[0] != 'end' and r[1])[:1]] += 1
+                self.counts.update((f'part of {kind}', part[1]) for part in p[3] if part[0] != 'end')
         return x
+
+    def compare_and_forget_if_closed(self, name):
+        seen = self.compare(name)
+        if not self.conns[0][name].open:
+            for conns in self.conns:
+                del conns[name]
+            self.fence(True)
+        return seen
 
     def fence(self, unordered=False):
         """Waits until all changes have reached every session."""
@@ -234,11 +247,12 @@ class Round:
                 c.send(ops, self.at)
             for c in (a[name], b[name]):
                 c.answers()
-            x = self.compare(name)
-            if not a[name].open:
-                del a[name], b[name]
-                self.fence(True)
-            return x
+            return self.compare_and_forget_if_closed(name)
+        elif kind == 'sasl':
+            self.fence()
+            for c in (a[name], b[name]):
+                authenticate(c, *rest)
+            self.compare_and_forget_if_closed(name)
         elif kind == 'close':
             self.fence()
             for c in (a[name], b[name]):
@@ -266,7 +280,7 @@ class Round:
                 c.xid = o.xid
             a[name], b[name] = pair
             for c, o in zip(pair, old):
-                c.send([self.barrier(), ['setWatches2', o.zxid, *lists]], self.at)
+                c.send([self.barrier(), ['setWatches' if len(lists) == 3 else 'setWatches2', o.zxid, *lists]], self.at)
             for c in pair:
                 c.answers()
             self.compare(name, True)
@@ -331,6 +345,24 @@ class Round:
             admin.until_closed()
 
 
+def authenticate(c, user, password):
+    """Uses SASL. The tokens are random, so they are checked here and removed from `seen`."""
+
+    def exchange(token):
+        c.send([['sasl', token]])
+        c.answers()
+        if c.seen[-1][:3] != ['reply', 'sasl', 0]:
+            c.until_closed()
+            return None
+        return c.seen[-1].pop()
+
+    c.has_used_sasl = True
+    if challenge := exchange(''):
+        response, proof = sasl_response(challenge, user, password)
+        if exchange(response) != (proof if [user, password] == SASL_USER else None):
+            c.broken.append(f'SASL with {user} and {password}: {c.seen}')
+
+
 def show(x):
     return repr(x)[:1500]
 
@@ -340,6 +372,7 @@ class Maker:
 
     def __init__(self, r, round_, expire):
         self.r, self.round, self.known, self.expire, self.away, self.quotas, self.modes = r, round_, ['~'], expire, set(), [], {}
+        self.has_hard_quota = False
 
     def path(self, new=False):
         r = self.r
@@ -447,8 +480,8 @@ class Maker:
             return ['removeWatches', self.path(), r.choice([1, 2, 3, 4, 5] if args.odd else [1, 2, 3])]
         if x < 0.94:
             path = self.path()
-            # Apache looks at every connection's watches, also at recursive ones above the path.
-            is_shared = any(
+            # Apache looks at every connection's watches, also at recursive ones above the path. It fails if the path has no root.
+            is_shared = path == 'a' or any(
                 (other != session and watched == path) or (mode == 1 and path.startswith(watched))
                 for (other, watched), mode in self.modes.items()
             )
@@ -457,8 +490,10 @@ class Maker:
             return ['getAllChildrenNumber', self.path()]
         if x < 0.97:
             return ['getEphemerals', self.path() if r.random() < 0.8 else '/']
-        if x < 0.98:
+        if x < 0.978:
             return ['whoAmI']
+        if x < 0.98:
+            return ['reconfig', 'server.9=127.0.0.1:1:2:observer', None, None]
         if x < 0.99:
             return ['sync', self.path()]
         return ['ping']
@@ -480,10 +515,10 @@ class Maker:
                     'back',
                     name,
                     30000,
-                    r.random() < 0.1,
+                    r.random() < 0.2,
                     [
                         [p for p in {self.path(): 0 for _ in range(r.choice([0, 0, 1, 2, 3]))} if self.watch(name, p, mode)]
-                        for mode in ('once', 'once', 'once', 0, 1)
+                        for mode in ('once', 'once', 'once', 0, 1)[: r.choice([3, 5, 5])]
                     ],
                 ]
             name = r.choice([n for n in '1234' if n not in self.away] or ['5'])
@@ -516,8 +551,6 @@ class Maker:
                 ],
             ]
         if x < 0.0255:
-            return ['ops', name, [['unknown']]]
-        if x < 0.026:
             return ['ops', name, [['setData', r.choice(self.known[1:] or ['~/a']), r.choice(NEAR_LIMIT), -1]]]
         if x < 0.028 and not self.round.spread:
             forget()
@@ -526,7 +559,7 @@ class Maker:
             parts = r.choice(self.known).split('/')
             top = '^' + ''.join('/' + p for p in parts[1:])
             self.quotas.append(top + '/zookeeper_stats')
-            limits = r.choice(['count=3,bytes=-1', 'count=-1,bytes=10', 'count=2,bytes=20=;byteHardLimit=30;countHardLimit=4'])
+            limits = r.choice(['count=3,bytes=-1', 'count=-1,bytes=10', 'count=2,bytes=20=;byteHardLimit=-1;countHardLimit=-1'])
             return [
                 'ops',
                 name,
@@ -536,8 +569,29 @@ class Maker:
                     ['create', top + '/zookeeper_stats', 'count=0,bytes=0', OPEN, 0],
                 ],
             ]
+        if x < 0.032:
+            return ['ops', name, [['unknown']]]
+        if x < 0.035 and not here[name].has_used_sasl:
+            return ['sasl', name, *r.choice([SASL_USER] * 4 + [['jaasuser', 'wrong'], ['nobody', 'x']])]
+        if x < 0.06:
+            return ['ops', name, self.under_hard_quota()]
         ops = [self.op(name) for _ in range(1 if r.random() < 0.5 else r.randint(2, 8))]
         return ['ops', name, ops[: 1 + next((i for i, op in enumerate(ops) if self.is_last(op)), len(ops))]]
+
+    def under_hard_quota(self):
+        """Returns a single write, because Apache checks a quota without the writes that are still under way."""
+        r = self.r
+        if not self.has_hard_quota:
+            self.has_hard_quota = True
+            return [
+                ['create', '~' + LIMITED, '', OPEN, 0],
+                ['create', '^', '', OPEN, 0],
+                ['create', '^' + LIMITED, '', OPEN, 0],
+                ['create', f'^{LIMITED}/zookeeper_limits', 'count=-1,bytes=-1=;byteHardLimit=25;countHardLimit=3', OPEN, 0],
+                ['create', f'^{LIMITED}/zookeeper_stats', 'count=0,bytes=0', OPEN, 0],
+            ]
+        path, data = f'~{LIMITED}/{r.choice("abc")}', r.choice([None, 1, 10, 20, 30])
+        return [r.choice([['create', path, data, OPEN, 0]] * 3 + [['setData', path, data, self.version()]] * 2 + [['delete', path, -1]])]
 
     def is_last(self, op):
         """Returns true if Apache's server may treat the next request wrongly when it does not wait for the answer to this one.
@@ -563,7 +617,7 @@ class Maker:
                 else []
             )
             for p in made:
-                if isinstance(p, str) and p.startswith(self.round.root + '/'):
+                if isinstance(p, str) and p.startswith(self.round.root + '/') and LIMITED not in p:
                     self.known.append('~' + p[len(self.round.root) :])
         if len(self.known) > 80:
             self.known = ['~'] + self.known[-50:]
@@ -614,6 +668,13 @@ def shrink(targets, steps, seconds):
     return steps, replay(targets, steps)
 
 
+def too_rare(table, minimum):
+    """Returns the operations and error codes that were not compared often enough. A check occurs only as a part of a multi."""
+    times = {name: sum(table[name].values()) for name in OPS if name != 'check'}
+    times.update({error: sum(row.get(error, 0) for row in table.values()) for error in ERRORS})
+    return {what: n for what, n in times.items() if n < minimum}
+
+
 def main():
     targets = [args.a.split(','), args.b.split(',')]
     if args.replay:
@@ -630,7 +691,7 @@ def main():
         lambda: sum(
             n
             for (k, e), n in counts.items()
-            if k not in ('event', 'connect', 'expired', 'closed', 'ping', 'sync', 'fence') and not isinstance(e, tuple)
+            if k in OPS and k not in ('ping', 'sync')
         )
         - counts['fence', 0]
     )
@@ -667,7 +728,10 @@ def main():
         print(f'  {k:22}' + '  '.join(f'{e if e != 0 else "ok"}: {n}' for e, n in sorted(table[k].items(), key=lambda x: -x[1])))
     events, seconds = sum(table['event'].values()), time.time() - started
     print(f'{done()} operations and {events} events in {number} histories, {seconds:.0f} s: {found} differences')
-    return 1 if found else 0
+    rare = too_rare(table, args.ops // 10000)
+    if rare:
+        print(f'Compared fewer than {args.ops // 10000} times: {rare}')
+    return 1 if found or rare else 0
 
 
 if __name__ == '__main__':

@@ -8,6 +8,7 @@
 # BASE (default 13180): ports are BASE+I for clients, BASE+100+I between nodes, and BASE+200+I for HTTP.
 # DISK (such as 64m): the size of a disk of its own for each node, which needs root.
 # CLEAN (60s): how often containers and TTL nodes are deleted. PAXOS: the program. EXTRA: more settings below paxos.zookeeper.
+# RECONFIG (true) and ENFORCE_QUOTA (false): these settings.
 set -euo pipefail
 BASE=${BASE:-13180} CLEAN=${CLEAN:-60s}
 here=$(cd "$(dirname "$0")" && pwd)
@@ -61,7 +62,8 @@ paxos.zookeeper {
   max-connections-per-address = 0
   four-letter-words = ["*"]
   clean-every = $CLEAN
-  reconfig = on
+  reconfig = ${RECONFIG:-true}
+  enforce-quota = ${ENFORCE_QUOTA:-false}
   # The users of kazoo's tests.
   sasl-users = ["super:super_secret", "jaasuser:jaas_password"]
   read-only-mode = on
@@ -104,5 +106,5 @@ case "${1:-}" in
     export ZK ZK_KILL ZK_CONT ZK_FILL ZK_FREE BASE
     "$@"
     ;;
-  *) sed -n '2,9p' "$0"; exit 2 ;;
+  *) sed -n '2,11p' "$0"; exit 2 ;;
 esac

@@ -5,7 +5,7 @@
 #   reference.sh kill I | cont I  kill -9 of server I | starts it again with its data
 #   reference.sh with N COMMAND…  starts, runs COMMAND with $ZK = HOST:PORT,... and stops
 # BASE (default 12180): ports are BASE+I for clients, BASE+100+I and +200+I between servers, and +300+I for the admin server.
-# CLEAN_MS (60000): how often containers and TTL nodes are deleted.
+# CLEAN_MS (60000): how often containers and TTL nodes are deleted. RECONFIG (true) and ENFORCE_QUOTA (false): these settings.
 set -euo pipefail
 BASE=${BASE:-12180} CLEAN_MS=${CLEAN_MS:-60000}
 here=$(cd "$(dirname "$0")" && pwd)
@@ -29,7 +29,7 @@ clientPort=$((BASE + i))
 clientPortAddress=127.0.0.1
 maxClientCnxns=0
 4lw.commands.whitelist=*
-reconfigEnabled=true
+reconfigEnabled=${RECONFIG:-true}
 admin.serverAddress=127.0.0.1
 admin.serverPort=$((BASE + 300 + i))
 CONF
@@ -45,6 +45,7 @@ launch() { # The password of the user "super" is "test".
     -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
     -Dzookeeper.extendedTypesEnabled=true \
     -Dzookeeper.DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU= \
+    -Dzookeeper.enforceQuota="${ENFORCE_QUOTA:-false}" \
     -Dreadonlymode.enabled=true \
     -Djava.security.auth.login.config="$dir/jaas.conf" \
     -Dzookeeper.authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider \

@@ -1,6 +1,7 @@
 """ZooKeeper's client protocol as bytes. Unlike a client library, it can send any request and shows every frame of the answer."""
 import base64
 import hashlib
+import re
 import socket
 import struct
 
@@ -126,6 +127,20 @@ def digest(user, password):
     return user + ':' + base64.b64encode(hashlib.sha1(f'{user}:{password}'.encode()).digest()).decode()
 
 
+def sasl_response(challenge, user, password):
+    """Returns the answer to a challenge of DIGEST-MD5 (RFC 2831), and the reply by which the server proves that it knows the password."""
+    realm, nonce = (re.search(f'{field}="([^"]*)"', challenge)[1] for field in ('realm', 'nonce'))
+    uri = f'zookeeper/{realm}'
+    secret = hashlib.md5(hashlib.md5(f'{user}:{realm}:{password}'.encode()).digest() + f':{nonce}:own'.encode()).hexdigest()
+
+    def proof(method):
+        request = hashlib.md5(f'{method}:{uri}'.encode()).hexdigest()
+        return hashlib.md5(f'{secret}:{nonce}:00000001:own:auth:{request}'.encode()).hexdigest()
+
+    fields = f'username="{user}",realm="{realm}",nonce="{nonce}",nc=00000001,cnonce="own",digest-uri="{uri}",qop=auth'
+    return f'{fields},response={proof("AUTHENTICATE")}', f'rspauth={proof("")}'
+
+
 def multi(ops):
     out = b''
     for op in ops:
@@ -163,6 +178,8 @@ OPS = {
     'addWatch': (106, _version, lambda r: r.int() if r.rest() else None),
     'whoAmI': (107, lambda: b'', lambda r: sorted(r.vector(lambda: [r.text(), r.text()]))),
     'auth': (100, lambda scheme, secret: i32(0) + buffer(scheme) + buffer(secret), None),
+    'sasl': (102, buffer, In.text),
+    'reconfig': (16, lambda *change: b''.join(map(buffer, change)) + i64(-1), lambda r: [r.buffer(), r.stat()]),
     'setWatches': (101, lambda z, *lists: i64(z) + b''.join(vector(v, buffer) for v in lists), None),
     'setWatches2': (105, lambda z, *lists: i64(z) + b''.join(vector(v, buffer) for v in lists), None),
     'ping': (11, lambda: b'', None),
@@ -180,7 +197,7 @@ def encode(op, at):
         args = [[[o[0], at(o[1]), *o[2:]] for o in args[0]]]
     elif name.startswith('setWatches'):
         args = [args[0]] + [[at(p) for p in v] for v in args[1:]]
-    elif args and name != 'auth':
+    elif args and name not in ('auth', 'sasl', 'reconfig'):
         args = [at(args[0])] + args[1:]
     code, body, _ = OPS[name]
     return code, body(*args)
@@ -223,7 +240,7 @@ class Conn:
         self.sock = socket.create_connection((host, int(port)), patience)
         self.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.sock.settimeout(patience)
-        self.address = address
+        self.address, self.has_used_sasl = address, False
         self.data, self.xid, self.pending, self.seen, self.open, self.zxid, self.broken = b'', 0, [], [], True, last, []
         self.frame(i32(0) + i64(last) + i32(timeout) + i64(sid) + buffer(password) + flag(read_only))
         hello = self.receive()
