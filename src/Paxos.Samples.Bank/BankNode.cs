@@ -103,7 +103,7 @@ internal sealed class BankNode(IReplicatedMachine<Transfer, long> bank)
 
     private static Config Settings(string id, string directory, IReadOnlyList<int> ports) => ConfigurationFactory.ParseString($$"""
         akka {
-          # Akka.Remote logs a warning for each attempt to reach a node that is down.
+          # Warnings about a node that is down would mix with the sample's own lines.
           loglevel = ERROR
           stdout-loglevel = ERROR
           actor.provider = remote

@@ -21,8 +21,8 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     private bool ContinuesInline { get; init; }
 
     /// <summary>
-    /// Returns a copy whose callers continue inside the actor that completes their command, so no other thread must wake up. The log waits
-    /// for them meanwhile.
+    /// Returns a copy that runs the code after an <c>await</c> on the log's own thread. This saves a thread switch. That code must be short,
+    /// because the log waits for it.
     /// </summary>
     public LogCalls WithInlineContinuations() => new(group, settings, clock) { ContinuesInline = true };
 
