@@ -51,7 +51,7 @@ ACLS = [OPEN] * 12 + [
     [[64, 'world', 'anyone']],
     [[31, 'digest', 'super:D/InIHSb7yEEbrWz8b9l71RjZJU=']],
 ]
-# A single server of Apache's with a quorum cannot answer -13, -14 and -119. No reply has -112 or -118, because the connection ends instead.
+# README.md lists the error codes that are not compared.
 ERRORS = [-2, -5, -6, -8, -101, -102, -103, -108, -110, -111, -114, -115, -121, -123, -125]
 LIMITED = '/limited'  # the part of each history's tree with hard quotas
 NEAR_LIMIT = [1048000, 1048540, 1048576, 1100000]  # bytes, near the largest request that a server accepts
@@ -579,7 +579,7 @@ class Maker:
         return ['ops', name, ops[: 1 + next((i for i, op in enumerate(ops) if self.is_last(op)), len(ops))]]
 
     def under_hard_quota(self):
-        """Returns a single write, because Apache checks a quota without the writes that are still under way."""
+        """The first call creates the hard quota. Later calls return one write, because Apache's check ignores writes in progress."""
         r = self.r
         if not self.has_hard_quota:
             self.has_hard_quota = True

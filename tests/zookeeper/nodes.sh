@@ -8,7 +8,7 @@
 # BASE (default 13180): ports are BASE+I for clients, BASE+100+I between nodes, and BASE+200+I for HTTP.
 # DISK (such as 64m): the size of a disk of its own for each node, which needs root.
 # CLEAN (60s): how often containers and TTL nodes are deleted. PAXOS: the program. EXTRA: more settings below paxos.zookeeper.
-# RECONFIG (true) and ENFORCE_QUOTA (false): these settings.
+# RECONFIG (true): allows reconfig. ENFORCE_QUOTA (false): refuses writes that exceed a hard quota.
 set -euo pipefail
 BASE=${BASE:-13180} CLEAN=${CLEAN:-60s}
 here=$(cd "$(dirname "$0")" && pwd)

@@ -5,7 +5,8 @@
 #   reference.sh kill I | cont I  kill -9 of server I | starts it again with its data
 #   reference.sh with N COMMAND…  starts, runs COMMAND with $ZK = HOST:PORT,... and stops
 # BASE (default 12180): ports are BASE+I for clients, BASE+100+I and +200+I between servers, and +300+I for the admin server.
-# CLEAN_MS (60000): how often containers and TTL nodes are deleted. RECONFIG (true) and ENFORCE_QUOTA (false): these settings.
+# CLEAN_MS (60000): how often containers and TTL nodes are deleted.
+# RECONFIG (true): allows reconfig. ENFORCE_QUOTA (false): refuses writes that exceed a hard quota.
 set -euo pipefail
 BASE=${BASE:-12180} CLEAN_MS=${CLEAN_MS:-60000}
 here=$(cd "$(dirname "$0")" && pwd)
@@ -109,5 +110,5 @@ case "${1:-}" in
     export ZK ZK_KILL ZK_CONT BASE
     "$@"
     ;;
-  *) sed -n '2,8p' "$0"; exit 2 ;;
+  *) sed -n '2,9p' "$0"; exit 2 ;;
 esac

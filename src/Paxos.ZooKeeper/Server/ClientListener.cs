@@ -206,7 +206,7 @@ internal sealed class ClientListener : IAsyncDisposable
             return null;
         }
         var mask = Server.Words.NeedsArgument(word) ? await reader.ReadArgumentAsync().ConfigureAwait(false) : null;
-        // Some answers take long, and other clients must not wait for this thread.
+        // "dirs" and "hash" can be slow, so the thread pool makes the answer. Other clients need this thread.
         if (await Task.Run(() => Server.Words.Answer(word, mask)).ConfigureAwait(false) is { } answer)
             await client.Stream.WriteAsync(Encoding.UTF8.GetBytes(answer)).ConfigureAwait(false);
         return null;

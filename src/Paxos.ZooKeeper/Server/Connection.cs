@@ -172,7 +172,7 @@ internal sealed class Connection
     public void Reply(in ClientRequest request, long zxid, ErrorCode error, ReadOnlySpan<byte> record)
     {
         var start = Begin(request.Xid, zxid, error);
-        // Java's client reads a token also from a failed reply of SASL.
+        // The Java client reads a token from every SASL reply, even after an error.
         if (error == ErrorCode.Ok || request.Type == RequestType.Sasl)
             outgoing.WriteRaw(record);
         End(start, isReply: true);

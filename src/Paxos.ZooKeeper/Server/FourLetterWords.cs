@@ -18,7 +18,7 @@ internal sealed class FourLetterWords(ZooKeeperServer server, LocalTree local, S
 
     /// <summary>Null: the word is unknown.</summary>
     /// <param name="mask">The argument of "stmk".</param>
-    public string? Answer(string word, long? mask = null)
+    public string? Answer(string word, long? mask)
     {
         if (!Known.Contains(word))
             return null;
@@ -33,7 +33,8 @@ internal sealed class FourLetterWords(ZooKeeperServer server, LocalTree local, S
             case "envi":
                 return "Environment:\n" + Lines(ServerReport.Environs().Select(property => $"{property.Name}={property.Value}"));
             case "gtmk" or "stmk":
-                report.TraceMask = mask ?? report.TraceMask;
+                if (mask is { } given)
+                    report.TraceMask = given;
                 return report.TraceMask.ToString(CultureInfo.InvariantCulture);
         }
         if (server.Mode == ServingMode.None)

@@ -72,7 +72,7 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
     /// <summary>The last zxid that was used.</summary>
     public long Zxid { get; private set; } = FirstZxid;
 
-    /// <summary>Only for monitoring, so it is not replicated. A backup counts too. Null: there was none.</summary>
+    /// <summary>The last snapshot or backup that this node wrote or read, or null. Only monitoring uses it, so it is not replicated.</summary>
     public SnapshotMark? LastSnapshot { get; private set; }
 
     public IReadOnlyCollection<SessionState> Sessions => sessions.Values;
