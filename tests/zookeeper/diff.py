@@ -247,6 +247,9 @@ class Round:
                 c.send(ops, self.at)
             for c in (a[name], b[name]):
                 c.answers()
+                # The server closes the connection after these errors. Until then, Apache's server may serve further requests.
+                if c.seen[-1][:3] in (['reply', 'unknown', -6], ['reply', 'auth', -115]):
+                    c.until_closed()
             return self.compare_and_forget_if_closed(name)
         elif kind == 'sasl':
             self.fence()

@@ -156,6 +156,9 @@ internal sealed class Connection
 
     public void Send(TreeEventType type, string path)
     {
+        // No event follows the last reply.
+        if (closesAfterReplies)
+            return;
         if (outgoing.Length > MaxUnsentEventBytes)
         {
             // Only the link, because the caller is still going through the watches. The rest follows when the next read or write fails.
