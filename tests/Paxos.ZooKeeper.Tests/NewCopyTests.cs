@@ -102,23 +102,47 @@ public sealed class NewCopyTests
         Assert.InRange(machine.WaitingBytes, 1, 600 * 1024);
     }
 
+    [Fact]
+    public void No_event_follows_the_reply_after_which_the_connection_is_closed()
+    {
+        var link = new Link { Waiting = [] };
+        var connection = Connect(link);
+        connection.Receive([new ClientRequest(1, (RequestType)99, [], ArrivedAtMs: 0)]);
+        connection.Send(TreeEventType.Created, "/n");
+        Assert.Single(link.Waiting)();
+        // The length and the header of the reply.
+        Assert.Equal(4 + 16, link.SentBytes);
+    }
+
     private NodeStatus Status()
     {
         var group = new GroupStatus(ZooKeeperSetup.Name, hearsOthers, [], []) { Leader = hearsOthers ? new NodeId("b") : null };
         return new NodeStatus("", new NodeId("a"), null, NodeState.Running, null, [group], []);
     }
 
-    private Connection Connect() => new(server, local, new Link(), new SessionResult(1, 1, TimeoutMs, [], 0), isReadOnly: false);
+    private Connection Connect(Link? link = null) =>
+        new(server, local, link ?? new Link(), new SessionResult(1, 1, TimeoutMs, [], 0), isReadOnly: false);
 
     private sealed class Link : IClientLink
     {
         public IPEndPoint Address { get; } = new(IPAddress.Loopback, 40000);
 
+        /// <summary>Work that the test runs later. Null: work runs at once.</summary>
+        public List<Action>? Waiting { get; init; }
+
+        public int SentBytes { get; private set; }
+
         public Task<bool> ReadAllAsync(List<ClientRequest> requests) => Task.FromResult(false);
 
-        public Task SendAsync(ReadOnlyMemory<byte> frames) => Task.CompletedTask;
+        public Task SendAsync(ReadOnlyMemory<byte> frames) => Task.FromResult(SentBytes += frames.Length);
 
-        public void Start(Func<Task> work) => _ = work();
+        public void Start(Func<Task> work)
+        {
+            if (Waiting is null)
+                _ = work();
+            else
+                Waiting.Add(() => work());
+        }
 
         public void Close()
         {
