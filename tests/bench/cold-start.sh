@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Kills and restarts a whole cluster. Measures the time until a write is acknowledged, and the processor time of a node until then. Compares
 # both journals of our cluster, and etcd.
-# usage: cold-start.sh [ROUNDS=7] [WRITES=20000]    WRITES: the number of writes before the first restart
+# usage: [OTHER=PROGRAM] cold-start.sh [ROUNDS=7] [WRITES=20000]
+#   WRITES: the number of writes before the first restart; OTHER: another build of paxos, which is measured too
 . "$(dirname "$0")/cluster.sh"
 . "$here/peers/etcd.sh"
 rounds=$(number "${1:-7}" ROUNDS)
@@ -16,6 +17,14 @@ fill_ours() { bench --clients 16 --total "$writes" >&2; }
 launch_ours-sql() { local options=(--config "$root/tests/faults/sql-journal.conf"); launch_ours; }
 wait_ours-sql() { wait_ours; }
 first_ours-sql() { first_ours; }
+launch_other() {
+  local paxos=("$OTHER") work=$work/other
+  mkdir -p "$work"
+  launch_ours
+}
+wait_other() { wait_ours; }
+fill_other() { local paxos=("$OTHER"); fill_ours; }
+first_other() { first_ours; }
 first_ours() {
   python3 "$here/first_write.py" PUT x "$(http a)/v1/registers/first" "$(http b)/v1/registers/first" "$(http c)/v1/registers/first"
 }
@@ -38,6 +47,7 @@ kill_all() { local id; for id in "${!pids[@]}"; do kill_hard "$id"; done; }
 median() { printf '%s\n' "$@" | sort -n | sed -n "$((($# + 1) / 2))p"; }
 
 systems=(ours ours-sql)
+[[ -z ${OTHER:-} ]] || systems+=(other)
 ! have_etcd || systems+=(etcd)
 for system in "${systems[@]}"; do
   [[ $system != ours-sql ]] || continue # it uses the data of `ours`
