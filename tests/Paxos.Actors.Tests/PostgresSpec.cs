@@ -70,12 +70,18 @@ public sealed class PostgresSpec
     public async Task A_node_stops_if_its_database_is_replaced_by_an_older_copy()
     {
         await using var cluster = await Cluster.LedAsync(Cluster.OnPostgres);
-        for (var i = 0; i < 10; i++)
-            await cluster["a"].DecideAsync($"number/{i}", $"{i}");
         var schema = cluster.SchemaOf("c");
+        PostgresSchemas.Run($"CREATE TABLE {schema}.copied AS SELECT max(ordering) AS last FROM {schema}.journal");
+        // The node counts only confirmed writes, so it may not notice the loss of just a few records.
+        for (var i = 0; i < 20; i++)
+            await cluster["c"].DecideAsync($"number/{i}", $"{i}");
+        // The node may still be writing. Without the lock, a new record could keep its high number, which no older copy has.
         PostgresSchemas.Run($"""
-            DELETE FROM {schema}.journal WHERE ordering > (SELECT max(ordering) - 5 FROM {schema}.journal);
+            BEGIN;
+            LOCK TABLE {schema}.journal;
+            DELETE FROM {schema}.journal WHERE ordering > (SELECT last FROM {schema}.copied);
             SELECT setval(pg_get_serial_sequence('{schema}.journal', 'ordering'), (SELECT max(ordering) FROM {schema}.journal));
+            COMMIT;
             SELECT pg_terminate_backend(pid) FROM pg_locks WHERE locktype = 'advisory' AND objid = '{schema}'::regnamespace::oid
             """);
         await Eventually.HoldsAsync(() => cluster["c"].Status.State == NodeState.Failed, () => cluster["c"].Status.ToString());
