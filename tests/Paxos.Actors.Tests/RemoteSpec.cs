@@ -170,7 +170,7 @@ public sealed class RemoteSpec
     {
         var directory = Directory.CreateTempSubdirectory("paxos-remote-");
         var ports = FreePorts.Take(1);
-        // Stands for a Debian machine's own name. It resolves to loopback on every machine, and only "localhost" gets no warning.
+        // LocalHost stands for a Debian machine's own name. It resolves to loopback, and the check exempts only the lower-case spelling.
         var host = ConfigurationFactory.ParseString("""
             akka.remote.dot-netty.tcp { hostname = LocalHost, public-hostname = "127.0.0.1" }
             paxos.insecure = [nodes]

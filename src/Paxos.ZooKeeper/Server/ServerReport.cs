@@ -21,7 +21,7 @@ internal sealed class ServerReport(ZooKeeperServer server, LocalTree local)
 
     private readonly long startedAt = Environment.TickCount64;
 
-    /// <summary>Selects Apache's trace messages. This server has none, and only remembers the number. Any thread may use it.</summary>
+    /// <summary>The number that stmk sets and gtmk returns. This server writes no traces. Any thread may use the property.</summary>
     public long TraceMask { get; set; } = DefaultTraceMask;
 
     public string State =>
@@ -56,7 +56,7 @@ internal sealed class ServerReport(ZooKeeperServer server, LocalTree local)
         {
             encoded.Clear();
             node.Write(encoded);
-            // A sum, because the order of the nodes differs between servers.
+            // The hashes are added, because each server may list the znodes in another order.
             digest = unchecked(digest + (long)XxHash3.HashToUInt64(encoded.Written.Span));
         }
         return (zxid, digest);

@@ -16,7 +16,7 @@ internal sealed class WriteProcessor(Connection connection, ZooKeeperServer serv
     // The type and the length of a request in a batch.
     private const int LoggedHeaderBytes = 2 * sizeof(int);
 
-    // Batches of one connection that can be on their way through the log. With several, more requests share a slot and its disk write.
+    // The limit of a connection's batches in progress. Several batches let more requests share a slot and its disk write.
     private const int MaxBatches = 4;
 
     private readonly Queue<(long Batch, ClientRequest Request)> inLog = [];
