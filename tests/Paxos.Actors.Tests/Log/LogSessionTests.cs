@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Time.Testing;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests.Log;
 
@@ -22,6 +22,7 @@ public sealed class LogSessionTests
         (await log.NextAsync<Command.KeepAlive>()).Done.SetException(new OutcomeUnknownException("lost"));
         await log.NextAsync<Command.KeepAlive>();
         (await log.NextAsync<Command.KeepAlive>()).Done.SetResult(default);
+        await SilenceIsAsync(session, TimeSpan.Zero);
         // The session was opened more than its timeout ago.
         log.Clock.Advance(TimeSpan.FromSeconds(35));
         await log.NextAsync<Command.KeepAlive>();
@@ -37,7 +38,7 @@ public sealed class LogSessionTests
         log.Clock.Advance(TimeSpan.FromSeconds(25));
         await log.NextAsync<Command.KeepAlive>();
         renewal.Done.SetResult(default);
-        await Eventually.HoldsAsync(() => renewal.Done.Task.IsCompleted, () => "the renewal has no answer");
+        await SilenceIsAsync(session, TimeSpan.FromSeconds(25));
         // The renewal was sent 45 s ago, and its answer came 20 s ago.
         log.Clock.Advance(TimeSpan.FromSeconds(20));
         await log.NextAsync<Command.KeepAlive>();
@@ -107,6 +108,9 @@ public sealed class LogSessionTests
         return await opening;
     }
 
+    private static Task SilenceIsAsync(LogSession session, TimeSpan expected) =>
+        Eventually.HoldsAsync(() => session.Silence == expected, () => $"the silence is {session.Silence}, not {expected}");
+
     private static Value Number(ulong number)
     {
         var writer = new CanonicalWriter();
@@ -120,7 +124,8 @@ public sealed class LogSessionTests
     {
         private readonly ConcurrentQueue<Sent> sent = [];
 
-        public ClusterClock Clock { get; } = new();
+        // This clock stands still, so a slow machine cannot end a session.
+        public FakeTimeProvider Clock { get; } = new();
 
         public CancellationTokenSource Stopping { get; } = new();
 
