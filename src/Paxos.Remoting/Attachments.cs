@@ -102,35 +102,16 @@ internal sealed class Attachments
                 parts.Add(item);
                 return item.Length;
             }
-            var field = FieldAround(message.Span, mark);
+            var field = WireField.Around(message.Span, mark);
             parts.Add(message[..field.LengthAt]);
             var place = parts.Count;
             var inner = Insert(message[field.ContentAt..field.End], parts);
-            var prefix = Varint(inner);
+            var prefix = WireField.EncodeLength(inner);
             parts.Insert(place, prefix);
             length += field.LengthAt + prefix.Length + inner;
             message = message[field.End..];
         }
         parts.Add(message);
         return length + message.Length;
-    }
-
-    private static WireField FieldAround(ReadOnlySpan<byte> message, int position)
-    {
-        var at = 0;
-        while (true)
-        {
-            var field = WireField.Next(message, ref at);
-            if (position < field.End)
-                return field;
-        }
-    }
-
-    private static byte[] Varint(int value)
-    {
-        var bytes = new byte[CodedOutputStream.ComputeLengthSize(value)];
-        using var output = new CodedOutputStream(bytes);
-        output.WriteLength(value);
-        return bytes;
     }
 }

@@ -253,7 +253,8 @@ internal sealed class Connection : AssociationHandle
                         isNew = false;
                         transport.Welcome(this);
                     }
-                    listener.Notify(new InboundPayload(recipients.Localize(frame)));
+                    var withTicket = DetachedMessages.Shared.Detach(frame, Environment.TickCount64);
+                    listener.Notify(new InboundPayload(recipients.Localize(withTicket)));
                 }
             }
             catch (Exception e) when (e is InvalidDataException or AuthenticationException)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using Google.Protobuf;
 
@@ -15,7 +16,7 @@ internal sealed class FrameInput(long maxFrameBytes)
     private int end;
 
     // A frame that does not fit into the buffer, and the number of its bytes that have been received.
-    private byte[]? large;
+    private Memory<byte> large;
     private int largeEnd;
 
     /// <summary>True if a whole frame has been received.</summary>
@@ -26,15 +27,15 @@ internal sealed class FrameInput(long maxFrameBytes)
     {
         get
         {
-            if (large is null && end - start >= HeaderBytes && IsFrame(Length) && HeaderBytes + Length > buffer.Length)
+            if (large.IsEmpty && end - start >= HeaderBytes && IsFrame(Length) && HeaderBytes + Length > buffer.Length)
             {
-                large = GC.AllocateUninitializedArray<byte>(Length);
+                large = Allocate(Length);
                 largeEnd = end - start - HeaderBytes;
-                buffer.AsSpan(start + HeaderBytes, largeEnd).CopyTo(large);
+                buffer.AsSpan(start + HeaderBytes, largeEnd).CopyTo(large.Span);
                 start = end = 0;
             }
-            if (large is not null)
-                return large.AsSpan(largeEnd);
+            if (!large.IsEmpty)
+                return large.Span[largeEnd..];
             if (start > 0)
             {
                 buffer.AsSpan(start, end - start).CopyTo(buffer);
@@ -51,7 +52,7 @@ internal sealed class FrameInput(long maxFrameBytes)
 
     public void Advance(int count)
     {
-        if (large is null)
+        if (large.IsEmpty)
             end += count;
         else
             largeEnd += count;
@@ -61,11 +62,11 @@ internal sealed class FrameInput(long maxFrameBytes)
     /// <exception cref="InvalidDataException">The frame is invalid, so the rest cannot be read either.</exception>
     public ByteString? Next()
     {
-        if (large is { } whole)
+        if (large is { IsEmpty: false } whole)
         {
             if (largeEnd < whole.Length)
                 return null;
-            large = null;
+            large = default;
             return UnsafeByteOperations.UnsafeWrap(whole);
         }
         if (end - start < HeaderBytes)
@@ -79,11 +80,16 @@ internal sealed class FrameInput(long maxFrameBytes)
         if (!isComplete)
             return null;
         HasBegun = true;
-        var frame = GC.AllocateUninitializedArray<byte>(length);
-        buffer.AsSpan(start + HeaderBytes, length).CopyTo(frame);
+        var frame = Allocate(length);
+        buffer.AsSpan(start + HeaderBytes, length).CopyTo(frame.Span);
         start += HeaderBytes + length;
         return UnsafeByteOperations.UnsafeWrap(frame);
     }
+
+    // A large frame returns to the pool through DetachedMessages. If its message is not detached, the garbage collector frees the frame.
+    private static Memory<byte> Allocate(int length) => length < Attachments.MinBytes
+        ? GC.AllocateUninitializedArray<byte>(length)
+        : ArrayPool<byte>.Shared.Rent(length).AsMemory(0, length);
 
     private bool IsFrame(int length) => length >= 0 && length <= MaxBytes;
 }

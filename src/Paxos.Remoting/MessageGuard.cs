@@ -14,22 +14,27 @@ internal static class MessageGuard
     /// <exception cref="InvalidDataException">The frame is invalid.</exception>
     public static void Check(ReadOnlySpan<byte> frame, IPeerRule rule)
     {
+        var message = MessageIn(frame, out var serializer, out var manifest);
+        if (serializer is { } id && rule.RefuseMessage(id, manifest, message) is { } problem)
+            throw new AuthenticationException(problem);
+    }
+
+    /// <summary>Returns the serialized message that an actor will get.</summary>
+    /// <param name="serializer">Null: the frame has no message.</param>
+    /// <exception cref="InvalidDataException">The frame is invalid.</exception>
+    public static ReadOnlySpan<byte> MessageIn(ReadOnlySpan<byte> frame, out int? serializer, out ReadOnlySpan<byte> manifest)
+    {
         // The numbers are fields of AkkaProtocolMessage, AckAndEnvelopeContainer, RemoteEnvelope, Payload and SelectionEnvelope.
         var envelope = Find(Find(frame, 1), 2);
         var payload = Find(envelope, 2);
-        while (!payload.IsEmpty)
-        {
-            var message = Find(payload, 1);
-            var serializer = (int)FindNumber(payload, 2);
-            if (serializer == SelectionSerializer)
-            {
-                payload = Find(message, 1);
-                continue;
-            }
-            if (rule.RefuseMessage(serializer, Find(payload, 3), message) is { } problem)
-                throw new AuthenticationException(problem);
-            return;
-        }
+        if ((int)FindNumber(payload, 2) == SelectionSerializer)
+            payload = Find(Find(payload, 1), 1);
+        serializer = payload.IsEmpty ? null : (int)FindNumber(payload, 2);
+        // No sender nests selections. A deep nest would overflow the stack of code that unpacks it.
+        if (serializer == SelectionSerializer)
+            throw WireField.Invalid();
+        manifest = Find(payload, 3);
+        return Find(payload, 1);
     }
 
     /// <summary>Returns the address that the sender of a frame claims. Null: the frame is no handshake of Akka.Remote.</summary>

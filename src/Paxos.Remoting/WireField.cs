@@ -37,6 +37,27 @@ internal readonly record struct WireField(int Number, WireFormat.WireType Type, 
             : throw Invalid();
     }
 
+    /// <summary>Returns the field that contains the byte at this position.</summary>
+    /// <exception cref="InvalidDataException">The message is invalid.</exception>
+    public static WireField Around(ReadOnlySpan<byte> message, int position)
+    {
+        var at = 0;
+        while (true)
+        {
+            var field = Next(message, ref at);
+            if (position < field.End)
+                return field;
+        }
+    }
+
+    public static byte[] EncodeLength(int length)
+    {
+        var bytes = new byte[CodedOutputStream.ComputeLengthSize(length)];
+        using var output = new CodedOutputStream(bytes);
+        output.WriteLength(length);
+        return bytes;
+    }
+
     /// <inheritdoc cref="Next"/>
     public static ulong Varint(ReadOnlySpan<byte> bytes, ref int at)
     {

@@ -18,6 +18,8 @@ internal sealed class PaxosSerializer(ExtendedActorSystem system) : SerializerWi
     // Must be the same as in reference.conf.
     public const int Id = 19901;
 
+    static PaxosSerializer() => DetachedMessages.Shared.SerializerId = Id;
+
     public override int Identifier => Id;
 
     public override string Manifest(object o) => o switch
@@ -50,9 +52,21 @@ internal sealed class PaxosSerializer(ExtendedActorSystem system) : SerializerWi
 
     public override object FromBinary(byte[] bytes, string manifest)
     {
+        if (DetachedMessages.Shared.Take(bytes) is { } detached)
+        {
+            var message = Parse(detached, manifest);
+            DetachedMessages.Release(detached);
+            return message;
+        }
         // The actor that reads a stored event checks it, and can say which record is damaged.
-        if (manifest.StartsWith(EventPrefix, StringComparison.Ordinal))
-            return new StoredEvent(manifest[EventPrefix.Length..], bytes);
+        return manifest.StartsWith(EventPrefix, StringComparison.Ordinal)
+            ? new StoredEvent(manifest[EventPrefix.Length..], bytes)
+            : Parse(bytes, manifest);
+    }
+
+    // The result shares no memory with the bytes.
+    private static object Parse(ReadOnlySpan<byte> bytes, string manifest)
+    {
         try
         {
             return manifest switch

@@ -12,7 +12,7 @@ internal sealed record StoredEvent(string Manifest, byte[] Bytes)
 
     public static StoredEvent Seal(string persistenceId, string manifest, IMessage payload)
     {
-        var bytes = new byte[ChecksumSize + payload.CalculateSize()];
+        var bytes = GC.AllocateUninitializedArray<byte>(ChecksumSize + payload.CalculateSize());
         payload.WriteTo(bytes.AsSpan(ChecksumSize));
         return SealInPlace(persistenceId, manifest, bytes);
     }

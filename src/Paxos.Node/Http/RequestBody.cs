@@ -31,7 +31,7 @@ internal static class RequestBody
         if (request.ContentLength is { } length)
         {
             // Kestrel makes sure that the body has exactly this length.
-            var exact = new byte[length];
+            var exact = GC.AllocateUninitializedArray<byte>((int)length);
             await request.Body.ReadExactlyAsync(exact, context.RequestAborted);
             return exact;
         }
