@@ -21,6 +21,9 @@ internal sealed class JournalTable : IDisposable
     private const int MinCheckpointPages = 700;
     private const int MaxCheckpointPages = 1000;
 
+    // If a transaction does not fit into SQLite's cache, SQLite writes its pages early, and reads them again at the commit.
+    private const int CacheKiB = 8 * 1024;
+
     // The columns of Akka.Persistence.Sql, without AUTOINCREMENT and two indexes, which would each add a page to every write. [ordering]
     // still grows, because the last record of each actor is never deleted.
     private const string Layout = """
@@ -100,6 +103,8 @@ internal sealed class JournalTable : IDisposable
             settings.CommandText = "PRAGMA synchronous = FULL";
             settings.ExecuteNonQuery();
             settings.CommandText = $"PRAGMA wal_autocheckpoint = {Random.Shared.Next(MinCheckpointPages, MaxCheckpointPages)}";
+            settings.ExecuteNonQuery();
+            settings.CommandText = $"PRAGMA cache_size = -{CacheKiB}";
             settings.ExecuteNonQuery();
             SqliteFiles.SyncLog(connection);
             if (mayInitialize)
@@ -184,15 +189,16 @@ internal sealed class JournalTable : IDisposable
                 bytes += reader.GetInt64(1);
             }
         }
+        var hasMore = end < to && (count == maxRows || bytes >= maxBytes);
+        // Marking reads the whole record, so the next slice deletes this record instead. A slice of one record would make no progress.
+        var leavesLast = hasMore && count > 1;
+        if (count > 0 && !leavesLast)
+            Execute(mark, persistenceId, end);
         // This also deletes the record that an earlier call marked.
-        foreach (var command in count > 0 ? (ReadOnlySpan<SqliteCommand>)[mark, delete] : [])
-        {
-            command.Parameters[0].Value = persistenceId;
-            command.Parameters[1].Value = end;
-            command.ExecuteNonQuery();
-        }
+        if (count > 0)
+            Execute(delete, persistenceId, end);
         commit.ExecuteNonQuery();
-        return end < to && (count == maxRows || bytes >= maxBytes);
+        return hasMore;
     }
 
     /// <summary>
@@ -234,6 +240,13 @@ internal sealed class JournalTable : IDisposable
         insert.Parameters[6].Value = row.Identifier;
         insert.Parameters[7].Value = row.Writer;
         insert.ExecuteNonQuery();
+    }
+
+    private static void Execute(SqliteCommand command, string persistenceId, long to)
+    {
+        command.Parameters[0].Value = persistenceId;
+        command.Parameters[1].Value = to;
+        command.ExecuteNonQuery();
     }
 
     private static JournalRow ToRow(string persistenceId, SqliteDataReader reader)

@@ -102,7 +102,12 @@ internal static class SqliteFiles
     {
         using var connection = Connect(Builder(file, mayCreate ? SqliteOpenMode.ReadWriteCreate : SqliteOpenMode.ReadWrite));
         if (!isThere)
+        {
             Ask(connection, $"PRAGMA page_size = {PageBytes}");
+            // This does not shrink the file. It only makes SQLite keep a map of its pages. Without the map, SQLite must read a large record
+            // from the disk to delete it, and all writes wait meanwhile.
+            Ask(connection, "PRAGMA auto_vacuum = INCREMENTAL");
+        }
         if (Ask(connection, "PRAGMA application_id") is not ApplicationId)
         {
             // A process may have crashed before it marked its new file.

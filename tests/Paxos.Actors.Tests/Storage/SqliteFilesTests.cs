@@ -23,6 +23,14 @@ public sealed class SqliteFilesTests : IDisposable
     }
 
     [Fact]
+    public void A_new_file_has_a_map_of_its_pages()
+    {
+        const long Incremental = 2;
+        SqliteFiles.Prepare(file, mayCreate: true);
+        Assert.Equal(Incremental, Run("PRAGMA auto_vacuum"));
+    }
+
+    [Fact]
     public void The_log_is_set_again_where_somebody_took_it_away()
     {
         SqliteFiles.Prepare(file, mayCreate: true);

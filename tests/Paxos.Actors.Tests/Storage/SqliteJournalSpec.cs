@@ -285,7 +285,7 @@ public sealed class SqliteJournalSpec : IDisposable
     }
 
     [Theory]
-    [InlineData("paxos.sqlite-journal.delete-rows = 3", 4)]
+    [InlineData("paxos.sqlite-journal.delete-rows = 3", 5)]
     [InlineData("paxos.sqlite-journal.delete-bytes = 1", 10)]
     [InlineData("", 1)]
     public async Task Records_must_be_deleted_slice_by_slice(string setting, int transactions)
