@@ -16,7 +16,8 @@ namespace Paxos.Remoting;
 /// <param name="mayBlock">False: after the other turns, the queue hands <see cref="BlockingWork"/> to another thread.</param>
 internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = true, bool mayBlock = true)
 {
-    // Other threads may add turns without end. After this time, the thread pool runs the rest.
+    // Other threads may add turns without end. After this time, no turn that may block begins, and other threads run the rest.
+    // The turns that follow a blocking turn get this time again.
     private static readonly TimeSpan MaxTime = TimeSpan.FromMilliseconds(20);
 
     // Each thread of the pool reuses its queue.
@@ -65,19 +66,26 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
         // Restored after each turn, so that the next turn does not see its AsyncLocal values.
         var context = ExecutionContext.Capture();
         var began = Environment.TickCount64;
+        var lastBlocked = began;
         try
         {
             begin?.Invoke();
-            while (TryBegin(out var next, out var of))
+            while (TryBegin(mayBlock && !IsOver(began), out var next, out var of))
             {
                 if (of is null)
+                {
                     next.Run();
+                }
                 else
+                {
                     of.Run(next);
+                    // The actors that waited for a slow disk still run here. On a busy machine, another thread would begin much later.
+                    lastBlocked = Environment.TickCount64;
+                }
                 End();
                 if (context is not null)
                     ExecutionContext.Restore(context);
-                if (isTimed && Environment.TickCount64 - began > MaxTime.TotalMilliseconds)
+                if (IsOver(lastBlocked))
                     break;
             }
             lock (gate)
@@ -136,6 +144,8 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
         onBroken?.Invoke();
     }
 
+    private bool IsOver(long since) => isTimed && Environment.TickCount64 - since > MaxTime.TotalMilliseconds;
+
     private void PassOn()
     {
         while (turns.TryDequeue(out var waiting))
@@ -144,7 +154,7 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
             waiting.Of.AddHere(waiting.Turn);
     }
 
-    private bool TryBegin([NotNullWhen(true)] out IRunnable? next, out BlockingWork? of)
+    private bool TryBegin(bool takesBlocking, [NotNullWhen(true)] out IRunnable? next, out BlockingWork? of)
     {
         lock (gate)
         {
@@ -153,7 +163,7 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
                 return false;
             if (!turns.TryDequeue(out next))
             {
-                if (!mayBlock || !last.TryDequeue(out var waiting))
+                if (!takesBlocking || !last.TryDequeue(out var waiting))
                     return false;
                 (next, of) = waiting;
             }

@@ -117,6 +117,19 @@ public sealed class ChainSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task After_a_slow_disk_turn_the_next_disk_turn_runs_on_another_thread()
+    {
+        var (disk, queue) = (new BlockingWork("disk"), new SameThreadQueue(() => { }));
+        var next = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        queue.Run(() =>
+        {
+            queue.TryAddLast(new Turn(() => Thread.Sleep(30)), disk);
+            queue.TryAddLast(new Turn(() => next.SetResult(Thread.CurrentThread.Name)), disk);
+        });
+        Assert.Equal("disk", await next.Task.WaitAsync(Bound));
+    }
+
+    [Fact]
     public async Task Where_there_is_always_one_more_the_owner_gets_its_thread_back_and_others_go_on()
     {
         var (queue, ran, ended) = (new SameThreadQueue(), 0, false);
