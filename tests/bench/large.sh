@@ -31,8 +31,24 @@ write_for() { # SYSTEM SIZE SECONDS
   "$work/steady" -system "$1" -endpoints "$("endpoints_of_$1")" -size "$2" -seconds "$3"
 }
 
+# etcd keeps its last 100,000 entries in memory. Without a new cluster for each size, the machine would run out of memory.
+renew_etcd() {
+  local i
+  for i in 1 2 3; do kill_hard "etcd-$i"; done
+  rm -r "$work"/etcd-[123]
+  start_etcd
+}
+
+check_alive() {
+  local name
+  for name in "${!pids[@]}"; do
+    kill -0 "${pids[$name]}" 2>/dev/null || fail "$name has ended, so the last figures are not valid. If memory is short, use fewer rounds."
+  done
+}
+
 for system in "${systems[@]}"; do "start_$system"; done
 for size in "$@"; do
+  [[ $size == "$1" || -z ${pids[etcd-1]:-} ]] || renew_etcd
   for system in "${systems[@]}"; do write_for "$system" "$size" 10 >/dev/null; done # warm-up: .NET optimizes the nodes' code
   for load in "${loads[@]}"; do
     for ((i = 0; i < load; i++)); do
@@ -44,6 +60,7 @@ for size in "$@"; do
         before=$("elections_$system")
         result=$(write_for "$system" "$size" "$seconds_each")
         echo "$system $size $load $result $(($("elections_$system") - before))"
+        check_alive
       done
     done
     for ((i = 0; i < load; i++)); do kill_hard "busy-$i"; done
