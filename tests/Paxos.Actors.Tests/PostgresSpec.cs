@@ -72,7 +72,7 @@ public sealed class PostgresSpec
         await using var cluster = await Cluster.LedAsync(Cluster.OnPostgres);
         var schema = cluster.SchemaOf("c");
         PostgresSchemas.Run($"CREATE TABLE {schema}.copied AS SELECT max(ordering) AS last FROM {schema}.journal");
-        // Many records must be lost, because the node sometimes did not notice the loss of five.
+        // Many records must be lost, because the node can miss a small loss (docs/testing.md).
         for (var i = 0; i < 20; i++)
             await cluster["c"].DecideAsync($"number/{i}", $"{i}");
         // The node may still be writing. Without the lock, a new record could keep its high number, which no older copy has.
