@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
@@ -47,28 +49,28 @@ public sealed class MachineSessionsSpec
     {
         var clock = new ClusterClock();
         await using var cluster = await StartedAsync(setup: Setup.WithClock(clock));
-        var isShort = await LocksOn(cluster, "a").OpenSessionAsync(TimeSpan.FromMinutes(1));
+        var timeout = TimeSpan.FromMinutes(10);
+        var isShort = await LocksOn(cluster, "a").OpenSessionAsync(timeout);
         var isLong = await LocksOn(cluster, "a").OpenSessionAsync(TimeSpan.FromHours(12));
         await isShort.ApplyAsync(new Acquire("short"));
         await isLong.ApplyAsync(new Acquire("long"));
         // Together, these steps take longer than the timeout, so the node must keep the session alive.
         for (var i = 0; i < 3; i++)
         {
-            var before = Applied();
-            clock.Advance(TimeSpan.FromSeconds(25));
-            await Eventually.HoldsAsync(() => Applied() > before, () => "the node sends no sign of life");
+            clock.Advance(timeout * 0.4);
+            await Eventually.HoldsAsync(() => SilenceOf(isShort) < timeout * 0.4, () => "the node sends no sign of life");
         }
         Assert.Equal(isShort.Number, (await isShort.ApplyAsync(new Acquire("short"))).Session);
 
         cluster.Network.Isolate("a");
-        clock.Advance(TimeSpan.FromMinutes(1));
+        clock.Advance(timeout);
         // The owner must know before another session can get the lock.
         await Eventually.HoldsAsync(() => isShort.Ended.IsCancellationRequested, () => "the node does not notice that its session may end");
         await Eventually.HoldsAsync(
             async () =>
             {
                 // The time before the election of a new leader does not count.
-                clock.Advance(TimeSpan.FromSeconds(1));
+                clock.Advance(timeout / 60);
                 return (await Eventually.SucceedsAsync(() => LocksOn(cluster, "b").QueryAsync(new Acquire("short")))).Equals(Nobody);
             },
             () => "the session of a lost node goes on");
@@ -76,8 +78,6 @@ public sealed class MachineSessionsSpec
         cluster.Network.Heal();
         await Assert.ThrowsAsync<SessionExpiredException>(() => isShort.ApplyAsync(new Acquire("short")));
         Assert.Equal(isLong.Number, (await Eventually.SucceedsAsync(() => isLong.ApplyAsync(new Acquire("long")))).Session);
-
-        ulong Applied() => cluster["a"].Status.Groups.Single(group => group.Group == "locks").Applied;
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class MachineSessionsSpec
         var locks = LocksOn(cluster, "a");
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => locks.OpenSessionAsync(TimeSpan.FromMilliseconds(999)));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => locks.OpenSessionAsync(TimeSpan.FromDays(2)));
-        await using var session = await locks.OpenSessionAsync(TimeSpan.FromSeconds(10));
+        await using var session = await locks.OpenSessionAsync(TimeSpan.FromMinutes(5));
         await Assert.ThrowsAsync<ArgumentException>(() => session.ApplyAsync(new Acquire("")));
         var failed = await Assert.ThrowsAsync<CommandFailedException>(() => locks.QueryAsync(new Acquire("what?")));
         Assert.Equal("No such question.", failed.Message);
@@ -144,6 +144,11 @@ public sealed class MachineSessionsSpec
     private static Owner Nobody => new(0, "");
 
     private static IReplicatedMachine<Acquire, Owner> LocksOn(Cluster cluster, string node) => cluster[node].StateMachine<Acquire, Owner>("locks");
+
+    // The public session does not tell when it was renewed. It keeps the LogSession in a private field.
+    private static TimeSpan SilenceOf(IMachineSession<Acquire, Owner> session) => session.GetType()
+        .GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
+        .Select(one => one.GetValue(session)).OfType<LogSession>().Single().Silence;
 
     private static async Task<Cluster> StartedAsync(string settings = "", PaxosSetup? setup = null)
     {
@@ -179,7 +184,7 @@ public sealed class MachineSessionsSpec
         private static async Task ServeAsync(TcpClient connection, IReplicatedMachine<Acquire, Owner> locks)
         {
             using var client = connection;
-            await using var session = await locks.OpenSessionAsync(TimeSpan.FromSeconds(10));
+            await using var session = await locks.OpenSessionAsync(TimeSpan.FromMinutes(5));
             using var reader = new StreamReader(client.GetStream());
             while (await reader.ReadLineAsync() is { } name)
                 await client.GetStream().WriteAsync(Encoding.UTF8.GetBytes($"{(await session.ApplyAsync(new Acquire(name))).Session}\n"));

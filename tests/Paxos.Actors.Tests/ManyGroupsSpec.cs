@@ -52,19 +52,26 @@ public sealed class ManyGroupsSpec
         await WriteAllAsync(cluster, "b");
         // When nothing changes, nodes exchange only heartbeats.
         var ofGroups = cluster.Network.Watch(envelope => envelope.Message is not (Ping or Pong) && !IsHeartbeat(envelope));
-        var ofNodes = cluster.Network.Watch(envelope => envelope.Message is Ping or Pong);
-        var (told, toldOfNodes) = (0, 0);
+        // The network calls this under its lock.
+        var seen = new HashSet<(NodeId From, NodeId To, string Kind, ulong Round)>();
+        var repeated = cluster.Network.Watch(envelope => envelope.Message switch
+        {
+            Ping ping => !seen.Add((envelope.From.Id, envelope.To.Id, nameof(Ping), ping.Round)),
+            Pong pong => !seen.Add((envelope.From.Id, envelope.To.Id, nameof(Pong), pong.Round)),
+            _ => false,
+        });
+        var told = 0;
         await Eventually.HoldsAsync(
             async () =>
             {
-                var (before, beforeOfNodes) = (ofGroups.Fired, ofNodes.Fired);
+                var before = ofGroups.Fired;
                 await cluster.Network.Watch<Ping>(from: "a", to: "b").FiredAsync(20);
-                (told, toldOfNodes) = (ofGroups.Fired - before, ofNodes.Fired - beforeOfNodes);
+                told = ofGroups.Fired - before;
                 return told == 0;
             },
             () => $"{told} messages of groups within twenty rounds");
-        // The number of Pings and Pongs does not depend on the number of groups.
-        Assert.InRange(toldOfNodes, 20, 20 * 12 * 2);
+        // In each round, a node sends one Ping and one Pong to each other node, however many groups there are.
+        Assert.Equal(0, repeated.Fired);
     }
 
     [Fact]

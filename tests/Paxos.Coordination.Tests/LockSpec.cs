@@ -38,10 +38,15 @@ public sealed class LockSpec
         var held = await Lock(cluster, "a").AcquireAsync();
         using var impatient = new CancellationTokenSource();
         var cancelled = Lock(cluster, "b").AcquireAsync(impatient.Token);
-        await cluster.UntilAsync(async () => (await Keeper(cluster).GetAsync("lock/reports", default)).Waiting == 1, "b waits");
+        // The query goes to b, because b can only give up a place that it knows of.
+        await cluster.UntilAsync(async () => (await Keeper(cluster, "b").GetAsync("lock/reports", default)).Waiting == 1, "b waits");
+        var since = cluster.Clock.GetTimestamp();
         await impatient.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
         await held.DisposeAsync();
+        // A release waits at most 5 s for its answer. On a busy machine, it may take effect later.
+        if (cluster.Clock.GetElapsedTime(since) > TimeSpan.FromSeconds(4))
+            await cluster.UntilAsync(async () => (await Keeper(cluster).GetAsync("lock/reports", default)).Token == 0, "the lock is free");
         Assert.NotNull(await Lock(cluster, "c").TryAcquireAsync());
     }
 

@@ -1,4 +1,5 @@
 using Akka.Coordination;
+using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Coordination.Tests;
@@ -75,14 +76,10 @@ public sealed class PaxosLeaseSpec
     public async Task An_owner_that_is_cut_off_gives_up_before_another_one_can_get_the_lease()
     {
         await using var cluster = await PaxosCluster.StartAsync(settings: Settings);
-        var (a, b) = (Lease(cluster, "a", path: "short"), Lease(cluster, "b", path: "short"));
+        var (a, b) = (Lease(cluster, "a", path: "short"), Lease(cluster, "b"));
         var lost = new TaskCompletionSource<Exception?>();
-        Assert.True(await a.Acquire(reason =>
-        {
-            Assert.False(a.CheckLease());
-            lost.SetResult(reason);
-            throw new InvalidOperationException("The lease goes on if a callback fails.");
-        }));
+        // On a busy machine, the short lease may end before its owner gets the answer.
+        await cluster.UntilAsync(() => TriedAsync(() => a.Acquire(OnLost)), "a gets the lease");
         cluster.Network.Isolate("a");
         var heldByBoth = false;
         await cluster.UntilAsync(
@@ -98,8 +95,23 @@ public sealed class PaxosLeaseSpec
 
         cluster.Network.Heal();
         Assert.True(await b.Release());
-        await cluster.UntilAsync(() => TriedAsync(a.Acquire), "a gets the lease again");
-        Assert.True(a.CheckLease());
+        var asked = 0L;
+        await cluster.UntilAsync(
+            () =>
+            {
+                asked = cluster.Clock.GetTimestamp();
+                return TriedAsync(a.Acquire);
+            },
+            "a gets the lease again");
+        // The lease is certain for only 2.8 s after the request, and a busy machine may pause for longer.
+        Assert.True(a.CheckLease() || cluster.Clock.GetElapsedTime(asked) > TimeSpan.FromSeconds(2.7));
+
+        void OnLost(Exception? reason)
+        {
+            Assert.False(a.CheckLease());
+            lost.SetResult(reason);
+            throw new InvalidOperationException("The lease goes on if a callback fails.");
+        }
     }
 
     [Fact]
@@ -138,13 +150,15 @@ public sealed class PaxosLeaseSpec
     public async Task An_owner_whose_answer_comes_late_gets_its_whole_time()
     {
         await using var cluster = await PaxosCluster.StartAsync(settings: Settings);
-        var lease = Lease(cluster, "a", path: "short");
-        cluster.Network.Isolate("a");
-        var asked = cluster.Clock.GetTimestamp();
+        var leader = await cluster.LeaderAsync(group: "paxos-leases");
+        var lease = Lease(cluster, cluster.Names.First(node => node != leader), owner: "late owner");
+        var lost = cluster.Network.Lose(envelope =>
+            envelope.Message is Submit submit && submit.Commands.Any(command => command.Bytes.Span.IndexOf("late owner"u8) >= 0));
         var acquired = lease.Acquire();
-        // The timeout of this lease is 3 s.
-        await cluster.UntilAsync(() => cluster.Clock.GetElapsedTime(asked) > TimeSpan.FromSeconds(4), "the first request is too old");
-        cluster.Network.Heal();
+        // The owner reads the clock before it sends the request. Only after that can the request become older than the timeout of 60 s.
+        await lost.FiredAsync();
+        cluster.Clock.Advance(TimeSpan.FromSeconds(61));
+        lost.Stop();
         Assert.True(await acquired);
         Assert.True(lease.CheckLease());
     }

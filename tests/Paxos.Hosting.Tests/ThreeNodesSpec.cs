@@ -13,6 +13,12 @@ namespace Paxos.Hosting.Tests;
 /// <summary>Three apps that form a cluster, and one that calls it.</summary>
 public sealed class ThreeNodesSpec : IAsyncLifetime
 {
+    // On a busy machine, a handover takes longer than a shutdown waits by default.
+    private const string Patient = """
+        paxos.election.hand-over-within = 60s
+        akka.coordinated-shutdown.phases.before-cluster-shutdown.timeout = 70s
+        """;
+
     private static readonly string[] Names = ["a", "b", "c"];
 
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-hosting-");
@@ -54,7 +60,7 @@ public sealed class ThreeNodesSpec : IAsyncLifetime
     {
         await Task.WhenAll(Names.Select(StartNodeAsync));
         await Task.WhenAll(Names.Select(name => Node(name).ReadyAsync(Ct)));
-        var leader = Node("a").Status.Groups[0].Leader!.Value.ToString();
+        var leader = await LeaderAsync();
         var next = "";
         var shutdown = CoordinatedShutdown.Get(apps[leader].Services.GetRequiredService<ActorSystem>());
         shutdown.AddTask(CoordinatedShutdown.PhaseClusterLeave, "look", () =>
@@ -89,7 +95,19 @@ public sealed class ThreeNodesSpec : IAsyncLifetime
 
     private PaxosExtension Node(string name) => apps[name].Services.GetRequiredService<PaxosExtension>();
 
+    // A node that was ready knows no leader during a later election.
+    private async Task<string> LeaderAsync()
+    {
+        while (true)
+        {
+            if (Node("a").Status.Groups[0].Leader is { } leader)
+                return leader.ToString();
+            await Node("a").ReadyAsync(Ct);
+        }
+    }
+
     private Task<IServiceProvider> StartNodeAsync(string name) => StartAsync(name, akka => akka
+        .AddHocon(Patient, HoconAddMode.Prepend)
         .WithPaxos(options =>
         {
             options.Node = name;

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Paxos.Node.Client;
 using Paxos.Node.Http;
 using Paxos.Node.Tests.Http;
+using Paxos.Node.Tests.Processes;
 
 namespace Paxos.Node.Tests;
 
@@ -51,6 +52,7 @@ public sealed class HungEndpointTests : IAsyncLifetime, IDisposable
 
         Assert.All(runs, run => Assert.True(run.ExitCode == 0, run.Output + run.Error));
         Assert.Equal(["remove c", "transfer b"], members.Asked.Order());
+        await AcceptedAsync(commands.Length);
         Assert.Equal(commands.Length, sent.Count);
         Assert.All(await Task.WhenAll(sent), request => Assert.StartsWith("GET ", request));
     }
@@ -69,6 +71,7 @@ public sealed class HungEndpointTests : IAsyncLifetime, IDisposable
         Assert.Equal("color", (await told.Task).Key);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => watching);
+        await AcceptedAsync(1);
         Assert.StartsWith("GET /health/live", await Assert.Single(sent));
     }
 
@@ -79,8 +82,13 @@ public sealed class HungEndpointTests : IAsyncLifetime, IDisposable
 
         Assert.Equal(2, run.ExitCode);
         Assert.Contains("no answer in time", run.Error);
+        await AcceptedAsync(1);
         Assert.StartsWith("GET ", await Assert.Single(sent));
     }
+
+    // The operating system completes a connection before the listener accepts it.
+    private Task AcceptedAsync(int count) =>
+        Eventually.HoldsAsync(() => Task.FromResult(sent.Count >= count), () => $"{sent.Count} of {count} connections were accepted");
 
     private async Task AcceptAsync()
     {

@@ -9,7 +9,8 @@ namespace Paxos.ZooKeeper.Tests;
 /// <summary>A client that sends and receives single frames.</summary>
 internal sealed class Client(Stream stream, ConnectResponse session) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    // Shorter than the session timeout of 40 s, after which the server closes any silent connection.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     public ConnectResponse Session => session;
 
@@ -40,9 +41,9 @@ internal sealed class Client(Stream stream, ConnectResponse session) : IDisposab
     }
 
     /// <summary>Sends a four-letter word, and returns the whole answer.</summary>
-    public static async Task<string> AskWordAsync(int port, string word)
+    public static async Task<string> AskWordAsync(int port, string word, TimeSpan? within = null)
     {
-        using var timeout = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(within ?? Patience);
         using var socket = new TcpClient();
         await socket.ConnectAsync(IPAddress.Loopback, port, timeout.Token);
         await socket.GetStream().WriteAsync(Encoding.ASCII.GetBytes(word), timeout.Token);

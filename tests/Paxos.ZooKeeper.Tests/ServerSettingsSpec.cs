@@ -72,7 +72,8 @@ public sealed class ServerSettingsSpec
         {
             try
             {
-                Assert.Equal("", await Client.AskWordAsync(port, ""));
+                // With a longer wait, a server that ignores the setting would pass.
+                Assert.Equal("", await Client.AskWordAsync(port, "", within: new ZooKeeperOptions().FirstRequestWithin));
             }
             catch (IOException)
             {

@@ -84,10 +84,12 @@ public sealed class ServerSpec
     public async Task The_last_request_of_a_client_renews_its_session_although_the_connection_ends_at_once()
     {
         var port = FreePorts.Take(1)[0];
-        var options = new ZooKeeperOptions { Address = $"127.0.0.1:{port}", Tick = TimeSpan.FromMilliseconds(500) };
+        var options = new ZooKeeperOptions { Address = $"127.0.0.1:{port}" };
         await using var cluster = await PaxosCluster.StartAsync(nodes: 1, setup: PaxosSetup.Empty.WithZooKeeper(options));
         using var client = await Client.ConnectAsync(cluster, port);
         var before = await DueAsync(client);
+        // Sessions end at a multiple of half a tick, so an earlier renewal would not change the deadline.
+        cluster.Clock.Advance(options.Tick / 2);
         using var other = await Client.ConnectAsync(cluster, port);
         await cluster.UntilAsync(
             async () =>

@@ -80,8 +80,7 @@ public sealed class PaxosClientActorSpec : IAsyncLifetime
         await GotAsync(a, 2);
         a.Clear();
         // No connection ends. The client notices the new process by its answers.
-        await a.BeginAgainAsync();
-        a.Answer = Succeed;
+        await a.BeginAgainAsync(Succeed);
         Assert.True((await keyed).Happened);
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => unkeyed);
         Assert.Equal("k", Assert.Single(a.Got).IdempotencyKey);
@@ -211,7 +210,16 @@ public sealed class PaxosClientActorSpec : IAsyncLifetime
         var failed = new Proto.CallFailed { Failure = 1, Message = "This node does not know this kind of call." };
         a.Answer = call => new Proto.Reply { Id = call.Id, Failed = failed };
         var machine = Client("paxos.client.operation-timeout = 1s", a).StateMachine<string, string>("locks");
-        var refused = await Assert.ThrowsAsync<NotAppliedException>(() => machine.OpenSessionAsync(TimeSpan.FromSeconds(10)));
+        Exception? failure = null;
+        // On a busy machine, the call may time out before the member answers. Only this outcome is retried.
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                failure = await Assert.ThrowsAnyAsync<PaxosException>(() => machine.OpenSessionAsync(TimeSpan.FromSeconds(10)));
+                return !failure.Message.Contains("no answer came in time", StringComparison.Ordinal);
+            },
+            () => $"each call timed out: {failure}");
+        var refused = Assert.IsType<NotAppliedException>(failure);
         Assert.Contains("Upgrade all members", refused.Message, StringComparison.Ordinal);
         Assert.NotEmpty(a.Got);
     }
@@ -261,7 +269,7 @@ public sealed class PaxosClientActorSpec : IAsyncLifetime
         const int underWay = 16;
         var a = Member();
         a.Leader = a.Address;
-        var registers = Client("paxos.client.silent-after = 60s", a).Registers;
+        var registers = Client("", a).Registers;
         await CallsGoTo(registers, a);
         a.IsSilent = true;
         a.Answer = _ => null;
@@ -306,6 +314,7 @@ public sealed class PaxosClientActorSpec : IAsyncLifetime
     private PaxosClient Client(string settings, params FakeMember[] members) => PaxosClient.For(System($"""
         paxos.client.contacts = [{string.Join(", ", members.Select(member => $"\"{member.Address}\""))}]
         paxos.client.operation-timeout = 60s
+        paxos.client.silent-after = 60s
         {settings}
         """));
 
@@ -363,9 +372,10 @@ public sealed class PaxosClientActorSpec : IAsyncLifetime
 
         public void Clear() => Got.Clear();
 
-        public async Task BeginAgainAsync()
+        public async Task BeginAgainAsync(Func<Proto.Call, Proto.Reply?> newAnswer)
         {
             Assert.True(await receptionist.GracefulStop(TimeSpan.FromSeconds(30)));
+            answer = newAnswer;
             // The name of a stopped actor may not be free yet.
             await Eventually.HoldsAsync(
                 () =>

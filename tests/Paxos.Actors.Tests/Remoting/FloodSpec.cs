@@ -37,7 +37,7 @@ public sealed class FloodSpec : IDisposable
         await Party.ReachedAsync(one.System.ActorSelection($"{other.Address}/user/echo"));
 
         Assert.True(Refusals(other, "max-handshakes") >= Strangers - 3);
-        Assert.Single(other.Logged, entry => $"{entry.Message}".Contains("paxos.limits.nodes.max-handshakes", StringComparison.Ordinal));
+        await LoggedOnceAsync(other, "paxos.limits.nodes.max-handshakes");
         silent.ForEach(stranger => stranger.Dispose());
     }
 
@@ -54,7 +54,7 @@ public sealed class FloodSpec : IDisposable
         foreach (var stranger in silent)
             await Party.EndsAsync(stranger);
         Assert.Equal(0, Refusals(other, "max-handshakes"));
-        Assert.Single(other.Logged, entry => $"{entry.Message}".Contains("it has sent nothing", StringComparison.Ordinal));
+        await LoggedOnceAsync(other, "it has sent nothing");
         silent.ForEach(stranger => stranger.Dispose());
     }
 
@@ -90,6 +90,7 @@ public sealed class FloodSpec : IDisposable
         }
         await using var one = new Party(files.Settings("a"));
         await Party.ReachedAsync(one.System.ActorSelection($"{other.Address}/user/echo"));
+        await Eventually.HoldsAsync(() => other.Logged.Any(entry => entry is Warning), () => "no warning was logged");
         Assert.InRange(other.Logged.Count(entry => entry is Warning), 1, 10);
     }
 
@@ -105,6 +106,14 @@ public sealed class FloodSpec : IDisposable
     }
 
     private static long Refusals(Party party, string limit) => PortCounts.Of(party.System).RefusalsOf(PortCounts.Nodes, limit).Count;
+
+    private static async Task LoggedOnceAsync(Party party, string words)
+    {
+        await Eventually.HoldsAsync(() => party.Logged.Any(HasWords), () => $"'{words}' was not logged");
+        Assert.Single(party.Logged, HasWords);
+
+        bool HasWords(LogEvent entry) => $"{entry.Message}".Contains(words, StringComparison.Ordinal);
+    }
 
     private static async Task<TcpClient> ConnectAsync(Party party)
     {

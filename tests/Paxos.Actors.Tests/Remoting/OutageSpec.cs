@@ -32,13 +32,13 @@ public sealed class OutageSpec : IAsyncLifetime
         Listener.Begin(systems["a"], logged);
         await systems["c"].Terminate();
         await Eventually.HoldsAsync(() => SilenceOfC() > TimeSpan.FromSeconds(8), () => $"c was heard {SilenceOfC()} ago");
-        Assert.Contains(logged, entry => $"{entry}".Contains("Node c is silent", StringComparison.Ordinal));
+        await LoggedAsync("Node c is silent");
         // Akka.Remote logs a few events for each connection that ends, and must not log more for each attempt to connect.
         Assert.True(logged.Count < 30, Logged());
 
         logged.Clear();
         Start("c", transport);
-        await Eventually.HoldsAsync(() => logged.Any(entry => $"{entry}".Contains("Node c is heard again", StringComparison.Ordinal)), Logged);
+        await LoggedAsync("Node c is heard again");
         Assert.True(logged.Count < 30, Logged());
     }
 
@@ -48,6 +48,7 @@ public sealed class OutageSpec : IAsyncLifetime
         var app = StartClient("paxos", "");
         for (var i = 0; i < 5; i++)
             await Assert.ThrowsAsync<NotAppliedException>(() => PaxosClient.For(app).DecideAsync("color", "blue"));
+        await LoggedAsync("No member of the cluster answers");
         Assert.Single(logged, entry => $"{entry}".Contains("No member of the cluster answers", StringComparison.Ordinal));
         Assert.True(logged.Count < 10, Logged());
     }
@@ -61,6 +62,7 @@ public sealed class OutageSpec : IAsyncLifetime
         var app = StartClient("another", "paxos.client.ping-interval = 50ms");
         for (var i = 0; i < 5; i++)
             await Assert.ThrowsAsync<NotAppliedException>(() => PaxosClient.For(app).DecideAsync("color", "blue"));
+        await LoggedAsync("non-local recipient");
         Assert.InRange(logged.Count(entry => $"{entry}".Contains("non-local recipient", StringComparison.Ordinal)), 1, 20);
     }
 
@@ -89,6 +91,9 @@ public sealed class OutageSpec : IAsyncLifetime
     private TimeSpan? SilenceOfC() => Node("a").Status.Peers.Single(peer => peer.Id.ToString() == "c").HeardAgo;
 
     private string Logged() => string.Join('\n', logged.OrderBy(entry => entry.Timestamp));
+
+    private Task LoggedAsync(string words) =>
+        Eventually.HoldsAsync(() => logged.Any(entry => $"{entry}".Contains(words, StringComparison.Ordinal)), Logged);
 
     private async Task StartAllAsync(string more = "")
     {

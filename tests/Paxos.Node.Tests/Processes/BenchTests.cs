@@ -84,7 +84,7 @@ public sealed class BenchTests(BenchTests.Cluster cluster) : IClassFixture<Bench
         var contact = (await cluster.Nodes.StatusAsync("a")).GetProperty("groups")[0].GetProperty("configuration").GetProperty("voters")[0].GetProperty("address").GetString()!;
         await using IBenchTarget target = over == "http" ? new HttpTarget(node) : new ClientTarget([contact]);
         var keys = new BenchKeys(BenchKeys.NewPrefix(), 1);
-        var ttl = TimeSpan.FromSeconds(10);
+        var ttl = TimeSpan.FromMinutes(10);
         var lease = new LeaseOperation(target, new BenchValues(16, isStamped: false), keys, ttl);
         Task<Answer> RenewAsync() => lease.RunAsync(new BenchTurn(0, endpoint, 0, 0), CancellationToken.None);
 
@@ -95,6 +95,9 @@ public sealed class BenchTests(BenchTests.Cluster cluster) : IClassFixture<Bench
         Assert.Equal(new Answer.Lost(stolen.Version), await RenewAsync());
         Assert.IsType<Answer.Written>(await RenewAsync());
 
+        // From here on, no step needs the lease to last, so its time to live can be short.
+        lease = new LeaseOperation(target, new BenchValues(16, isStamped: false), keys, TimeSpan.FromSeconds(1));
+        Assert.IsType<Answer.Written>(await RenewAsync());
         await Eventually.HoldsAsync(
             async () => await target.ReadAsync(endpoint, keys.Of(0), Consistency.Linearizable, CancellationToken.None) is Answer.Absent,
             () => "the lease did not go");

@@ -48,17 +48,30 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
         const int timeout = 20;
         await using var holder = Lock("quorum", Stubborn, timeout);
         await holder.WaitForLineAsync("processes ");
+        var processes = Numbers(holder, "processes");
 
         await cluster.KillAsync("b", "c");
         var killed = Stopwatch.GetTimestamp();
-        var exitCode = await holder.ExitAsync();
-        var took = Stopwatch.GetElapsedTime(killed);
-
-        Assert.Equal(125, exitCode);
-        Assert.All(Numbers(holder, "processes"), process => Assert.False(IsRunning(process)));
-        Assert.True(took.TotalSeconds < timeout, $"The command ended after {took}.");
+        var exited = holder.ExitAsync();
+        var ranFor = TimeSpan.Zero;
+        await Eventually.HoldsAsync(
+            () =>
+            {
+                // The time is read first, so that a pause of this test does not count as time in which the command ran.
+                var elapsed = Stopwatch.GetElapsedTime(killed);
+                if (processes.Any(IsRunning))
+                    ranFor = elapsed;
+                return Task.FromResult(exited.IsCompleted);
+            },
+            () => "the holder goes on");
+        var left = Array.FindAll(processes, IsRunning);
+        // The other tests need these nodes, even if this test fails.
         cluster.Start("b", "c");
         await cluster.ReadyAsync(cluster.Ids);
+
+        Assert.Equal(125, await exited);
+        Assert.Empty(left);
+        Assert.True(ranFor.TotalSeconds < timeout, $"The command still ran after {ranFor}.");
     }
 
     [Fact]
