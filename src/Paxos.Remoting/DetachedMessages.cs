@@ -7,7 +7,7 @@ using Google.Protobuf;
 namespace Paxos.Remoting;
 
 /// <summary>
-/// Keeps large messages that were received away from Akka.Remote, which would copy each one several times. A connection detaches the
+/// Stores large incoming messages, because Akka.Remote would copy each one several times. A connection detaches the
 /// message from its frame, and passes a ticket through Akka.Remote instead. The serializer exchanges the ticket for the message.
 /// </summary>
 /// <remarks>This is the counterpart of <see cref="Attachments"/>.</remarks>
@@ -16,7 +16,7 @@ internal sealed class DetachedMessages
     /// <summary>If this many messages wait for their serializer, further ones are not detached.</summary>
     public const int MaxWaiting = 64;
 
-    /// <summary>Akka.Remote may drop a ticket, for example if a connection ends. After this time, its message may be forgotten.</summary>
+    /// <summary>A stored message may be removed after this time, because Akka.Remote drops tickets when a connection ends.</summary>
     public const long KeepMs = 60_000;
 
     private const int MarkBytes = 16;
@@ -55,7 +55,7 @@ internal sealed class DetachedMessages
         }
     }
 
-    /// <summary>Lets a later frame reuse the memory of a message that was taken.</summary>
+    /// <summary>Returns the buffer of a message to the pool. The caller must not use the message afterwards.</summary>
     public static void Release(ArraySegment<byte> message) => ArrayPool<byte>.Shared.Return(message.Array!);
 
     private ArraySegment<byte>? MessageIn(ByteString frame)

@@ -30,7 +30,7 @@ internal static class MessageGuard
         if ((int)FindNumber(payload, 2) == SelectionSerializer)
             payload = Find(Find(payload, 1), 1);
         serializer = payload.IsEmpty ? null : (int)FindNumber(payload, 2);
-        // No sender nests selections. A deep nest would overflow the stack of code that unpacks it.
+        // Akka.Remote never sends a selection inside a selection. Deeply nested ones would cause a stack overflow.
         if (serializer == SelectionSerializer)
             throw WireField.Invalid();
         manifest = Find(payload, 3);

@@ -123,6 +123,7 @@ public sealed class ChainSpec : IAsyncLifetime
         var next = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
         queue.Run(() =>
         {
+            // The sleep is the slow disk. It exceeds the queue's limit of 20 ms.
             queue.TryAddLast(new Turn(() => Thread.Sleep(30)), disk);
             queue.TryAddLast(new Turn(() => next.SetResult(Thread.CurrentThread.Name)), disk);
         });
