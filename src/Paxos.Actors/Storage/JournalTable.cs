@@ -21,7 +21,7 @@ internal sealed class JournalTable : IDisposable
     private const int MinCheckpointPages = 700;
     private const int MaxCheckpointPages = 1000;
 
-    // If a transaction does not fit into SQLite's cache, SQLite writes its pages early, and reads them again at the commit.
+    // A transaction of the default commit-bytes fits into SQLite's cache.
     private const int CacheKiB = 8 * 1024;
 
     // The columns of Akka.Persistence.Sql, without AUTOINCREMENT and two indexes, which would each add a page to every write. [ordering]
@@ -44,6 +44,7 @@ internal sealed class JournalTable : IDisposable
         """;
 
     private readonly SqliteConnection connection;
+    private readonly WalBuffer? buffer;
     private readonly SqliteCommand begin;
     private readonly SqliteCommand commit;
     private readonly SqliteCommand rollback;
@@ -54,9 +55,10 @@ internal sealed class JournalTable : IDisposable
     private readonly SqliteCommand mark;
     private readonly SqliteCommand delete;
 
-    private JournalTable(SqliteConnection connection)
+    private JournalTable(SqliteConnection connection, WalBuffer? buffer)
     {
         this.connection = connection;
+        this.buffer = buffer;
         begin = Prepare("BEGIN IMMEDIATE");
         commit = Prepare("COMMIT");
         rollback = Prepare("ROLLBACK");
@@ -94,22 +96,21 @@ internal sealed class JournalTable : IDisposable
     public static JournalTable Open(string connectionString, bool mayInitialize)
     {
         // A pooled connection would stay open after Dispose.
-        var connection = new SqliteConnection(new SqliteConnectionStringBuilder(connectionString) { Pooling = false }.ToString());
+        var options = new SqliteConnectionStringBuilder(connectionString) { Pooling = false };
+        var connection = new SqliteConnection(options.ToString());
         try
         {
             connection.Open();
-            using var settings = connection.CreateCommand();
             // Syncs each commit, because the safety of Paxos depends on it.
-            settings.CommandText = "PRAGMA synchronous = FULL";
-            settings.ExecuteNonQuery();
-            settings.CommandText = $"PRAGMA wal_autocheckpoint = {Random.Shared.Next(MinCheckpointPages, MaxCheckpointPages)}";
-            settings.ExecuteNonQuery();
-            settings.CommandText = $"PRAGMA cache_size = -{CacheKiB}";
-            settings.ExecuteNonQuery();
+            SqliteFiles.Ask(connection, "PRAGMA synchronous = FULL");
+            SqliteFiles.Ask(connection, $"PRAGMA wal_autocheckpoint = {Random.Shared.Next(MinCheckpointPages, MaxCheckpointPages)}");
+            SqliteFiles.Ask(connection, $"PRAGMA cache_size = -{CacheKiB}");
             SqliteFiles.SyncLog(connection);
             if (mayInitialize)
                 Make(connection);
-            return new JournalTable(connection);
+            // Another connection string could have options that the buffer does not work with, such as a shared cache.
+            var hasDefaultOptions = Path.IsPathRooted(options.DataSource) && connectionString == SqliteFiles.ConnectionString(options.DataSource);
+            return new JournalTable(connection, hasDefaultOptions ? WalBuffer.Attach(connection) : null);
         }
         catch
         {
@@ -131,6 +132,9 @@ internal sealed class JournalTable : IDisposable
         }
         if (!isOne)
             commit.ExecuteNonQuery();
+        // No write is acknowledged, should a later version of SQLite break the buffer's invariant.
+        if (buffer is { IsEmpty: false })
+            throw new InvalidOperationException($"SQLite {connection.ServerVersion} has not synced all pages of a transaction.");
     }
 
     /// <summary>Returns the actors that have records.</summary>

@@ -90,6 +90,14 @@ internal static class SqliteFiles
             throw new SqliteException("The write-ahead log cannot be copied into the file, because another program uses it.", Busy);
     }
 
+    /// <summary>Runs a statement, and returns the first value of its result.</summary>
+    public static object? Ask(SqliteConnection connection, string sql)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = sql;
+        return command.ExecuteScalar();
+    }
+
     private static void CheckHeader(string file)
     {
         Span<byte> start = stackalloc byte[Header.Length];
@@ -159,13 +167,6 @@ internal static class SqliteFiles
             connection.Dispose();
             throw;
         }
-    }
-
-    private static object? Ask(SqliteConnection connection, string sql)
-    {
-        using var command = connection.CreateCommand();
-        command.CommandText = sql;
-        return command.ExecuteScalar();
     }
 
     private static PaxosConfigurationException Explain(string file, Exception e) => e switch

@@ -24,6 +24,7 @@ internal sealed unsafe class BadDisk : IDisposable
     private static readonly ConcurrentDictionary<nint, nint> Replaced = [];
 
     private readonly string directory;
+    private int writes;
     private int failed;
 
     static BadDisk()
@@ -46,7 +47,10 @@ internal sealed unsafe class BadDisk : IDisposable
     // Each sync fails without syncing anything.
     public bool NoSync { get; set; }
 
-    public bool NoSpace { get; set; }
+    // All writes after this number of writes fail.
+    public int FullAfter { get; set; } = int.MaxValue;
+
+    public int Writes => Volatile.Read(ref writes);
 
     public int Failed => Volatile.Read(ref failed);
 
@@ -77,7 +81,7 @@ internal sealed unsafe class BadDisk : IDisposable
     private static int OnWrite(nint* file, void* bytes, int count, long at)
     {
         var (path, methods) = Open[(nint)file];
-        return DiskOf(path) is { NoSpace: true } disk
+        return DiskOf(path) is { } disk && Interlocked.Increment(ref disk.writes) > disk.FullAfter
             ? disk.Fail(Full)
             : ((delegate* unmanaged[Cdecl]<nint*, void*, int, long, int>)((nint*)methods)[MethodWrite])(file, bytes, count, at);
     }

@@ -213,7 +213,7 @@ public sealed class SqliteJournalSpec : IDisposable
         using var disk = new BadDisk(temporary.Path);
         await using var host = new JournalHost(plugin, file);
         await host.WriteAsync("one", "a");
-        disk.NoSpace = true;
+        disk.FullAfter = 0;
         foreach (var events in new object[][] { ["b"], ["b", "c"] })
         {
             var failed = await Assert.ThrowsAsync<SqliteException>(() => host.WriteAsync("one", events));
@@ -221,7 +221,7 @@ public sealed class SqliteJournalSpec : IDisposable
             Assert.Equal("1 a, last 1", await host.ReadAsync("one"));
         }
         Assert.InRange(disk.Failed, 2, int.MaxValue);
-        disk.NoSpace = false;
+        disk.FullAfter = int.MaxValue;
         await host.WriteAsync("one", "b", "c");
         Assert.Equal("1 a, 2 b, 3 c, last 3", await host.ReadAsync("one"));
     }
