@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Options;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Members;
@@ -101,7 +100,7 @@ internal sealed class HttpServer : IHttpApplication<HttpContext>, IAsyncDisposab
                 });
             }
         });
-        var sockets = new GuardedListenerFactory(Options.Create(new SocketTransportOptions()), clients, DescriptorGuard.ForHttp(warn ?? (_ => { })));
+        var sockets = new GuardedListenerFactory(Options.Create(SocketBuffers.TransportOptions()), clients, DescriptorGuard.ForHttp(warn ?? (_ => { })));
         var kestrel = new KestrelServer(Options.Create(options), sockets, clients);
         var stopping = new CancellationTokenSource();
         var pages = new NodePages(() => decisions.Status);
