@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # Compares our cluster with etcd when four clients write large values, on a quiet machine and beside busy loops.
-# usage: [CONFIG=FILE] [SECONDS_EACH=8] [SYSTEMS="ours etcd"] [LOADS="0 8"] large.sh [ROUNDS=5] [SIZE=65536 262144 1048576]...
+# usage: [CONFIG=FILE] [SECONDS_EACH=8] [SYSTEMS="ours etcd"] [LOADS="0 8"] large.sh [ROUNDS=3] [SIZE=65536 262144 1048576]...
 #   SECONDS_EACH: the duration of each measurement; LOADS: the numbers of busy loops; SIZE: bytes per value
 # Both clusters run all the time and are measured in turns, because the speed of a shared machine changes from minute to minute.
+# Each line has: system, size, busy loops, writes, failed writes, longest pause in ms, median latency in ms, changes of the leader.
 . "$(dirname "$0")/cluster.sh"
 . "$here/peers/etcd.sh"
-rounds=$(number "${1:-5}" ROUNDS)
+rounds=$(number "${1:-3}" ROUNDS)
 shift || true
 (($# > 0)) || set -- 65536 262144 1048576
 seconds_each=$(number "${SECONDS_EACH:-8}" SECONDS_EACH)
@@ -17,8 +18,8 @@ have_etcd || fail "etcd and its Go client are needed."
 build_go steady
 
 start_ours() { start_all; }
-endpoints_of_ours() { endpoints a b c; }
-endpoints_of_etcd() { echo "$(etcd_client 1),$(etcd_client 2),$(etcd_client 3)"; }
+url_ours() { http "${ids[$1]}"; } # INDEX: 0 to 2
+url_etcd() { etcd_client $(($1 + 1)); }
 elections_ours() { max "$(status a round)" "$(status b round)" "$(status c round)"; }
 elections_etcd() {
   local i
@@ -27,8 +28,11 @@ elections_etcd() {
   done)
 }
 
-write_for() { # SYSTEM SIZE SECONDS
-  "$work/steady" -system "$1" -endpoints "$("endpoints_of_$1")" -size "$2" -seconds "$3"
+# The first member gets two of the four clients, and they are faster if it leads. So each member is the first in one of three rounds.
+write_for() { # SYSTEM SIZE SECONDS ROUND
+  local i urls=
+  for i in 0 1 2; do urls+=${urls:+,}$("url_$1" $((($4 + i) % 3))); done
+  "$work/steady" -system "$1" -endpoints "$urls" -size "$2" -seconds "$3"
 }
 
 # etcd keeps its last 100,000 entries in memory. Without a new cluster for each size, the machine would run out of memory.
@@ -49,7 +53,7 @@ check_alive() {
 for system in "${systems[@]}"; do "start_$system"; done
 for size in "$@"; do
   [[ $size == "$1" || -z ${pids[etcd-1]:-} ]] || renew_etcd
-  for system in "${systems[@]}"; do write_for "$system" "$size" 10 >/dev/null; done # warm-up: .NET optimizes the nodes' code
+  for system in "${systems[@]}"; do write_for "$system" "$size" 10 0 >/dev/null; done # warm-up: .NET optimizes the nodes' code
   for load in "${loads[@]}"; do
     for ((i = 0; i < load; i++)); do
       (while :; do :; done) &
@@ -58,11 +62,18 @@ for size in "$@"; do
     for ((round = 1; round <= rounds; round++)); do
       for system in "${systems[@]}"; do
         before=$("elections_$system")
-        result=$(write_for "$system" "$size" "$seconds_each")
-        echo "$system $size $load $result $(($("elections_$system") - before))"
+        result=$(write_for "$system" "$size" "$seconds_each" "$round")
+        echo "$system $size $load $result $(($("elections_$system") - before))" | tee -a "$work/results"
         check_alive
       done
     done
     for ((i = 0; i < load; i++)); do kill_hard "busy-$i"; done
   done
 done
+
+awk '{ key = $2 " bytes, " $3 " busy loops"; if (!(key in seen)) keys[seen[key] = ++count] = key; writes[$1, key] += $4 }
+  END {
+    for (i = 1; i <= count; i++)
+      if (writes["ours", keys[i]] && writes["etcd", keys[i]])
+        printf "%s: %.2f times the writes of etcd\n", keys[i], writes["ours", keys[i]] / writes["etcd", keys[i]]
+  }' "$work/results" >&2
