@@ -21,7 +21,7 @@ internal sealed class JournalTable : IDisposable
     private const int MinCheckpointPages = 700;
     private const int MaxCheckpointPages = 1000;
 
-    // A transaction of the default commit-bytes fits into SQLite's cache.
+    // Twice the default of commit-bytes, so that a large transaction does not push the index out of SQLite's cache.
     private const int CacheKiB = 8 * 1024;
 
     // The columns of Akka.Persistence.Sql, without AUTOINCREMENT and two indexes, which would each add a page to every write. [ordering]
@@ -108,7 +108,7 @@ internal sealed class JournalTable : IDisposable
             SqliteFiles.SyncLog(connection);
             if (mayInitialize)
                 Make(connection);
-            // Another connection string could have options that the buffer does not work with, such as a shared cache.
+            // A custom connection string could have options that the buffer does not work with, such as a shared cache.
             var hasDefaultOptions = Path.IsPathRooted(options.DataSource) && connectionString == SqliteFiles.ConnectionString(options.DataSource);
             return new JournalTable(connection, hasDefaultOptions ? WalBuffer.Attach(connection) : null);
         }
@@ -132,9 +132,7 @@ internal sealed class JournalTable : IDisposable
         }
         if (!isOne)
             commit.ExecuteNonQuery();
-        // No write is acknowledged, should a later version of SQLite break the buffer's invariant.
-        if (buffer is { IsEmpty: false })
-            throw new InvalidOperationException($"SQLite {connection.ServerVersion} has not synced all pages of a transaction.");
+        CheckBuffer();
     }
 
     /// <summary>Returns the actors that have records.</summary>
@@ -202,6 +200,7 @@ internal sealed class JournalTable : IDisposable
         if (count > 0)
             Execute(delete, persistenceId, end);
         commit.ExecuteNonQuery();
+        CheckBuffer();
         return hasMore;
     }
 
@@ -218,7 +217,7 @@ internal sealed class JournalTable : IDisposable
             // After some errors, SQLite has rolled back the transaction itself.
             if (raw.sqlite3_get_autocommit(connection.Handle) == 0)
                 rollback.ExecuteNonQuery();
-            return true;
+            return buffer is not { IsEmpty: false };
         }
         catch (SqliteException)
         {
@@ -231,6 +230,13 @@ internal sealed class JournalTable : IDisposable
         foreach (var command in (ReadOnlySpan<SqliteCommand>)[begin, commit, rollback, insert, highest, read, slice, mark, delete])
             command.Dispose();
         connection.Dispose();
+    }
+
+    // If a later version of SQLite breaks the buffer's invariant, the write must fail.
+    private void CheckBuffer()
+    {
+        if (buffer is { IsEmpty: false })
+            throw new InvalidOperationException($"SQLite {connection.ServerVersion} has not synced all pages of a transaction.");
     }
 
     private void Insert(JournalRow row)

@@ -11,9 +11,10 @@ internal static class SqliteFiles
     public const int QuickCheckMaxBytes = 16 * 1024 * 1024;
 
     /// <summary>
-    /// The page size of a new file, twice SQLite's default. Values of 64 KiB and more then need a tenth less processor time.
+    /// The page size of a new file, four times SQLite's default. Large records then need less processor time. Still larger pages would
+    /// slow down small records, because each commit writes whole pages.
     /// </summary>
-    public const int PageBytes = 8192;
+    public const int PageBytes = 16 * 1024;
 
     // "Paxo", which marks the files of this program.
     private const long ApplicationId = 0x5061786F;

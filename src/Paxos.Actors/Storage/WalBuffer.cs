@@ -6,7 +6,7 @@ using SQLitePCL;
 namespace Paxos.Actors.Storage;
 
 /// <summary>
-/// Joins SQLite's writes to the write-ahead log (WAL) of one connection. Without it, SQLite makes two system calls for each page.
+/// Combines SQLite's writes to the write-ahead log (WAL) of one connection. Without it, SQLite makes two system calls for each page.
 /// </summary>
 /// <remarks>
 /// Invariant: the buffer is empty, except during a commit. SQLite writes all pages of a transaction and then syncs the log, which empties
@@ -14,7 +14,7 @@ namespace Paxos.Actors.Storage;
 /// </remarks>
 internal sealed unsafe class WalBuffer
 {
-    /// <summary>In bytes. SQLite's largest page has 64 KiB, and its functions write less than 128 KiB at once.</summary>
+    /// <summary>In bytes. The largest page (64 KiB) must fit. On Unix, SQLite does not support writes of 128 KiB or more.</summary>
     public const int Capacity = 120 * 1024;
 
     private const string Library = "e_sqlite3";
@@ -51,7 +51,8 @@ internal sealed unsafe class WalBuffer
     {
         if (raw.GetNativeLibraryName() != Library || SqliteFiles.Ask(connection, "PRAGMA journal_mode") is not "wal")
             return null;
-        // Otherwise SQLite would write pages of a large transaction before the commit, without a sync.
+        // A large transaction must not write pages before its commit. After a rollback, they would stay in the buffer, and could later
+        // overwrite the commit of another connection.
         SqliteFiles.Ask(connection, "PRAGMA cache_spill = OFF");
         SqliteFile* file = null;
         var result = FileControl(connection.Handle!.DangerousGetHandle(), database: null, JournalPointer, &file);

@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 namespace Paxos.Node.Http;
 
 /// <summary>
-/// The buffers of the HTTP server's connections. Kestrel fills one buffer per system call, and its own have only 4 KiB. An idle connection
-/// holds no buffer.
+/// The buffers of the HTTP server's connections. Kestrel reads one buffer per system call, and its default buffers have only 4 KiB. An idle
+/// connection holds no buffer.
 /// </summary>
 internal sealed class SocketBuffers : MemoryPool<byte>, IMemoryPoolFactory<byte>
 {

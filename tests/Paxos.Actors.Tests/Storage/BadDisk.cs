@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 namespace Paxos.Actors.Tests.Storage;
 
 /// <summary>
-/// Lets SQLite's writes and syncs in one directory fail. It replaces two functions of SQLite's file system in the whole process.
+/// Counts SQLite's writes in one directory, and lets writes and syncs fail. It replaces two of SQLite's functions in the whole process.
 /// </summary>
 internal sealed unsafe class BadDisk : IDisposable
 {

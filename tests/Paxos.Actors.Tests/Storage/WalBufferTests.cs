@@ -40,7 +40,7 @@ public sealed class WalBufferTests : IDisposable
     {
         using var table = Open();
         // The largest record does not fit into SQLite's cache. It also causes a checkpoint, after which the log begins anew.
-        foreach (var size in (int[])[1, WalBuffer.Capacity, 300, 1 << 20, 9 << 20, 1, 3 * WalBuffer.Capacity])
+        foreach (var size in (int[])[1, WalBuffer.Capacity, 300, 1 << 20, 17 << 20, 1, 3 * WalBuffer.Capacity])
         {
             Commit(table, size);
             AssertThatCrashKeepsCommitted();
@@ -78,11 +78,19 @@ public sealed class WalBufferTests : IDisposable
         var large = NewWrite(number: 2, 9 << 20);
         var taken = NewWrite(number: 1, 100);
         Assert.True(table.TryGoOn(Assert.Throws<SqliteException>(() => table.Insert([large, taken]))));
-        Commit(other, 2 << 20);
-        Commit(other, 2 << 20);
-        Commit(other, 5 << 20);
+        // Too small for a checkpoint, so the record is only in the log.
+        Commit(other, 4 << 20);
         Commit(table, 100);
         AssertThatCrashKeepsCommitted();
+    }
+
+    [Fact]
+    public void A_custom_connection_string_gets_no_buffer()
+    {
+        using var table = JournalTable.Open($"Data Source={file};Cache=Shared", mayInitialize: true);
+        var before = disk.Writes;
+        Commit(table, 100 * SqliteFiles.PageBytes);
+        Assert.InRange(disk.Writes - before, 200, int.MaxValue);
     }
 
     [Fact]
