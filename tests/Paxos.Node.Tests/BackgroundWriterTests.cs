@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Text;
 using Paxos.Node.Hosting;
 using Paxos.Node.Tests.Processes;
@@ -68,6 +69,34 @@ public sealed class BackgroundWriterTests
         var ports = FreePorts.Take(2);
         return StartsServesAndEndsAsync(ports[1], data =>
             ["node", "--id", "a", "--data", data, "--members", $"a=127.0.0.1:{ports[0]}", "--http", $"127.0.0.1:{ports[1]}", "--bootstrap"]);
+    }
+
+    [Fact]
+    public async Task A_node_whose_standard_output_is_blocked_starts_serves_and_ends_in_order()
+    {
+        var ports = FreePorts.Take(2);
+        var data = Directory.CreateTempSubdirectory("paxos-blocked-");
+        var pipe = Path.Combine(data.FullName, "output");
+        // A full pipe that nobody reads blocks like a terminal after Ctrl-S. The shell keeps it open until its input ends.
+        var fill = $"mkfifo {pipe} && exec 3<>{pipe} && ! dd if=/dev/zero of={pipe} oflag=nonblock 2>/dev/null && echo full && cat";
+        using var holder = Process.Start(new ProcessStartInfo("sh", ["-c", fill]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        Assert.Equal("full", await holder.StandardOutput.ReadLineAsync());
+        // No timeout may end the node.
+        var settings = Path.Combine(data.FullName, "node.conf");
+        await File.WriteAllTextAsync(settings, "paxos.stop-within = 1h\nakka.coordinated-shutdown.phases.actor-system-terminate.timeout = 1h");
+        string[] arguments =
+        [
+            "node", "--id", "a", "--data", Path.Combine(data.FullName, "a"), "--members", $"a=127.0.0.1:{ports[0]}",
+            "--http", $"127.0.0.1:{ports[1]}", "--bootstrap", "--config", settings,
+        ];
+
+        await using (var node = new NodeProcess(NodeProcess.Built, arguments, pipe))
+        {
+            await ProcessCluster.RunAsync($"http://127.0.0.1:{ports[1]}", "set", "color", "blue");
+            Assert.Equal(0, await node.SignalAsync("TERM"));
+        }
+        holder.StandardInput.Close();
+        data.Delete(recursive: true);
     }
 
     [Fact]

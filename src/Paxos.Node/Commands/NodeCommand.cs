@@ -65,7 +65,7 @@ internal static class NodeCommand
         var configuration = NodeConfiguration.Compose(options);
         var settings = configuration.Settings;
         await using var output = new BackgroundWriter(console, line => NodeLog.Own(line, settings.LogFormat));
-        // ConsoleLogger writes to Console.Out.
+        ConsoleLogger.Output = output;
         Console.SetOut(output);
         var log = new NodeLog(output, settings.LogFormat);
         log.Write(

@@ -10,13 +10,18 @@ internal sealed class ConsoleLogger : ReceiveActor
 {
     private static readonly string[] ExpectedErrors = ["Disassociated", "Failed to bind", "Remoting system has been terminated abruptly"];
 
-    private readonly NodeLog log = new(Console.Out, Context.System.Settings.Config.GetString("paxos.log-format"));
+    private readonly NodeLog log = new(Output, Context.System.Settings.Config.GetString("paxos.log-format"));
 
     public ConsoleLogger()
     {
         Receive<InitializeLogger>(_ => Sender.Tell(new LoggerInitialized()));
         Receive<LogEvent>(Print);
     }
+
+    /// <summary>
+    /// Set it before the actor system starts. Console.Out would block the logger, because .NET locks it while a write to the console waits.
+    /// </summary>
+    public static TextWriter Output { get; set; } = Console.Out;
 
     /// <summary>False: the line would tell the operator nothing.</summary>
     public static bool Shows(LogEvent entry) =>
