@@ -40,10 +40,14 @@ internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers
         // A node that has just started has not heard the others yet.
         var silence = peer.HeardAgo ?? Now - known.KnownSince;
         var isSilent = silence >= node.Settings.SilentAfter;
+        // The problem is known only after the next attempt to reach the node.
+        if (isSilent && peer.Problem is null && silence < node.Settings.SilentAfter + Interval)
+            return;
         if (!known.Outage.IsDue(isSilent, Now))
             return;
+        var tried = peer.Problem is null ? "" : $" It was tried at {peer.Problem}.";
         if (isSilent)
-            log.Warning("Node {0} is silent: nothing has been heard from it for {1:F0} s.", peer.Id, silence.TotalSeconds);
+            log.Warning("Node {0} is silent: nothing has been heard from it for {1:F0} s.{2}", peer.Id, silence.TotalSeconds, tried);
         else
             log.Info("Node {0} is heard again.", peer.Id);
     }

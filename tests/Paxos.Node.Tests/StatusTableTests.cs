@@ -1,5 +1,7 @@
+using Paxos.Actors.Monitoring;
 using Paxos.Node.Client;
 using Paxos.Node.Http;
+using Paxos.Protocol;
 
 namespace Paxos.Node.Tests;
 
@@ -21,6 +23,15 @@ public sealed class StatusTableTests
         Assert.Equal("7.a", BallotOrTerm(group with { Ballot = BallotField.Of(new BallotDocument(7, "a")) }));
         Assert.Equal("3", BallotOrTerm(group with { Protocol = "raft", Term = 3 }));
         Assert.Equal("-", BallotOrTerm(group));
+    }
+
+    [Fact]
+    public void A_running_node_says_where_it_has_tried_a_silent_peer()
+    {
+        var silent = new PeerStatus(new NodeId("c"), HeardAgo: null) { Problem = "10.0.0.3:4053: Connection refused" };
+        var status = new StatusDocument("c", "a", null, "running", null, null, [], [PeerDocument.From(silent)]);
+        var lines = StatusTable.Render([new EndpointStatus("http://127.0.0.1:8080", status, null)]);
+        Assert.Equal("a: does not hear c at 10.0.0.3:4053: Connection refused", lines.Last());
     }
 
     private static string BallotOrTerm(GroupDocument group)

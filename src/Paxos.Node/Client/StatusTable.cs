@@ -27,6 +27,11 @@ internal static class StatusTable
             }
             if ((endpoint.Problem ?? endpoint.Status?.Reason) is { } why)
                 yield return $"{endpoint.Status?.Node ?? endpoint.Endpoint}: {why}";
+            // The reason of a node that is not running already names the nodes that it waits for.
+            if (endpoint.Status is not { Reason: null } status)
+                continue;
+            foreach (var peer in status.Peers.Where(peer => peer.Problem is not null))
+                yield return $"{status.Node}: does not hear {peer.Id} at {peer.Problem}";
         }
         var servers = all
             .Where(endpoint => endpoint.Status?.ZooKeeper is not null)

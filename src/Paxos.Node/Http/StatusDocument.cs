@@ -107,8 +107,18 @@ internal sealed record MemberDocument(string Id, string? Incarnation, string Add
 
 /// <param name="IsHeard">True if the failure detector hears the node. Elections depend on it.</param>
 /// <param name="Hears">The nodes that the node hears, if this node knows it. Null: it does not, or it has an earlier version.</param>
-internal sealed record PeerDocument(string Id, long? HeardMsAgo, bool IsHeard = false, IReadOnlyList<string>? Hears = null)
+/// <param name="Problem">The addresses that were tried for a silent node, each with its error.</param>
+internal sealed record PeerDocument(
+    string Id,
+    long? HeardMsAgo,
+    bool IsHeard = false,
+    IReadOnlyList<string>? Hears = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Problem = null)
 {
     public static PeerDocument From(PeerStatus peer) => new(
-        peer.Id.ToString(), (long?)peer.HeardAgo?.TotalMilliseconds, peer.IsHeard, peer.Hears is { } hears ? [.. hears.Select(node => node.ToString())] : null);
+        peer.Id.ToString(),
+        (long?)peer.HeardAgo?.TotalMilliseconds,
+        peer.IsHeard,
+        peer.Hears is { } hears ? [.. hears.Select(node => node.ToString())] : null,
+        peer.Problem);
 }

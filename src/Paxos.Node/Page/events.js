@@ -35,6 +35,6 @@ export function mergeEvents(logs) {
  */
 function isSame(one, other) {
   // The nodes may have waited for different times.
-  const [short, long] = [one, other].sort((a, b) => a.length - b.length).map((text) => text.replace(/\.$/, '').replace(/\d+ s$/, 's'));
+  const [short, long] = [one, other].sort((a, b) => a.length - b.length).map((text) => text.replace(/\.$/, '').replace(/\d+ s(\. It was tried at .*)?$/, 's'));
   return long === short || long.startsWith(`${short}, because `);
 }

@@ -33,6 +33,7 @@ public sealed class OutageSpec : IAsyncLifetime
         await systems["c"].Terminate();
         await Eventually.HoldsAsync(() => SilenceOfC() > TimeSpan.FromSeconds(8), () => $"c was heard {SilenceOfC()} ago");
         await LoggedAsync("Node c is silent");
+        await LoggedAsync($"It was tried at 127.0.0.1:{ports[2]}: ");
         // Akka.Remote logs a few events for each connection that ends, and must not log more for each attempt to connect.
         Assert.True(logged.Count < 30, Logged());
 
@@ -43,7 +44,7 @@ public sealed class OutageSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_that_reaches_no_member_logs_it_once()
+    public async Task A_client_logs_once_that_it_reaches_no_member_and_then_that_one_answers()
     {
         var app = StartClient("paxos", "");
         for (var i = 0; i < 5; i++)
@@ -51,6 +52,10 @@ public sealed class OutageSpec : IAsyncLifetime
         await LoggedAsync("No member of the cluster answers");
         Assert.Single(logged, entry => $"{entry}".Contains("No member of the cluster answers", StringComparison.Ordinal));
         Assert.True(logged.Count < 10, Logged());
+
+        foreach (var id in (string[])["a", "b", "c"])
+            Start(id, "");
+        await LoggedAsync("answers, and gets the calls");
     }
 
     [Fact]

@@ -37,7 +37,7 @@ test('An event that several nodes have logged appears once, with its reason', ()
 });
 
 test('Nodes that have waited for different times have logged the same event', () => {
-  const silent = (/** @type {number} */ seconds) => [{ at: seconds, level: /** @type {const} */ ('warning'), text: `Node c is silent: nothing has been heard from it for ${seconds} s.` }];
+  const silent = (/** @type {number} */ seconds) => [{ at: seconds, level: /** @type {const} */ ('warning'), text: `Node c is silent: nothing has been heard from it for ${seconds} s. It was tried at c:4053: no answer.` }];
   assert.equal(mergeEvents(new Map([['a', silent(2)], ['b', silent(3)]])).length, 1);
 });
 
