@@ -33,10 +33,22 @@ public sealed class AddressSpec : IAsyncLifetime
             [$"localhost:{ports[0]}", $"127.0.0.1:{ports[1]}"], b.Status.Groups[0].Voters.Select(voter => voter.Address));
         var app = System("app", "app", $$"""
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
-            paxos.client.contacts = ["127.0.0.1:{{ports[0]}}", "localhost:{{ports[1]}}"]
+            paxos.client.contacts = ["localhost:{{ports[1]}}"]
             """);
         Assert.Equal("blue", await PaxosClient.For(app).DecideAsync("color", "blue"));
         Assert.DoesNotContain(logged, entry => $"{entry}".Contains("non-local recipient", StringComparison.Ordinal));
+
+        await StopAsync("a");
+        await ReadyAsync(Start("a", At("a", ports[0]), $"b=localhost:{ports[1]}"), b);
+    }
+
+    [Ipv6Fact]
+    public async Task Nodes_that_spell_an_IPv6_address_in_another_way_find_each_other()
+    {
+        var ports = FreePorts.Take(2);
+        await ReadyAsync(
+            Start("a", $"a=[0:0:0:0:0:0:0:1]:{ports[0]}", $"b=[0:0:0:0:0:0:0:1]:{ports[1]}"),
+            Start("b", $"a=[::1]:{ports[0]}", $"b=[::1]:{ports[1]}"));
     }
 
     [Fact]
@@ -113,7 +125,7 @@ public sealed class AddressSpec : IAsyncLifetime
         var address = members.First(member => member.StartsWith($"{id}=", StringComparison.Ordinal))[(id.Length + 1)..];
         var colon = address.LastIndexOf(':');
         return PaxosExtension.For(System(id, "paxos", $$"""
-            akka.remote.dot-netty.tcp { hostname = "{{address[..colon]}}", port = {{address[(colon + 1)..]}} }
+            akka.remote.dot-netty.tcp { hostname = "{{address[..colon].Trim('[', ']')}}", port = {{address[(colon + 1)..]}} }
             paxos.node = {{id}}
             paxos.bootstrap = on
             paxos.data-dir = "{{Path.Combine(directory.FullName, id)}}"

@@ -71,8 +71,10 @@ public sealed class RemoteSpec
         }
     }
 
-    [Fact]
-    public async Task A_node_that_the_others_have_quarantined_fails_and_takes_part_again_in_a_new_actor_system()
+    [Theory]
+    [InlineData("127.0.0.1")]
+    [InlineData("localhost")]
+    public async Task A_node_that_the_others_have_quarantined_fails_and_takes_part_again_in_a_new_actor_system(string hostOfOthers)
     {
         var directory = Directory.CreateTempSubdirectory("paxos-remote-");
         var ports = FreePorts.Take(3);
@@ -102,8 +104,8 @@ public sealed class RemoteSpec
             directory.Delete(recursive: true);
         }
 
-        ActorSystem Start(string id, int i) =>
-            ActorSystem.Create("paxos", Settings("remote", id, ports[i], ports, directory.FullName).WithFallback(PaxosExtension.RemotingConfig()));
+        ActorSystem Start(string id, int i) => ActorSystem.Create(
+            "paxos", Settings("remote", id, ports[i], ports, directory.FullName, hostOfOthers).WithFallback(PaxosExtension.RemotingConfig()));
     }
 
     [Fact]
@@ -245,7 +247,8 @@ public sealed class RemoteSpec
         }
     }
 
-    private static Config Settings(string provider, string id, int port, int[] ports, string directory) => ConfigurationFactory.ParseString($$"""
+    private static Config Settings(
+        string provider, string id, int port, int[] ports, string directory, string hostOfOthers = "127.0.0.1") => ConfigurationFactory.ParseString($$"""
         akka.loglevel = WARNING
         akka.stdout-loglevel = WARNING
         akka.actor.provider = {{provider}}
@@ -257,6 +260,7 @@ public sealed class RemoteSpec
         paxos.bootstrap = on
         paxos.operation-timeout = 20s
         paxos.data-dir = "{{Path.Combine(directory, id)}}"
-        {{string.Join('\n', ports.Select((other, i) => $"paxos.members.{(char)('a' + i)}.address = \"127.0.0.1:{other}\""))}}
+        {{string.Join('\n', ports.Select((other, i) => $"paxos.members.{(char)('a' + i)}.address = \"{hostOfOthers}:{other}\""))}}
+        paxos.members.{{id}}.address = "127.0.0.1:{{port}}"
         """);
 }

@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Event;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
@@ -46,6 +47,29 @@ public sealed class TlsSpec : IDisposable
         int[] sizes = [0, 1, 20_000, 300_000, 1_500_000];
         var answers = await Task.WhenAll(sizes.Select(size => echo.Ask<byte[]>(new byte[size], Bound)));
         Assert.Equal(sizes, answers.Select(answer => answer.Length));
+    }
+
+    [Fact]
+    public async Task Members_written_as_host_and_port_form_a_cluster_with_DotNetty()
+    {
+        var ports = FreePorts.Take(2);
+        var systems = ((string[])["a", "b"]).Select((id, i) => ActorSystem.Create("paxos", ConfigurationFactory.ParseString($$"""
+            {{files.PfxSettings(id)}}
+            {{DotNetty}}
+            akka { actor.provider = remote, stdout-loglevel = OFF, loggers = [] }
+            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{ports[i]}} }
+            paxos { node = {{id}}, bootstrap = on, data-dir = "{{files.PathOf($"data-{id}")}}" }
+            paxos.members { a.address = "127.0.0.1:{{ports[0]}}", b.address = "127.0.0.1:{{ports[1]}}" }
+            """).WithFallback(PaxosExtension.RemotingConfig()))).ToList();
+        try
+        {
+            Assert.Equal("akka.ssl.tcp", ((ExtendedActorSystem)systems[0]).Provider.DefaultAddress.Protocol);
+            await Task.WhenAll(systems.Select(system => PaxosExtension.For(system).ReadyAsync())).WaitAsync(Bound);
+        }
+        finally
+        {
+            await Task.WhenAll(systems.Select(system => system.Terminate()));
+        }
     }
 
     [Fact]

@@ -24,6 +24,10 @@ public sealed class IdleConnectionsTests : IDisposable
         await using var node = new NodeProcess(NodeProcess.Built, arguments, maxOpenFiles: MaxOpenFiles, environment: port == 2 ? zooKeeper : null);
         await node.WaitForLineAsync("ready:");
 
+        // This connection is open before the flood, and is used again during it.
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{ports[1]}") };
+        (await http.GetAsync("/health/live")).EnsureSuccessStatusCode();
+
         var connections = Enumerable.Range(0, MaxOpenFiles).Select(_ => new TcpClient()).ToList();
         foreach (var connection in connections)
         {
@@ -36,6 +40,8 @@ public sealed class IdleConnectionsTests : IDisposable
             }
         }
         await node.WaitForLineAsync($"{refused} are closed, because most of the {MaxOpenFiles} file descriptors are in use");
+        using (var value = new StringContent("large"))
+            (await http.PutAsync("/v1/registers/size", value)).EnsureSuccessStatusCode();
         connections.ForEach(connection => connection.Dispose());
 
         await ProcessCluster.RunAsync($"http://127.0.0.1:{ports[1]}", "set", "color", "blue");
