@@ -57,6 +57,7 @@ internal static class PatchedSources
             new CSharpCompilationOptions(
                 kind,
                 optimizationLevel: OptimizationLevel.Release,
+                allowUnsafe: true,
                 nullableContextOptions: NullableContextOptions.Enable));
 
     public static SyntaxTree Parse(string source) => Parsed.GetOrAdd(source, text => CSharpSyntaxTree.ParseText(text, Latest));
