@@ -77,7 +77,7 @@ public sealed class BackgroundWriterTests
         var ports = FreePorts.Take(2);
         var data = Directory.CreateTempSubdirectory("paxos-blocked-");
         var pipe = Path.Combine(data.FullName, "output");
-        // A full pipe that nobody reads blocks like a terminal after Ctrl-S. The shell keeps it open until its input ends.
+        // A write to a full pipe blocks, like a write to a terminal after Ctrl-S. The shell keeps the pipe open during the test.
         var fill = $"mkfifo {pipe} && exec 3<>{pipe} && ! dd if=/dev/zero of={pipe} oflag=nonblock 2>/dev/null && echo full && cat";
         using var holder = Process.Start(new ProcessStartInfo("sh", ["-c", fill]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
         Assert.Equal("full", await holder.StandardOutput.ReadLineAsync());

@@ -14,7 +14,7 @@ namespace Paxos.Actors.Storage;
 /// </remarks>
 internal sealed unsafe class WalBuffer
 {
-    /// <summary>In bytes. The largest page (64 KiB) must fit. On Unix, SQLite does not support writes of 128 KiB or more.</summary>
+    /// <summary>The size in bytes. It must hold the largest page (64 KiB), and be below 128 KiB, the limit of a write in SQLite.</summary>
     public const int Capacity = 120 * 1024;
 
     private const string Library = "e_sqlite3";
@@ -73,7 +73,7 @@ internal sealed unsafe class WalBuffer
         return OK;
     }
 
-    // After an error, SQLite gives up the transaction. So its bytes are dropped, and no later commit writes them.
+    // The bytes are dropped even if the write fails, because SQLite then rolls back the transaction.
     private int Flush()
     {
         (var length, count) = (count, 0);

@@ -13,7 +13,7 @@ internal sealed class SocketBuffers : MemoryPool<byte>, IMemoryPoolFactory<byte>
 {
     public const int BufferBytes = 32 * 1024;
 
-    // The garbage collector takes the unused buffers beyond this number.
+    // The pool keeps at most this many unused buffers.
     private const int MaxUnused = 1024;
 
     private readonly ArrayPool<byte> arrays = ArrayPool<byte>.Create(BufferBytes, MaxUnused);
@@ -30,7 +30,7 @@ internal sealed class SocketBuffers : MemoryPool<byte>, IMemoryPoolFactory<byte>
         }
         catch (MissingMethodException)
         {
-            // A later version of Kestrel keeps its own buffers, which are only slower.
+            // If a later Kestrel lacks this setter, it uses its default buffers. Large requests are then slower.
         }
         return options;
     }

@@ -78,7 +78,7 @@ public sealed class WalBufferTests : IDisposable
         var large = NewWrite(number: 2, 9 << 20);
         var taken = NewWrite(number: 1, 100);
         Assert.True(table.TryGoOn(Assert.Throws<SqliteException>(() => table.Insert([large, taken]))));
-        // Too small for a checkpoint, so the record is only in the log.
+        // This record is too small to cause a checkpoint, so it is only in the write-ahead log.
         Commit(other, 4 << 20);
         Commit(table, 100);
         AssertThatCrashKeepsCommitted();
