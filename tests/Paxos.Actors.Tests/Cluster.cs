@@ -72,12 +72,21 @@ public sealed class Cluster : IAsyncDisposable
         return cluster;
     }
 
-    // Also waits until all nodes agree on a leader.
-    public static async Task<Cluster> LedAsync(string settings = "", params string[] ids)
+    public static Task<Cluster> LedAsync(string settings = "", params string[] ids) => LedAsync(PaxosSetup.Empty, settings, ids);
+
+    // Also waits until all nodes agree on the leader of each group.
+    public static async Task<Cluster> LedAsync(PaxosSetup setup, string settings = "", params string[] ids)
     {
-        var cluster = await StartedAsync(settings, ids);
+        var cluster = await StartedAsync(setup, settings, ids);
+        IEnumerable<NodeStatus> Statuses() => cluster.ids.Select(node => cluster[node].Status);
+        // A node stands against a leader until it knows that the leader hears a quorum. That takes a second round of heartbeats.
         await Eventually.HoldsAsync(
-            () => cluster.ids.Select(node => cluster[node].Status.Groups[0].Leader).Distinct().ToArray() is [not null], () => "they do not agree on who leads");
+            () => Statuses().SelectMany(status => status.Peers).All(peer => peer.Hears?.Count == cluster.ids.Length - 1),
+            () => "the nodes do not know that all hear each other");
+        await Eventually.HoldsAsync(
+            () => Statuses().SelectMany(status => status.Groups).GroupBy(group => group.Group, group => group.Leader)
+                .All(leaders => leaders.Distinct().ToArray() is [not null]),
+            () => "the nodes do not agree on who leads");
         return cluster;
     }
 

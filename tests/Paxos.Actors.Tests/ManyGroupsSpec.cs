@@ -267,11 +267,6 @@ public sealed class ManyGroupsSpec
         }
     }
 
-    private static async Task<Cluster> LedAsync(int groups, string settings = "", params string[] nodes)
-    {
-        var cluster = await Cluster.StartedAsync($"paxos.registers.groups = {groups}\n{settings}", nodes);
-        await Eventually.HoldsAsync(
-            () => cluster.Up.All(node => cluster[node].Status.Groups.All(group => group.Leader is not null)), () => "nobody leads");
-        return cluster;
-    }
+    private static Task<Cluster> LedAsync(int groups, string settings = "", params string[] nodes) =>
+        Cluster.LedAsync($"paxos.registers.groups = {groups}\n{settings}", nodes);
 }

@@ -19,7 +19,7 @@ public sealed class MembersSpec
     [MemberData(nameof(Cluster.Protocols), MemberType = typeof(Cluster))]
     public async Task A_node_that_joins_takes_no_part_until_it_is_added_and_votes_when_it_has_caught_up(string protocol)
     {
-        await using var cluster = await LedAsync($"{protocol}\npaxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2");
+        await using var cluster = await Cluster.LedAsync($"{protocol}\npaxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2");
         for (var i = 0; i < 20; i++)
             await cluster["a"].Register<int>($"key/{i}").WriteAsync(i);
         cluster.Start("d", Joins + AddressOfD);
@@ -42,7 +42,7 @@ public sealed class MembersSpec
     [Fact]
     public async Task A_node_that_wants_to_join_and_hears_nobody_says_whom_it_asks()
     {
-        await using var cluster = await LedAsync();
+        await using var cluster = await Cluster.LedAsync();
         cluster.Network.Isolate("d");
         cluster.Start("d", Joins + AddressOfD);
         await Eventually.HoldsAsync(
@@ -56,7 +56,7 @@ public sealed class MembersSpec
     [Fact]
     public async Task A_node_that_joined_starts_again_without_being_told_to_join()
     {
-        await using var cluster = await LedAsync();
+        await using var cluster = await Cluster.LedAsync();
         cluster.Start("d", Joins + AddressOfD);
         await AddAsync(cluster, "a");
         await VotersAsync(cluster, "a, b, c, d");
@@ -71,7 +71,7 @@ public sealed class MembersSpec
     [Fact]
     public async Task A_node_that_was_removed_is_told_and_does_not_disturb()
     {
-        await using var cluster = await LedAsync();
+        await using var cluster = await Cluster.LedAsync();
         await LeadsAsync(cluster, "a");
         var before = cluster["a"].Status.Groups[0].Ballot;
         var now = await cluster["b"].Members.RemoveAsync(C);
@@ -95,7 +95,7 @@ public sealed class MembersSpec
     [MemberData(nameof(Cluster.Protocols), MemberType = typeof(Cluster))]
     public async Task The_leader_removes_itself_and_another_one_leads(string protocol)
     {
-        await using var cluster = await LedAsync(protocol);
+        await using var cluster = await Cluster.LedAsync(protocol);
         await LeadsAsync(cluster, "c");
         Assert.Equal(2, (await cluster["c"].Members.RemoveAsync(C)).Voters.Count);
         await cluster["a"].Register<string>("color").WriteAsync("blue");
@@ -106,7 +106,7 @@ public sealed class MembersSpec
     [Fact]
     public async Task If_a_majority_of_the_disks_is_lost_replace_says_that_it_cannot_help()
     {
-        await using var cluster = await LedAsync("paxos.operation-timeout = 1s");
+        await using var cluster = await Cluster.LedAsync("paxos.operation-timeout = 1s");
         // A leader does not notice at once that its majority is gone.
         await LeadsAsync(cluster, "a");
         await cluster.StopAsync("b");
@@ -124,7 +124,7 @@ public sealed class MembersSpec
     [Trait("Protocol", "paxos")]
     public async Task A_wiped_node_does_not_vote_until_it_is_put_in_its_own_place_and_has_caught_up()
     {
-        await using var cluster = await LedAsync();
+        await using var cluster = await Cluster.LedAsync();
         await LeadsAsync(cluster, "a");
         await cluster["a"].Register<string>("color").WriteAsync("blue");
         await cluster.StopAsync("c");
@@ -151,7 +151,7 @@ public sealed class MembersSpec
     [Trait("Protocol", "paxos")]
     public async Task An_empty_node_in_the_place_of_a_voter_does_not_pass_for_it_where_the_change_has_not_come_to_yet()
     {
-        await using var cluster = await LedAsync();
+        await using var cluster = await Cluster.LedAsync();
         await LeadsAsync(cluster, "b");
         await cluster["b"].Register<string>("color").WriteAsync("blue");
         await cluster.StopAsync("c");
@@ -197,7 +197,7 @@ public sealed class MembersSpec
     public async Task What_would_cost_the_quorum_or_makes_no_sense_is_refused()
     {
         // The leader misses c long before c counts as silent, which the spec waits for.
-        await using var cluster = await LedAsync("paxos.hearing.patience = 5");
+        await using var cluster = await Cluster.LedAsync("paxos.hearing.patience = 5");
         var members = cluster["a"].Members;
         await RefusedAsync(() => members.AddAsync(D), "has not heard from node d. Start it with an empty data directory");
         await RefusedAsync(() => members.AddAsync(C), "is a member already");
@@ -230,7 +230,7 @@ public sealed class MembersSpec
     [Trait("Protocol", "paxos")]
     public async Task While_a_change_is_under_way_another_one_is_refused()
     {
-        await using var cluster = await LedAsync();
+        await using var cluster = await Cluster.LedAsync();
         await LeadsAsync(cluster, "a");
         var proposed = cluster.Network.Watch(envelope => envelope.Message is Accept { Entry.Kind: EntryKind.Configuration });
         var held = cluster.Network.Hold<Accepted>(to: "a");
@@ -246,7 +246,7 @@ public sealed class MembersSpec
     [Fact]
     public async Task A_lost_request_is_made_again_and_changes_once()
     {
-        await using var cluster = await LedAsync();
+        await using var cluster = await Cluster.LedAsync();
         await LeadsAsync(cluster, "a");
         var lost = cluster.Network.Lose<Reconfigure>(from: "b", times: 1);
         Assert.Equal(2u, (await cluster["b"].Members.RemoveAsync(C)).Epoch);
@@ -259,7 +259,7 @@ public sealed class MembersSpec
     [MemberData(nameof(Cluster.Protocols), MemberType = typeof(Cluster))]
     public async Task Another_voter_leads_when_it_is_told_to(string protocol)
     {
-        await using var cluster = await LedAsync(protocol);
+        await using var cluster = await Cluster.LedAsync(protocol);
         foreach (var node in (string[])["a", "b", "c", "a"])
         {
             await LeadsAsync(cluster, node);
@@ -268,8 +268,8 @@ public sealed class MembersSpec
         Assert.Equal("a", (await cluster["c"].Register<string>("color").ReadAsync())!.Value);
     }
 
-    // At the start, a leader may lead only for a moment, so all nodes must name the same one. A change may also need nodes that have not
-    // reported their progress yet.
+    // After a node's start, a leader may lead only for a moment, so all nodes must name the same one. A change may also need nodes that
+    // have not reported their progress yet.
     private static Task LeadsAsync(Cluster cluster, string node) => Eventually.HoldsAsync(
         async () =>
         {
@@ -277,9 +277,9 @@ public sealed class MembersSpec
             {
                 await cluster["a"].Members.TransferLeadershipAsync(new NodeId(node));
             }
-            catch (MembershipRefusedException)
+            catch (PaxosException)
             {
-                // The leader does not hear the node yet.
+                // The leader does not hear the node yet, or the spec's timeout was too short for a busy machine.
                 return false;
             }
             var lags = cluster[node].Status.Groups[0].Lags;
@@ -318,12 +318,4 @@ public sealed class MembersSpec
 
     private static string Voters(Cluster cluster, string node) =>
         string.Join(", ", cluster[node].Status.Groups[0].Voters.Select(voter => voter.Id));
-
-    private static async Task<Cluster> LedAsync(string settings = "")
-    {
-        var cluster = await Cluster.StartedAsync(settings);
-        await Eventually.HoldsAsync(
-            () => ((string[])["a", "b", "c"]).All(node => cluster[node].Status.Groups[0].Leader is not null), () => "nobody leads");
-        return cluster;
-    }
 }

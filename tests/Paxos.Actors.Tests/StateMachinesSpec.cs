@@ -301,13 +301,7 @@ public sealed class StateMachinesSpec
 
     private static IReplicatedMachine<Move, decimal> StockOn(Cluster cluster, string node) => cluster[node].StateMachine<Move, decimal>("stock");
 
-    private static async Task<Cluster> LedAsync(string settings = "")
-    {
-        var cluster = await Cluster.StartedAsync(Setup, settings);
-        await Eventually.HoldsAsync(
-            () => Nodes.All(node => cluster[node].Status.Groups.All(group => group.Leader is not null)), () => "nobody leads");
-        return cluster;
-    }
+    private static Task<Cluster> LedAsync(string settings = "") => Cluster.LedAsync(Setup, settings);
 
     /// <param name="Count">Negative: the number that is removed.</param>
     private sealed record Move(string Name, decimal Count)
