@@ -78,15 +78,7 @@ public sealed class Cluster : IAsyncDisposable
     public static async Task<Cluster> LedAsync(PaxosSetup setup, string settings = "", params string[] ids)
     {
         var cluster = await StartedAsync(setup, settings, ids);
-        IEnumerable<NodeStatus> Statuses() => cluster.ids.Select(node => cluster[node].Status);
-        // A node stands against a leader until it knows that the leader hears a quorum. That takes a second round of heartbeats.
-        await Eventually.HoldsAsync(
-            () => Statuses().SelectMany(status => status.Peers).All(peer => peer.Hears?.Count == cluster.ids.Length - 1),
-            () => "the nodes do not know that all hear each other");
-        await Eventually.HoldsAsync(
-            () => Statuses().SelectMany(status => status.Groups).GroupBy(group => group.Group, group => group.Leader)
-                .All(leaders => leaders.Distinct().ToArray() is [not null]),
-            () => "the nodes do not agree on who leads");
+        await Eventually.AgreeOnLeadersAsync([.. cluster.ids.Select(id => cluster[id])]);
         return cluster;
     }
 

@@ -1,4 +1,6 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
+
 namespace Paxos.Actors.Tests;
 
 internal static class Eventually
@@ -43,5 +45,26 @@ internal static class Eventually
             },
             () => $"no call succeeded: {failed}");
         return answer;
+    }
+
+    // After a pause of the machine, the caller's own timer may end the call first. That timer does not know the outcome.
+    public static async Task<NotAppliedException> IsNotAppliedAsync(Func<Task> call)
+    {
+        PaxosException? failed = null;
+        await HoldsAsync(async () => (failed = await Assert.ThrowsAnyAsync<PaxosException>(call)) is not OutcomeUnknownException, () => $"{failed}");
+        return Assert.IsType<NotAppliedException>(failed);
+    }
+
+    // A node stands against a leader until it knows that the leader hears a quorum. That takes a second round of heartbeats.
+    public static async Task AgreeOnLeadersAsync(PaxosExtension[] nodes)
+    {
+        IEnumerable<NodeStatus> Statuses() => nodes.Select(node => node.Status);
+        await HoldsAsync(
+            () => Statuses().SelectMany(status => status.Peers).All(peer => peer.Hears?.Count == nodes.Length - 1),
+            () => "the nodes do not know that all hear each other");
+        await HoldsAsync(
+            () => Statuses().SelectMany(status => status.Groups).GroupBy(group => group.Group, group => group.Leader)
+                .All(leaders => leaders.Distinct().ToArray() is [not null]),
+            () => "the nodes do not agree on who leads");
     }
 }

@@ -59,7 +59,7 @@ public sealed class HandedOnCallsSpec
         await Eventually.HoldsAsync(() => !cluster["d"].Status.Groups[0].QuorumConnected, () => "d still hears a quorum");
         await Eventually.HoldsAsync(() => cluster["d"].Status.Peers.All(peer => peer.HeardAgo > TimeSpan.FromSeconds(2)), () => "d still hears another node");
         var handedOn = cluster.Network.Watch<Forward>();
-        var failed = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["d"].DecideAsync("color", "blue"));
+        var failed = await Eventually.IsNotAppliedAsync(() => cluster["d"].DecideAsync("color", "blue"));
         Assert.Equal(NotAppliedReason.NoQuorum, failed.Reason);
         Assert.Equal(0, handedOn.Fired);
         cluster.Network.Heal();

@@ -114,7 +114,7 @@ public sealed class MembersSpec
         await Eventually.HoldsAsync(
             () => cluster["a"].Status.Groups[0] is { QuorumConnected: false, Leader: null }, () => cluster["a"].Status.ToString());
 
-        var failed = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].Members.ReplaceAsync(C));
+        var failed = await Eventually.IsNotAppliedAsync(() => cluster["a"].Members.ReplaceAsync(C));
 
         Assert.Contains("needs a majority of the voters, and b and c cannot be heard", failed.Message, StringComparison.Ordinal);
         Assert.Contains("If the disks of a majority are lost, the cluster cannot be repaired", failed.Message, StringComparison.Ordinal);

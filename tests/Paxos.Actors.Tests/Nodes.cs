@@ -54,6 +54,7 @@ internal sealed class Nodes : IAsyncDisposable
         await Eventually.HoldsAsync(
             () => nodes.systems.Values.All(system => PaxosExtension.For(system).Status.IsReady),
             () => string.Join("; ", nodes.systems.Values.Select(system => $"{PaxosExtension.For(system).Status.State} {PaxosExtension.For(system).Status.Reason}")));
+        await Eventually.AgreeOnLeadersAsync([.. nodes.systems.Values.Select(PaxosExtension.For)]);
         return nodes;
     }
 

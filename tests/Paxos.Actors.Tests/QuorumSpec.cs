@@ -30,10 +30,10 @@ public sealed class QuorumSpec
         Assert.Equal("blue", await Eventually.SucceedsAsync(() => cluster["a"].DecideAsync("color", "blue")));
         await Task.WhenAll(cluster.StopAsync("b"), cluster.StopAsync("c"));
         var accept = cluster.Network.Watch<Accept>(from: "a");
-        var failed = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].DecideAsync("size", "large"));
+        var failed = await Eventually.IsNotAppliedAsync(() => cluster["a"].DecideAsync("size", "large"));
         Assert.Equal(NotAppliedReason.NoQuorum, failed.Reason);
         Assert.Equal(0, accept.Fired);
-        await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].ReadDecisionAsync("size"));
+        await Eventually.IsNotAppliedAsync(() => cluster["a"].ReadDecisionAsync("size"));
         await Eventually.HoldsAsync(() => !cluster["a"].Status.Groups[0].QuorumConnected, () => "a still hears a quorum");
         // A known result needs no quorum.
         Assert.Equal("blue", await Eventually.SucceedsAsync(() => cluster["a"].ReadDecisionAsync("color")));

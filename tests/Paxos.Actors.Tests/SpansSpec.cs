@@ -23,16 +23,16 @@ public sealed class SpansSpec
 
         await registers.WriteAsync("lamp", Blue);
 
-        await trace.EndedAsync("paxos.accept", 3);
+        // On a busy machine, a message may be sent again. Each copy has a span.
+        await trace.EndedAsync("paxos.propose", 1);
+        var proposal = trace.All("paxos.propose")[0];
+        Activity[] Accepts() => [.. trace.All("paxos.accept").Where(accept => accept.ParentSpanId == proposal.SpanId)];
+        await Eventually.HoldsAsync(() => Accepts().DistinctBy(NodeOf).Count() == 3, () => "not all voters have a span below the leader's");
         var call = trace.Single("paxos.apply");
         Assert.Equal((trace.Root.SpanId, ActivityKind.Client, other), (call.ParentSpanId, call.Kind, NodeOf(call)));
         Assert.Equal(("default", "paxos"), (call.GetTagItem("paxos.group"), call.GetTagItem("paxos.cluster")));
-        var proposal = trace.Single("paxos.propose");
         Assert.Equal((call.SpanId, ActivityKind.Server, leader), (proposal.ParentSpanId, proposal.Kind, NodeOf(proposal)));
-        var accepted = trace.All("paxos.accept");
-        Assert.All(accepted, accept => Assert.Equal(proposal.SpanId, accept.ParentSpanId));
-        Assert.All(accepted, accept => Assert.Equal(proposal.GetTagItem("paxos.slot"), accept.GetTagItem("paxos.slot")));
-        Assert.Equal(["a", "b", "c"], accepted.Select(NodeOf).Order());
+        Assert.All(Accepts(), accept => Assert.Equal(proposal.GetTagItem("paxos.slot"), accept.GetTagItem("paxos.slot")));
         await registers.ReadAsync("lamp");
         Assert.Equal(trace.Root.SpanId, trace.Single("paxos.read").ParentSpanId);
         Assert.All(trace.All(), span => Assert.Equal(ActivityStatusCode.Unset, span.Status));
@@ -48,10 +48,10 @@ public sealed class SpansSpec
 
         await cluster.Client.Registers.WriteAsync("lamp", Blue);
 
-        await trace.EndedAsync("paxos.accept", 3);
+        await trace.EndedAsync("paxos.propose", 1);
         var call = Assert.Single(trace.All("paxos.apply"), span => span.Kind == ActivityKind.Client);
         var served = Assert.Single(trace.All("paxos.apply"), span => span.Kind == ActivityKind.Server);
-        var proposal = trace.Single("paxos.propose");
+        var proposal = trace.All("paxos.propose")[0];
         Assert.Equal((trace.Root.SpanId, call.SpanId, served.SpanId), (call.ParentSpanId, served.ParentSpanId, proposal.ParentSpanId));
     }
 

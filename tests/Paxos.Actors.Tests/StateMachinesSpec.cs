@@ -247,8 +247,7 @@ public sealed class StateMachinesSpec
     {
         var (made, wrong) = (0, 0);
         var setup = PaxosSetup.Empty.WithMachine("bent", () => new Bent(Interlocked.Increment(ref made), () => Volatile.Read(ref wrong)));
-        await using var cluster = await Cluster.StartedAsync(setup, "paxos.log.digest-interval = 10");
-        await Eventually.HoldsAsync(() => Nodes.All(node => Group(node).Leader is not null), () => "nobody leads");
+        await using var cluster = await Cluster.LedAsync(setup, "paxos.log.digest-interval = 10\npaxos.election.spread-leaders = off");
         var bent = Group("a").Leader!.Value.ToString();
         Volatile.Write(ref wrong, await cluster[bent].StateMachine<string, int>("bent").QueryAsync((Bent machine) => machine.Number, Consistency.Local));
         var other = Nodes.First(node => node != bent);

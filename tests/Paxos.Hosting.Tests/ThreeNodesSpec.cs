@@ -16,6 +16,7 @@ public sealed class ThreeNodesSpec : IAsyncLifetime
     // On a busy machine, a handover takes longer than a shutdown waits by default.
     private const string Patient = """
         paxos.election.hand-over-within = 60s
+        paxos.hearing.patience = 50
         akka.coordinated-shutdown.phases.before-cluster-shutdown.timeout = 70s
         """;
 
@@ -96,13 +97,18 @@ public sealed class ThreeNodesSpec : IAsyncLifetime
     private PaxosExtension Node(string name) => apps[name].Services.GetRequiredService<PaxosExtension>();
 
     // A node that was ready knows no leader during a later election.
+    // The first leader may be replaced until all nodes know that they hear each other.
     private async Task<string> LeaderAsync()
     {
         while (true)
         {
-            if (Node("a").Status.Groups[0].Leader is { } leader)
+            var statuses = Names.Select(name => Node(name).Status).ToArray();
+            if (statuses.SelectMany(status => status.Peers).All(peer => peer.Hears?.Count == Names.Length - 1)
+                && statuses.Select(status => status.Groups[0].Leader).Distinct().ToArray() is [{ } leader])
+            {
                 return leader.ToString();
-            await Node("a").ReadyAsync(Ct);
+            }
+            await Task.Delay(10, Ct);
         }
     }
 

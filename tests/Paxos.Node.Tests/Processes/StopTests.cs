@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using System.Text.Json;
 
 namespace Paxos.Node.Tests.Processes;
 
@@ -16,7 +17,7 @@ public sealed class StopTests(StopTests.Cluster cluster) : IClassFixture<StopTes
     [Fact]
     public async Task A_leader_hands_over_and_ends_although_clients_hang()
     {
-        var leader = await cluster.LeaderAsync();
+        var leader = await AgreedLeaderAsync();
         using var http = new HttpClient();
         using var watch = await http.GetAsync($"{cluster.Endpoint(leader)}/v1/registers/lamp?watch=true", HttpCompletionOption.ResponseHeadersRead);
         using var idle = await ConnectAsync(leader, "");
@@ -44,6 +45,23 @@ public sealed class StopTests(StopTests.Cluster cluster) : IClassFixture<StopTes
             Assert.False((await write).IsSuccessStatusCode);
         cluster.Start(cluster.Ids);
         await cluster.ReadyAsync(cluster.Ids);
+    }
+
+    // After a start, the leader may be replaced until all nodes know that they hear each other.
+    private async Task<string> AgreedLeaderAsync()
+    {
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                var statuses = await Task.WhenAll(cluster.Ids.Select(cluster.StatusAsync));
+                return statuses.SelectMany(status => status.GetProperty("peers").EnumerateArray()).All(HearsBoth)
+                    && statuses.DistinctBy(status => status.GetProperty("leader").ToString()).Count() == 1;
+            },
+            () => "the nodes do not agree on who leads");
+        return await cluster.LeaderAsync();
+
+        static bool HearsBoth(JsonElement peer) =>
+            peer.TryGetProperty("hears", out var hears) && hears.ValueKind == JsonValueKind.Array && hears.GetArrayLength() == 2;
     }
 
     private async Task<TcpClient> ConnectAsync(string id, string text)
