@@ -9,15 +9,22 @@ trap 'rm -rf "$out"' EXIT
 root=/clients-$$
 jars=/usr/share/java
 
-# The shell answers asynchronously, so the commands come slowly, and not before it is connected.
+# Waits until the C client's shell has printed this many matching lines, or has run into its timeout.
+until_printed() { # COUNT PATTERN
+  while (($(grep -acE "$2" "$out/c.raw") < $1 && SECONDS < 60)); do sleep 0.05; done
+  sleep 0.2 # for the other lines of the same reply
+}
+
+# The shell prints replies asynchronously. Each command waits for the reply to the one before, so that their lines do not mix.
 c() {
+  local replies=0
   {
-    sleep 3
+    until_printed 1 'Got a new session id'
     while read -r line; do
       echo "$line"
-      sleep 0.3
+      # These two commands print nothing.
+      [[ $line == addauth* || $line == "exists $root/a" ]] || until_printed $((++replies)) ': rc = |^Error '
     done
-    sleep 0.3
     echo quit
   } | timeout 60 /usr/lib/zookeeper/bin/cli_mt "$ZK" 2>&1 || true
 }
