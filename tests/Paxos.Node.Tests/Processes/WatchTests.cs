@@ -14,17 +14,18 @@ public sealed class WatchTests(ProcessCluster cluster) : IClassFixture<ProcessCl
         await WriteAsync("c", 5);
         await using var watch = new NodeProcess("watch", "--prefix", "w/", "--from", "0", "--endpoints", cluster.Endpoints);
         await ToldAllAsync(watch);
-        foreach (var serving in (string[])["a", "b"])
+        // The watch skips nodes that answer slowly, so any node may serve it.
+        foreach (var killed in cluster.Ids)
         {
-            await WriteAsync("c", 10);
-            await cluster.KillAsync(serving);
-            await WriteAsync("c", 10);
+            var other = cluster.Ids.Last(id => id != killed);
+            await WriteAsync(other, 10);
+            await cluster.KillAsync(killed);
+            await WriteAsync(other, 10);
             await ToldAllAsync(watch);
-            cluster.Start(serving);
-            await cluster.ReadyAsync(serving);
+            cluster.Start(killed);
+            await cluster.ReadyAsync(killed);
         }
 
-        // It began with a, or with b if a was slow.
         await watch.WaitForLineAsync("has stopped sending changes");
         Assert.Equal(0, await watch.SignalAsync("INT"));
         Assert.Equal(writes, Puts(watch).Count);
