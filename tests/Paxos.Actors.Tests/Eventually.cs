@@ -47,7 +47,7 @@ internal static class Eventually
         return answer;
     }
 
-    // After a pause of the machine, the caller's own timer may end the call first. That timer does not know the outcome.
+    // Retries while the outcome is unknown. After a pause of the machine, the call may time out before the node refuses it.
     public static async Task<NotAppliedException> IsNotAppliedAsync(Func<Task> call)
     {
         PaxosException? failed = null;
@@ -55,7 +55,7 @@ internal static class Eventually
         return Assert.IsType<NotAppliedException>(failed);
     }
 
-    // A node stands against a leader until it knows that the leader hears a quorum. That takes a second round of heartbeats.
+    // A follower may start an election until it knows that the leader hears a quorum. It learns this in the second round of heartbeats.
     public static async Task AgreeOnLeadersAsync(PaxosExtension[] nodes)
     {
         IEnumerable<NodeStatus> Statuses() => nodes.Select(node => node.Status);

@@ -268,8 +268,8 @@ public sealed class MembersSpec
         Assert.Equal("a", (await cluster["c"].Register<string>("color").ReadAsync())!.Value);
     }
 
-    // After a node's start, a leader may lead only for a moment, so all nodes must name the same one. A change may also need nodes that
-    // have not reported their progress yet.
+    // Makes the node the leader, and waits until all nodes agree. Also waits for their progress reports, because a change of the members
+    // may need them.
     private static Task LeadsAsync(Cluster cluster, string node) => Eventually.HoldsAsync(
         async () =>
         {

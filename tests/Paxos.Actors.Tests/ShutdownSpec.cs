@@ -18,7 +18,7 @@ public sealed class ShutdownSpec
     [InlineData(20)]
     public async Task Other_nodes_lead_before_the_node_ends(int groups)
     {
-        // Otherwise a group could be between two other nodes when the shutdown looks.
+        // The balancer is off, because a group has no leader while the balancer moves it.
         await using var cluster = await Cluster.LedAsync($"{Patient}\npaxos.registers.groups = {groups}\npaxos.election.spread-leaders = off");
         var leader = cluster.Leader;
         await cluster[leader].ReadyAsync();

@@ -33,6 +33,7 @@ public sealed class SpansSpec
         Assert.Equal(("default", "paxos"), (call.GetTagItem("paxos.group"), call.GetTagItem("paxos.cluster")));
         Assert.Equal((call.SpanId, ActivityKind.Server, leader), (proposal.ParentSpanId, proposal.Kind, NodeOf(proposal)));
         Assert.All(Accepts(), accept => Assert.Equal(proposal.GetTagItem("paxos.slot"), accept.GetTagItem("paxos.slot")));
+        Assert.Equal(["a", "b", "c"], Accepts().Select(NodeOf).Distinct().Order());
         await registers.ReadAsync("lamp");
         Assert.Equal(trace.Root.SpanId, trace.Single("paxos.read").ParentSpanId);
         Assert.All(trace.All(), span => Assert.Equal(ActivityStatusCode.Unset, span.Status));

@@ -96,7 +96,6 @@ public sealed class ThreeNodesSpec : IAsyncLifetime
 
     private PaxosExtension Node(string name) => apps[name].Services.GetRequiredService<PaxosExtension>();
 
-    // A node that was ready knows no leader during a later election.
     // The first leader may be replaced until all nodes know that they hear each other.
     private async Task<string> LeaderAsync()
     {
@@ -108,6 +107,7 @@ public sealed class ThreeNodesSpec : IAsyncLifetime
             {
                 return leader.ToString();
             }
+            // The status has no event for a change, so this loop polls it.
             await Task.Delay(10, Ct);
         }
     }
