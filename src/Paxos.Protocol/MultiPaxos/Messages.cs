@@ -70,6 +70,9 @@ public sealed record Nack(Ballot Ballot, Ballot Promised) : Message
 public sealed record Chosen(Ballot Ballot, ulong First, ulong Through, bool WantsLearned = false, bool IsToVote = false) : Message
 {
     public override string ToString() => $"Chosen({Ballot}, {First}-{Through})";
+
+    public void Deconstruct(out Ballot Ballot, out ulong First, out ulong Through, out bool WantsLearned) =>
+        (Ballot, First, Through, WantsLearned) = (this.Ballot, this.First, this.Through, this.WantsLearned);
 }
 
 /// <summary>Member to leader. The sender has all chosen entries up to this slot, and a voter has them on disk.</summary>
@@ -77,6 +80,8 @@ public sealed record Chosen(Ballot Ballot, ulong First, ulong Through, bool Want
 public sealed record Learned(ulong Through, bool IsInMemory = false) : Message
 {
     public override string ToString() => $"Learned({Through}{(IsInMemory ? ", in memory" : "")})";
+
+    public void Deconstruct(out ulong Through) => Through = this.Through;
 }
 
 /// <summary>Leader to acceptors. Asks whether this ballot is still the highest promised one, for a round of reads.</summary>

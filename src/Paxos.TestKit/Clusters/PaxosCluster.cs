@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Data.Sqlite;
@@ -34,6 +35,7 @@ public sealed class PaxosCluster : IAsyncDisposable
     private readonly string settings;
     private readonly PaxosSetup setup;
     private readonly TimeSpan patience;
+    private bool assertsAllFired;
 
     private PaxosCluster(int count, string settings, PaxosSetup? setup, TimeSpan patience)
     {
@@ -99,6 +101,24 @@ public sealed class PaxosCluster : IAsyncDisposable
             await cluster.DisposeAsync().ConfigureAwait(false);
             throw;
         }
+    }
+
+    /// <summary>Starts a cluster like the other overload.</summary>
+    /// <param name="assertAllFired">
+    /// If true, <see cref="DisposeAsync"/> throws a <see cref="SpecFailedException"/> unless every fault has happened within 10 seconds.
+    /// </param>
+    // The attributes make parameters optional before a required one, so a call without assertAllFired is not ambiguous.
+    [Obsolete("Omit assertAllFired, and call Network.AllFiredAsync at the end of the spec.", DiagnosticId = "PAXOS0001")]
+    public static async Task<PaxosCluster> StartAsync(
+        [Optional, DefaultParameterValue(3)] int nodes,
+        [Optional, DefaultParameterValue("")] string settings,
+        [Optional, DefaultParameterValue(null)] PaxosSetup? setup,
+        bool assertAllFired,
+        TimeSpan? patience = null)
+    {
+        var cluster = await StartAsync(nodes, settings, setup, patience).ConfigureAwait(false);
+        cluster.assertsAllFired = assertAllFired;
+        return cluster;
     }
 
     /// <summary>Starts a node that is down, with its files. <see cref="ReadyAsync"/> waits until it is ready.</summary>
@@ -231,9 +251,13 @@ public sealed class PaxosCluster : IAsyncDisposable
     /// <summary>Ends all nodes, and deletes their files.</summary>
     public async ValueTask DisposeAsync()
     {
+        // A fault can happen only while the nodes run. A failed assertion must not prevent the cleanup.
+        var allFired = assertsAllFired ? Network.AllFiredAsync(FaultyNetwork.AssertionTimeout) : Task.CompletedTask;
+        await allFired.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(Up.Select(CrashAsync)).ConfigureAwait(false);
         SqliteConnection.ClearAllPools();
         directory.Delete(recursive: true);
+        await allFired.ConfigureAwait(false);
     }
 
     private const string Joins = "paxos.bootstrap = off\npaxos.join = on";
