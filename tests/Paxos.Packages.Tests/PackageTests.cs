@@ -5,7 +5,8 @@ using System.Xml.Linq;
 namespace Paxos.Packages.Tests;
 
 /// <summary>Packs this build, and uses the packages as an application outside the repository does.</summary>
-public sealed class PackageTests(Packages packages) : IClassFixture<Packages>
+[Collection(nameof(Packages))]
+public sealed class PackageTests(Packages packages)
 {
     private const string Tool = "Paxos.Tool";
 
