@@ -5,7 +5,8 @@
 # Environment: PAXOS  the command to run; default: build and run the program of this repository
 set -euo pipefail
 cd "$(dirname "$0")/.."
-command -v python3 openssl >/dev/null || { apt-get update -qq && apt-get install -y -qq --no-install-recommends python3 openssl >/dev/null; }
+{ command -v python3 && command -v openssl; } >/dev/null \
+  || { apt-get update -qq && apt-get install -y -qq --no-install-recommends python3 openssl >/dev/null; }
 if [[ -n ${PAXOS:-} ]]; then
   read -ra paxos <<<"$PAXOS"
 else

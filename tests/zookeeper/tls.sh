@@ -5,7 +5,14 @@ here=$(cd "$(dirname "$0")" && pwd)
 PAXOS=${PAXOS:-$here/../../src/Paxos.Node/bin/Debug/net10.0/paxos} BASE=${BASE:-13180}
 export ZK=127.0.0.1:$((BASE + 1)) TLS
 TLS=$(mktemp -d)
-trap 'kill "$node" 2>/dev/null; wait; rm -rf "$TLS"' EXIT
+end() {
+  local code=$?
+  [[ -z ${node:-} ]] || kill "$node" 2>/dev/null || { echo "The node exited unexpectedly:"; tail -5 "$TLS/log"; code=1; }
+  wait
+  rm -rf "$TLS"
+  exit "$code"
+}
+trap end EXIT
 "$PAXOS" certificates "$TLS" a=127.0.0.1 shop bank >/dev/null
 "$PAXOS" node --id a --members "a=127.0.0.1:$((BASE + 101))" --data "$TLS/data" --bootstrap --http "127.0.0.1:$((BASE + 201))" \
   --certificate "$TLS/a.pem" --authority "$TLS/authority.pem" --zookeeper "tls://$ZK" >"$TLS/log" 2>&1 &
