@@ -2,10 +2,10 @@
 # Measures how long a node that was down needs to apply everything that the others have chosen meanwhile.
 # usage: catch-up.sh [MISSED=200000] [KEYS=10000] [SIZE=256]    MISSED: writes while the node is down; SIZE: bytes per value
 . "$(dirname "$0")/cluster.sh"
-missed=$(number "${1:-200000}" MISSED) keys=$(number "${2:-10000}" KEYS) size=$(number "${3:-256}" SIZE)
+missed=$(number "${1:-$(operations 200000)}" MISSED) keys=$(number "${2:-10000}" KEYS) size=$(number "${3:-256}" SIZE)
 
 start_all
-"${paxos[@]}" bench --op write --clients 16 --size "$size" --total 1000 --keys "$keys" --endpoints "$(endpoints a b c)" >&2
+"${paxos[@]}" bench --op write --clients 16 --size "$size" --total "$(operations 1000)" --keys "$keys" --endpoints "$(endpoints a b c)" >&2
 away=$([[ $(leader) == c ]] && echo b || echo c)
 others=($(for id in "${ids[@]}"; do [[ $id == "$away" ]] || echo "$id"; done))
 from=$(status "$away" applied)

@@ -3,9 +3,11 @@
 #   PAXOS    the command to run; default: publish and run the program of this repository
 #   PORT     the first HTTP port; default 8500
 #   CONFIG   a HOCON file with more settings for each node, for example ../faults/sqlite-journal.conf
+#   QUICK    1: tiny sizes, only to prove that a script works
 # A script can first set ids (the names of the nodes) and options (more arguments for each node).
-set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+. "$here/common.sh"
+require curl curl
 root=$(cd "$here/../.." && pwd)
 port=${PORT:-8500}
 work=$(mktemp -d)
@@ -20,24 +22,30 @@ if [[ -n ${CONFIG:-} ]]; then # a node accepts only one --config, so CONFIG is a
 fi
 declare -A pids=()
 
-end() {
-  for pid in "${pids[@]}"; do kill -9 "$pid" 2>/dev/null || true; done
-  wait 2>/dev/null || true
+is_running() { kill -0 "${pids[$1]}" 2>/dev/null; } # NAME
+
+# Figures are not valid if a process exited on its own, so that fails the script too.
+end() { # [EXIT-CODE]
+  local code=${1:-$?} name pid
+  trap '' USR1
+  for name in "${!pids[@]}"; do
+    is_running "$name" && continue
+    echo "${0##*/}: process $name exited unexpectedly." >&2
+    [[ ! -s $work/$name.log ]] || tail -5 "$work/$name.log" >&2
+    ((code != 0)) || code=1
+  done
+  for pid in "${pids[@]}" $(jobs -pr); do kill -9 "$pid" && wait "$pid" || true; done 2>/dev/null
   rm -rf "$work"
+  exit "$code"
 }
 trap end EXIT
-trap 'exit 130' INT TERM
 
 if [[ -n ${PAXOS:-} ]]; then
   read -ra paxos <<<"$PAXOS"
 else
   paxos=("$("$here/publish.sh")")
 fi
-
-fail() {
-  echo "$(basename "$0"): $1" >&2
-  exit 1
-}
+command -v "${paxos[0]}" >/dev/null || fail "the program ${paxos[0]} does not exist. Check PAXOS."
 
 number() { # TEXT WHAT
   [[ $1 =~ ^[1-9][0-9]*$ ]] || fail "$2: '$1' is not a positive integer."
@@ -73,7 +81,7 @@ until_ready() { # ID
   local deadline=$((SECONDS + 600)) url
   url=$(http "$1")/health/ready
   until curl -sf -o /dev/null --max-time 2 "$url"; do
-    kill -0 "${pids[$1]}" 2>/dev/null || { tail -5 "$work/$1.log" >&2; fail "node $1 exited before it was ready."; }
+    is_running "$1" || fail "node $1 exited before it was ready."
     ((SECONDS < deadline)) || { tail -5 "$work/$1.log" >&2; fail "node $1 was not ready within 600 s."; }
     sleep 0.02
   done
@@ -84,10 +92,12 @@ start_all() {
   for id in "${ids[@]}"; do until_ready "$id"; done
 }
 
-# From the node's first group.
-status() { # ID FIELD
-  curl -sf --max-time 2 "$(http "$1")/v1/status" | grep -o "\"$2\":[0-9]*" | head -1 | cut -d: -f2
+# From the node's first group. Returns 1 if the node does not answer, or if the field is missing.
+try_status() { # ID FIELD
+  local text pattern="\"($2)\":([0-9]+)"
+  text=$(curl -sf --max-time 10 "$(http "$1")/v1/status") && [[ $text =~ $pattern ]] && echo "${BASH_REMATCH[2]}"
 }
+status() { try_status "$@" || fail "node $1 did not answer with a status that has the field '$2'."; } # ID FIELD
 
 leader() {
   local id found
@@ -105,7 +115,8 @@ others() { local id; for id in "${ids[@]}"; do [[ $id == "$1" ]] || echo "$id"; 
 
 until_applied() { # ID SLOT
   local deadline=$((SECONDS + 600)) applied
-  while applied=$(status "$1" applied || true); [[ -z $applied ]] || ((applied < $2)); do
+  while applied=$(try_status "$1" applied || true); [[ -z $applied ]] || ((applied < $2)); do
+    is_running "$1" || fail "node $1 exited before it applied slot $2."
     ((SECONDS < deadline)) || fail "node $1 did not apply slot $2 within 600 s. Its last applied slot: ${applied:-unknown}."
     sleep 0.02
   done
@@ -116,14 +127,41 @@ seconds() { awk -v ms="$1" 'BEGIN { printf "%.2f", ms / 1000 }'; }
 max() { printf '%s\n' "$@" | sort -n | tail -1; }
 journal_mib() { du -sm "$work/$1" | cut -f1; }
 
+# A node starts to record its histograms with the first request for its metrics.
+scrape() { curl -sSf --max-time 60 "$(http "$2")/metrics" >"$work/$1.$2" || fail "node $2 did not return its metrics."; } # WHEN ID
 metrics() { # WHEN
+  local id
   sleep 1.5 # the node may answer with metrics from its cache for about a second
-  for id in "${ids[@]}"; do curl -sf "$(http "$id")/metrics" >"$work/$1.$id"; done
+  for id in "${ids[@]}"; do scrape "$1" "$id"; done
 }
-# Prints the sum of all series that match LABELS. A value may be followed by a timestamp.
-metric() { # WHEN ID NAME [LABELS]
-  awk -F '} ' -v name="$3{" -v labels="${4:-}" \
-    'index($0, name) == 1 && $1 ~ labels { split($2, value, " "); n += value[1] } END { printf "%.6f", n }' "$work/$1.$2"
+# Prints the sum of all series that match LABELS, or returns 1 if there is none. A value may be followed by a timestamp.
+try_metric() { # WHEN ID NAME [LABELS]
+  awk -F '} ' -v name="$3{" -v labels="${4:-}" '
+    index($0, name) == 1 && $1 ~ labels { split($2, value, " "); n += value[1]; found = 1 }
+    END { if (!found) exit 1; printf "%.6f", n }' "$work/$1.$2"
 }
-grown() { awk -v a="$(metric before "$@")" -v b="$(metric after "$@")" 'BEGIN { printf "%.6f", b - a }'; } # ID NAME [LABELS]
+metric() { try_metric "$@" || fail "node $2 has no metric $3${4:+ with the labels $4} ($1 the measurement)."; } # WHEN ID NAME [LABELS]
+grown() { # ID NAME [LABELS]
+  local from to
+  # A histogram has no series until its first value.
+  if [[ $2 =~ _(count|sum|bucket)$ ]]; then from=$(try_metric before "$@" || echo 0); else from=$(metric before "$@"); fi
+  to=$(metric after "$@")
+  awk -v a="$from" -v b="$to" 'BEGIN { printf "%.6f", b - a }'
+}
+# Prints how many commands the node applied in all groups between the metrics `before` and `after`.
+applied_commands() { # ID
+  local count
+  count=$(grown "$1" paxos_log_applied_commands_total)
+  ((${count%.*} > 0)) || fail "node $1 applied no command during the measurement."
+  echo "${count%.*}"
+}
 ms() { awk -v s="$1" 'BEGIN { printf "%.1f", s * 1000 }'; }
+
+require_strace() {
+  require strace strace
+  local code=0
+  sleep 30 &
+  timeout 0.5 strace -q -o /dev/null -p $! 2>"$work/strace.err" || code=$? # 124: strace was still running
+  kill $!
+  ((code == 124)) || cannot_run "strace cannot attach to a process: $(tail -1 "$work/strace.err")"
+}

@@ -5,9 +5,9 @@
 #   WRITES: the number of writes before the first restart; OTHER: another build of paxos, which is measured too
 . "$(dirname "$0")/cluster.sh"
 . "$here/peers/etcd.sh"
-rounds=$(number "${1:-7}" ROUNDS)
-writes=$(number "${2:-20000}" WRITES)
-command -v python3 >/dev/null || fail "python3 is needed."
+rounds=$(number "${1:-$(sized 7 1)}" ROUNDS)
+writes=$(number "${2:-$(operations 20000)}" WRITES)
+require python3 python3
 note() { echo "$1" >&2; }
 export DOTNET_GCgen0size=0x4000000 # as in docs/deploy
 

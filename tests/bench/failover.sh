@@ -2,12 +2,13 @@
 # Measures the time from `kill -9` of the leader to the next acknowledged write.
 # usage: failover.sh [ROUNDS=20]
 . "$(dirname "$0")/cluster.sh"
-rounds=$(number "${1:-20}" ROUNDS)
+rounds=$(number "${1:-$(sized 20 1)}" ROUNDS)
 
 until_written() { # ID FILE
-  local written= url
+  local written= url deadline=$((SECONDS + 120))
   url=$(http "$1")/v1/registers/failover
   until [[ $written == 20[01] ]]; do
+    ((SECONDS < deadline)) || fail "node $1 acknowledged no write within 120 s. Its last HTTP status: $written."
     written=$(curl -s -o /dev/null -w '%{http_code}' --max-time 10 -X PUT -d x "$url" || true)
   done
   now_ms >"$2"

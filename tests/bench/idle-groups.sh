@@ -4,7 +4,8 @@
 # prints the time until every group has a leader, at the start and after `kill -9` of one node and of all nodes, and the memory and
 # processor use of the busiest node.
 . "$(dirname "$0")/cluster.sh"
-groups=$(number "${1:-10000}" GROUPS)
+groups=$(number "${1:-$(sized 10000 12)}" GROUPS)
+idle_seconds=$(sized 20 1)
 
 echo "paxos.registers.groups = $groups" >>"$work/more.conf"
 [[ -n ${CONFIG:-} ]] || options+=(--config "$work/more.conf")
@@ -12,12 +13,12 @@ echo "paxos.registers.groups = $groups" >>"$work/more.conf"
 ticks() { awk '{ print $14 + $15 }' "/proc/${pids[$1]}/stat"; }
 since() { seconds $(($(now_ms) - $1)); }
 
-idle() { # prints the highest processor use of a node over 20 s, in percent of one core
+idle() { # prints the highest processor use of a node over idle_seconds, in percent of one core
   local id before=() all=()
   for id in "${ids[@]}"; do before+=("$(ticks "$id")"); done
-  sleep 20
+  sleep "$idle_seconds"
   for id in "${ids[@]}"; do
-    all+=($((($(ticks "$id") - before[0]) * 100 / (20 * $(getconf CLK_TCK)))))
+    all+=($((($(ticks "$id") - before[0]) * 100 / (idle_seconds * $(getconf CLK_TCK)))))
     before=("${before[@]:1}")
   done
   max "${all[@]}"
@@ -26,7 +27,8 @@ idle() { # prints the highest processor use of a node over 20 s, in percent of o
 until_led_without() { # ID DEAD
   local deadline=$((SECONDS + 600)) known
   while known=$(curl -sf --max-time 10 "$(http "$1")/v1/status") || true
-    [[ -z $known || $known == *'"leader":null,"ballot"'* || $known == *"\"leader\":\"$2\""* ]]; do
+    [[ -z $known || $known == *'"leader":null'* || $known == *"\"leader\":\"$2\""* ]]; do
+    is_running "$1" || fail "node $1 exited before every group had a leader."
     ((SECONDS < deadline)) || fail "node $1 did not know a running leader for every group within 600 s."
     sleep 0.2
   done
@@ -34,7 +36,8 @@ until_led_without() { # ID DEAD
 
 until_leads() { # ID COUNT
   local deadline=$((SECONDS + 600))
-  until (($(curl -sf --max-time 10 "$(http "$1")/v1/status" | grep -o "\"leader\":\"$1\"" | wc -l) >= $2)); do
+  until (($(curl -sf --max-time 10 "$(http "$1")/v1/status" | grep -o "\"leader\":\"$1\"" | wc -l || true) >= $2)); do
+    is_running "$1" || fail "node $1 exited before it led $2 groups."
     ((SECONDS < deadline)) || fail "node $1 did not lead $2 groups within 600 s."
     sleep 0.5
   done
@@ -43,7 +46,7 @@ until_leads() { # ID COUNT
 began=$(now_ms)
 start_all
 led=$(since "$began")
-sleep 10 # the nodes need time to balance the leaders
+sleep "$(sized 10 0)" # the nodes need time to balance the leaders
 cost=$(idle)
 memory=$(max $(for id in "${ids[@]}"; do rss_mib "$id"; done))
 

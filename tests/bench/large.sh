@@ -6,25 +6,27 @@
 # Each line has: system, size, busy loops, writes, failed writes, longest pause in ms, median latency in ms, changes of the leader.
 . "$(dirname "$0")/cluster.sh"
 . "$here/peers/etcd.sh"
-rounds=$(number "${1:-3}" ROUNDS)
+rounds=$(number "${1:-$(sized 3 1)}" ROUNDS)
 shift || true
+(($# > 0)) || ! is_quick || set -- 4096 65536
 (($# > 0)) || set -- 65536 262144 1048576
-seconds_each=$(number "${SECONDS_EACH:-8}" SECONDS_EACH)
+seconds_each=$(number "${SECONDS_EACH:-$(sized 8 1)}" SECONDS_EACH)
 read -ra systems <<<"${SYSTEMS:-ours etcd}"
-read -ra loads <<<"${LOADS:-0 8}"
+read -ra loads <<<"${LOADS:-$(sized "0 8" 1)}"
 export ETCD_QUOTA_BACKEND_BYTES=8589934592 # etcd's default limit is too small for this many large values
 note() { echo "$1" >&2; }
-have_etcd || fail "etcd and its Go client are needed."
+have_etcd || cannot_run "etcd and its Go client are needed."
 build_go steady
 
 start_ours() { start_all; }
 url_ours() { http "${ids[$1]}"; } # INDEX: 0 to 2
 url_etcd() { etcd_client $(($1 + 1)); }
-elections_ours() { max "$(status a round)" "$(status b round)" "$(status c round)"; }
+elections_ours() { max "$(status a 'round|term')" "$(status b 'round|term')" "$(status c 'round|term')"; }
 elections_etcd() {
   local i
   max $(for i in 1 2 3; do
-    curl -sf --max-time 10 "$(etcd_client $i)/metrics" | awk '/^etcd_server_leader_changes_seen_total/ { print $2 }'
+    curl -sSf --max-time 10 "$(etcd_client $i)/metrics" | grep '^etcd_server_leader_changes_seen_total ' | cut -d' ' -f2 \
+      || fail "etcd-$i did not return the metric etcd_server_leader_changes_seen_total."
   done)
 }
 
@@ -53,7 +55,7 @@ check_alive() {
 for system in "${systems[@]}"; do "start_$system"; done
 for size in "$@"; do
   [[ $size == "$1" || -z ${pids[etcd-1]:-} ]] || renew_etcd
-  for system in "${systems[@]}"; do write_for "$system" "$size" 10 0 >/dev/null; done # warm-up: .NET optimizes the nodes' code
+  for system in "${systems[@]}"; do write_for "$system" "$size" "$(sized 10 1)" 0 >/dev/null; done # warm-up: .NET optimizes the nodes' code
   for load in "${loads[@]}"; do
     for ((i = 0; i < load; i++)); do
       (while :; do :; done) &
@@ -63,6 +65,7 @@ for size in "$@"; do
       for system in "${systems[@]}"; do
         before=$("elections_$system")
         result=$(write_for "$system" "$size" "$seconds_each" "$round")
+        [[ $result != "0 "* ]] || fail "$system acknowledged no write of $size bytes."
         echo "$system $size $load $result $(($("elections_$system") - before))" | tee -a "$work/results"
         check_alive
       done

@@ -5,7 +5,7 @@
 size=$(number "${1:-256}" SIZE)
 
 measure() { # OP CLIENTS TOTAL
-  "${paxos[@]}" bench --op "$1" --clients "$2" --size "$size" --total "$3" --endpoints "$(endpoints a b c)"
+  "${paxos[@]}" bench --op "$1" --clients "$2" --size "$size" --total "$(operations "$3")" --endpoints "$(endpoints a b c)"
 }
 
 start_all

@@ -2,13 +2,14 @@
 # Counts the messages and bytes that the nodes send to each other for a write, with one client and with 256.
 # usage: [CONFIG=FILE] messages.sh    needs ss (Debian: iproute2)
 . "$(dirname "$0")/cluster.sh"
-command -v ss >/dev/null || fail "ss is needed (Debian: iproute2)."
+require ss iproute2
 
 # The payload of all connections between nodes. Both ends of such a connection belong to nodes on this machine.
 sent_bytes() {
   ss -tinOHp | grep -E "pid=($(IFS='|'; echo "${pids[*]}"))," | awk '
     match($0, /bytes_sent:[0-9]+/) { sent[$4] = substr($0, RSTART + 11, RLENGTH - 11); peer[$4] = $5 }
-    END { for (end in sent) if (peer[end] in sent) sum += sent[end]; printf "%.0f", sum }'
+    END { for (end in sent) if (peer[end] in sent) sum += sent[end]; printf "%.0f", sum; exit !sum }' \
+    || fail "ss shows no bytes_sent for the connections between the nodes."
 }
 
 count() { # COMMAND...: prints the milliseconds, messages and bytes
@@ -22,15 +23,17 @@ count() { # COMMAND...: prints the milliseconds, messages and bytes
 }
 
 start_all
-bench --clients 256 --total 20000 >/dev/null # warm-up
+bench --clients 256 --total "$(operations 20000)" >/dev/null # warm-up
 leads=$(leader)
-idle=$(count sleep 5)
+idle=$(count sleep "$(sized 5 0)")
 awk '{ printf "idle: %.0f messages and %.0f bytes a second\n", $2 / $1 * 1000, $3 / $1 * 1000 }' <<<"$idle"
 for load in "1 5000" "256 100000"; do
   read -r clients writes <<<"$load"
-  used=$(count bench --clients "$clients" --total "$writes")
+  used=$(count bench --clients "$clients" --total "$(sized "$writes" $((writes / 50)))")
   # The warm-up of `paxos bench` writes too, so the leader's metrics count the writes.
-  awk -v clients="$clients" -v writes="$(grown "$leads" paxos_log_applied_commands_total)" -v slots="$(grown "$leads" paxos_log_proposals_total)" '
+  writes=$(applied_commands "$leads")
+  slots=$(grown "$leads" paxos_log_proposals_total)
+  awk -v clients="$clients" -v writes="$writes" -v slots="$slots" '
     { share = $1 / $4
       printf "clients=%d: %.2f messages and %.0f bytes a write, in addition to those of idle nodes (%d writes in %d slots)\n",
         clients, ($2 - share * $5) / writes, ($3 - share * $6) / writes, writes, slots }' <<<"$used $idle"

@@ -7,8 +7,8 @@
 #   faults    the longest time without a write while the leader of three nodes is killed, paused or cut off
 #   partial   the same for partial partitions of five nodes
 # Each part takes two to three minutes. Default: all parts.
-set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+. "$here/common.sh"
 root=$(cd "$here/../.." && pwd)
 PAXOS=${PAXOS:-$("$root/tests/bench/publish.sh")}
 export PAXOS
@@ -27,10 +27,14 @@ cost() {
   in_turns "$here/messages.sh"
   in_turns "$here/syncs.sh"
 }
-speed() { SYSTEMS=${SYSTEMS:-ours ours-raft etcd} ROUNDS=${ROUNDS:-2} "$here/compare"; }
-failover() { in_turns "$here/failover.sh" 15; }
-faults() { in_turns "$root/tests/faults/availability.sh" leader_killed leader_paused leader_cut_off deaf_leader; }
-partial() { NODES="a b c d e" in_turns "$root/tests/faults/availability.sh" quorum_loss constrained constrained_behind chained; }
+speed() { SYSTEMS=${SYSTEMS:-ours ours-raft etcd} ROUNDS=${ROUNDS:-$(sized 2 1)} "$here/compare"; }
+failover() { in_turns "$here/failover.sh" "$(sized 15 1)"; }
+availability() { # FAULT...
+  ! is_quick || set -- "$1"
+  in_turns "$root/tests/faults/availability.sh" "$@"
+}
+faults() { availability leader_killed leader_paused leader_cut_off deaf_leader; }
+partial() { NODES="a b c d e" availability quorum_loss constrained constrained_behind chained; }
 
 (($# > 0)) || set -- cost speed failover faults partial
 for part in "$@"; do

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the program as docs/cluster.md does, and prints its path.
-set -euo pipefail
+. "$(dirname "$0")/common.sh"
 cd "$(dirname "$0")/../../src/Paxos.Node"
 dotnet publish -c Release --self-contained -o bin/self-contained -v q >&2
 echo "$PWD/bin/self-contained/paxos"

@@ -2,7 +2,7 @@
 # Measures restarts after many writes: the time until one node, and then the whole cluster, has caught up.
 # usage: restart.sh [WRITES=1000000] [KEYS=10000] [SIZE=256]    SIZE: bytes per value
 . "$(dirname "$0")/cluster.sh"
-writes=$(number "${1:-1000000}" WRITES) keys=$(number "${2:-10000}" KEYS) size=$(number "${3:-256}" SIZE)
+writes=$(number "${1:-$(operations 1000000)}" WRITES) keys=$(number "${2:-10000}" KEYS) size=$(number "${3:-256}" SIZE)
 
 start_all
 "${paxos[@]}" bench --op write --clients 256 --size "$size" --total "$writes" --keys "$keys" --endpoints "$(endpoints a b c)" >&2

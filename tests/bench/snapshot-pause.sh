@@ -5,10 +5,11 @@
 # Exits with 1 if a snapshot stopped the log for more than 50 ms.
 export CONFIG=${CONFIG:-$(dirname "$0")/../faults/sqlite-journal.conf}
 . "$(dirname "$0")/cluster.sh"
-keys=$(number "${1:-1000000}" KEYS)
-writes=$(number "${2:-30000}" WRITES)
+keys=$(number "${1:-$(sized 1000000 100)}" KEYS)
+writes=$(number "${2:-$(sized 30000 500)}" WRITES)
 rate=500 # writes per second; at this rate, a slot holds one or two writes
 limit_ms=50
+needed=$(sized 3 1) # snapshots of each node
 cp "$work/more.conf" "$work/given.conf"
 
 
@@ -18,7 +19,7 @@ measure() { # WHAT SETTINGS
   cp "$work/given.conf" "$work/more.conf"
   echo "paxos.log { $2 }" >>"$work/more.conf"
   start_all
-  bench --clients 256 --size 32 --keys "$keys" --total $((keys > 100000 ? keys : 100000)) >/dev/null # also warms up the nodes
+  bench --clients 256 --size 32 --keys "$keys" --total "$(max "$keys" "$(operations 100000)")" >/dev/null # also warms up the nodes
   metrics before
   result=$(bench --clients 64 --rate $rate --size 32 --keys "$keys" --total "$writes")
   metrics after
@@ -43,6 +44,6 @@ measure() { # WHAT SETTINGS
 
 measure "no snapshots" "snapshot-every-slots = 1000000000, snapshot-soonest-slots = 1000000000, snapshot-every-bytes = 2000000000"
 awk -v most="$most" 'BEGIN { exit most > 0 }' || fail "the nodes took snapshots although snapshots were disabled."
-measure "snapshots" "snapshot-every-slots = 320" # with a state of this size, the nodes wait for eight times as many slots
-((fewest >= 3)) || fail "a node took only $fewest snapshots, but 3 are needed. Increase WRITES."
-awk -v held="$held" -v limit=$limit_ms 'BEGIN { exit held > limit }' || fail "a snapshot stopped the log for $held ms."
+measure "snapshots" "snapshot-every-slots = $(sized 320 4)" # with a state of this size, the nodes wait for eight times as many slots
+((fewest >= needed)) || fail "a node took only $fewest snapshots, but $needed are needed. Increase WRITES."
+is_quick || awk -v held="$held" -v limit=$limit_ms 'BEGIN { exit held > limit }' || fail "a snapshot stopped the log for $held ms."

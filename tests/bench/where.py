@@ -1,9 +1,9 @@
 """Assigns the samples of perf to stages. Prints the microseconds of processor time per command, as a Markdown table. Called by where.sh.
 
-usage: where.py SAMPLES-PER-SECOND SECONDS COMMANDS-BEFORE COMMANDS-AFTER FILE...
+usage: where.py SAMPLES-PER-SECOND SECONDS COMMANDS FILE...
 
-COMMANDS-BEFORE and COMMANDS-AFTER are the numbers of applied commands at the start and at the end of the sampling. Each FILE is the
-output of `perf script -F comm,ip,sym` for one process.
+COMMANDS is the number of commands that were applied during the sampling. Each FILE is the output of `perf script -F comm,ip,sym` for one
+process.
 """
 import collections
 import os
@@ -17,17 +17,19 @@ FRAMES = [
     ("journal: SQL and its plugin", r"LinqToDB|Akka\.Persistence\.Sql|Akka\.Streams|Storage\.SqliteJournal"),
     ("journal: Akka.Persistence", r"Akka\.Persistence|Actors\.Wire\.EventFormat"),
     ("apply", r"Protocol\.Log\.Replica|Protocol\.Registers|WatchesActor"),
-    ("learner", r"LearnerActor|MultiPaxos\.Learner"),
+    ("learner", r"LearnerActor|Protocol\.Log\.Learner"),
     ("acceptor", r"AcceptorActor|MultiPaxos\.Acceptor"),
     ("proposer", r"ProposerActor|MultiPaxos\.Proposer"),
-    ("the node's client of its log", r"Log\.ClientActor|Protocol\.Log\.Client::"),
+    ("Raft's server", r"Protocol\.Raft"),
+    ("the actors of the log's roles", r"LogRoleActor"),
+    ("the node's client of its log", r"LogClientActor|Protocol\.Log\.LogClient::"),
     ("calls of apps", r"Actors\.Clients"),
     ("encoding", r"Actors\.Wire|Google\.Protobuf"),
     ("remoting", r"Akka\.Remote|DotNetty|Remoting\.(Connection|Frame)|System\.Net\.Sockets|tcp_|sock_|net_rx|sendmsg|recvmsg"),
     ("clients' own", r"Paxos\.Node\.Bench|Registers\.ReplicatedRegisters"),
     ("threads that look for work",
-     r"LowLevelLifoSemaphore|LowLevelSpinWaiter|sched_yield|PortableThreadPool|futex|schedule$|do_sys_poll|Remoting\.ChainWatch"),
-    ("actors: mailboxes, dispatching", r"Akka\.Actor|Akka\.Dispatch|Remoting\.Chain|Helios"),
+     r"LowLevelLifoSemaphore|LowLevelSpinWaiter|sched_yield|PortableThreadPool|futex|schedule$|do_sys_poll|Remoting\.SameThreadWatchdog"),
+    ("actors: mailboxes, dispatching", r"Akka\.Actor|Akka\.Dispatch|Remoting\.SameThread|Helios"),
 ]
 # The first two patterns of thread names are tried before the frames, and the others after them.
 THREADS = [
@@ -68,13 +70,14 @@ def stage(thread, frames):
 
 
 def main():
-    rate, seconds, before, after = (float(argument) for argument in sys.argv[1:5])
-    operations = after - before
+    rate, seconds, operations = (float(argument) for argument in sys.argv[1:4])
     table = collections.defaultdict(dict)
     names = []
-    for path in sys.argv[5:]:
+    for path in sys.argv[4:]:
         name = os.path.basename(path).removesuffix(".txt")
         names.append(name)
+        if not any("Paxos." in frame for _, frames in samples(path) for frame in frames):
+            sys.exit(f"where.py: no sample of the process '{name}' names a function of Paxos. perf has no samples or no symbols.")
         counts = collections.Counter(stage(*sample) for sample in samples(path))
         for what, count in counts.items():
             table[what][name] = count / rate / operations * 1e6

@@ -4,32 +4,48 @@
 . "$(dirname "$0")/cluster.sh"
 clients=$(number "${1:-256}" CLIENTS)
 size=$(number "${2:-256}" SIZE)
-command -v perf >/dev/null && command -v python3 >/dev/null || fail "perf (Debian: linux-perf) and python3 are needed."
+require python3 python3
+require perf linux-perf
+perf record -g -o "$work/probe.data" true 2>"$work/perf.err" \
+  || cannot_run "perf cannot record: $(head -3 "$work/perf.err" | tr '\n' ' ')"
 # PerfMapEnabled gives perf the names of compiled functions. With W^X, .NET maps them at a second address, and the names do not match.
 export DOTNET_PerfMapEnabled=1 DOTNET_EnableWriteXorExecute=0
-seconds=8
+# perf fails if a thread exits while perf attaches, so .NET keeps its idle threads. The timeout is hexadecimal.
+export DOTNET_ThreadPool_ThreadsToKeepAlive=-1 DOTNET_TC_BackgroundWorkerTimeoutMs=FFFFFFF
+seconds=$(sized 8 2)
 
 write() { # TOTAL: replaces this process
   exec "${paxos[@]}" bench --op write --clients "$clients" --size "$size" --total "$1" --endpoints "$(endpoints "${ids[@]}")"
 }
 
 start_all
-(DOTNET_PerfMapEnabled=0 write 400000) >/dev/null # warm-up: otherwise most samples would be in the .NET compiler
-write 10000000 >"$work/written" &
+for id in "${ids[@]}"; do scrape before "$id"; done # the first request loads OpenTelemetry, which must not be sampled
+(DOTNET_PerfMapEnabled=0 write "$(operations 400000)") >/dev/null # warm-up: otherwise most samples would be in the .NET compiler
+slot=$(status a applied)
+write 10000000 >"$work/bench.log" 2>&1 &
 pids[bench]=$!
-sleep 6
+deadline=$((SECONDS + 120))
+while applied=$(status a applied); ((applied < slot + 10)); do
+  is_running bench && ((SECONDS < deadline)) || fail "the clients did not start to write."
+  sleep 0.1
+done
+sleep "$(sized 6 0)"
 leads=$(leader)
 follows=$(others "$leads" | sed -n 1p)
-before=$(curl -s "$(http "$leads")/metrics" | awk '/^paxos_log_applied_commands_total/ { print $2 }')
+scrape before "$leads"
 for one in leader:$leads follower:$follows clients:bench; do
-  perf record -q -F 499 -g -p "${pids[${one#*:}]}" -o "$work/${one%:*}.data" sleep $seconds 2>/dev/null &
+  perf record -F 499 -g -p "${pids[${one#*:}]}" -o "$work/${one%:*}.data" sleep "$seconds" 2>>"$work/perf.err" &
   recording+=($!)
 done
-wait "${recording[@]}"
-after=$(curl -s "$(http "$leads")/metrics" | awk '/^paxos_log_applied_commands_total/ { print $2 }')
+for pid in "${recording[@]}"; do wait "$pid" || fail "perf record exited with code $?: $(tail -5 "$work/perf.err")"; done
+scrape after "$leads"
+commands=$(applied_commands "$leads")
 maps=()
 for pid in "${pids[@]}"; do maps+=("/tmp/perf-$pid.map" "/tmp/perfinfo-$pid.map"); done # .NET writes the function names there
 kill_hard bench
-for one in leader follower clients; do perf script -i "$work/$one.data" -F comm,ip,sym 2>/dev/null >"$work/$one.txt"; done
+for one in leader follower clients; do
+  perf script -i "$work/$one.data" -F comm,ip,sym 2>"$work/perf.err" >"$work/$one.txt" \
+    || fail "perf script failed: $(tail -5 "$work/perf.err")"
+done
 rm -f "${maps[@]}"
-python3 "$here/where.py" 499 "$seconds" "$before" "$after" "$work"/{leader,follower,clients}.txt
+python3 "$here/where.py" 499 "$seconds" "$commands" "$work"/{leader,follower,clients}.txt

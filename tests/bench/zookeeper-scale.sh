@@ -5,17 +5,18 @@
 # Exits with 1 if a snapshot stopped the log for more than 50 ms, or if a session was lost.
 export CONFIG=${CONFIG:-/dev/null}
 . "$(dirname "$0")/cluster.sh"
-znodes=$(number "${1:-1000000}" ZNODES)
-sessions=$(number "${2:-10000}" SESSIONS)
+znodes=$(number "${1:-$(sized 1000000 100)}" ZNODES)
+sessions=$(number "${2:-$(sized 10000 100)}" SESSIONS)
 limit_ms=50
-idle_seconds=20
-write_seconds=60
+idle_seconds=$(sized 20 1)
+write_seconds=$(sized 60 2)
+require /usr/bin/python3 python3
 ((sessions + 100 <= $(ulimit -n))) || fail "$sessions sessions need a higher limit of open files (ulimit -n)."
 
-cat >>"$work/more.conf" <<'CONF'
+cat >>"$work/more.conf" <<CONF
 paxos.zookeeper.max-connections-per-address = 0
 # With a state of this size, the nodes wait for eight times as many slots.
-paxos.log.snapshot-every-slots = 320
+paxos.log.snapshot-every-slots = $(sized 320 1)
 CONF
 
 client_port() { echo "127.0.0.1:$((http_port[$1] + 200))"; } # ID
@@ -68,13 +69,13 @@ kill "${pids[sessions]}"
 wait "${pids[sessions]}" && lost=0 || lost=1
 unset 'pids[sessions]'
 
-victim=$(others "$(leader)" | head -1)
+victim=$(others "$(leader)" | sed -n 1p)
 kill_hard "$victim"
 began=$(now_ms)
 start "$victim"
 "${clients[@]}" await "$(client_port "$victim")"
 printf 'restart of node %s: %s s until it served a client, %s MiB\n' \
   "$victim" "$(seconds $(($(now_ms) - began)))" "$(rss_mib "$victim")"
-((lost == 0)) || { grep -H 'ZooKeeper\|silent' "$work"/?.log >&2; fail "sessions lost their connection."; }
+((lost == 0)) || { grep -H 'ZooKeeper\|silent' "$work"/?.log >&2 || true; fail "sessions lost their connection."; }
 held=$(ms "$longest")
-awk -v held="$held" -v limit=$limit_ms 'BEGIN { exit held > limit }' || fail "a snapshot stopped the log for $held ms."
+is_quick || awk -v held="$held" -v limit=$limit_ms 'BEGIN { exit held > limit }' || fail "a snapshot stopped the log for $held ms."

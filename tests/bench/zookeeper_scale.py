@@ -21,6 +21,7 @@ from wire import Conn, Silent, buffer, i32, i64  # noqa: E402
 OPEN = [[31, 'world', 'anyone']]
 FOLDER_SIZE = 1000
 SESSION_TIMEOUT_MS = 30000
+CONNECT_SECONDS = 300
 PING_SECONDS = SESSION_TIMEOUT_MS / 3000
 PING = i32(8) + i32(-2) + i32(11)
 
@@ -134,7 +135,8 @@ def write(servers, seconds):
 
 
 def connect(address):
-    while True:
+    deadline = time.monotonic() + CONNECT_SECONDS
+    while time.monotonic() < deadline:
         try:
             c = Conn(address, SESSION_TIMEOUT_MS, patience=60)
             if not c.refused:
@@ -142,6 +144,7 @@ def connect(address):
         except (OSError, Silent):
             pass
         time.sleep(0.02)
+    raise TimeoutError(f'{address} accepted no session within {CONNECT_SECONDS} s')
 
 
 def until_served(servers, _):

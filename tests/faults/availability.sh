@@ -12,8 +12,8 @@ read -ra ids <<<"${NODES:-a b c}"
 . "$faults/network.sh"
 . "$faults/writing.sh"
 
-held=${HELD:-5} # the duration of a fault in seconds
-after=5
+held=${HELD:-$(sized 5 2)} # the duration of a fault in seconds
+after=$(sized 5 1)
 
 measure() { # FAULT ETCD GOAL TEXT
   local fault=$1 etcd=$2 goal=$3 text=$4 during afterwards urls=() verdict=met checked id began ended
@@ -51,11 +51,16 @@ leader_paused_end() { kill -CONT "${pids[$leads]}"; }
 
 # The measurement starts when all nodes answer HTTP requests, even if they are not ready yet.
 all_killed_begin() {
-  local id
+  local id deadline=$((SECONDS + 120))
   strike
   for id in "${ids[@]}"; do kill_hard "$id"; done
   for id in "${ids[@]}"; do start "$id"; done
-  for id in "${ids[@]}"; do until curl -sf -o /dev/null --max-time 1 "$(http "$id")/health/live"; do sleep 0.02; done; done
+  for id in "${ids[@]}"; do
+    until curl -sf -o /dev/null --max-time 1 "$(http "$id")/health/live"; do
+      is_running "$id" && ((SECONDS < deadline)) || fail "node $id did not answer after its restart."
+      sleep 0.02
+    done
+  done
   strike
 }
 all_killed_end() { :; }
@@ -113,7 +118,9 @@ for cut in leader_cut_off follower_cut_off deaf_leader loss quorum_loss constrai
 done
 
 wanted=("$@")
+known=
 measure_if_wanted() { # FAULT ...
+  known+=" $1"
   [[ ${#wanted[@]} == 0 || " ${wanted[*]} " == *" $1 "* ]] || return 0
   case $1 in
     nothing | leader_killed | follower_killed | leader_paused | all_killed) measure "$@" ;;
@@ -144,4 +151,7 @@ else
   measure_if_wanted bridge "5.8-13.4" 2.0 "bridge"
   measure_if_wanted chained - 2.0 "chained"
 fi
-exit $wrong
+for fault in "${wanted[@]}"; do
+  [[ "$known " == *" $fault "* ]] || fail "there is no fault '$fault' for ${#ids[@]} nodes. Use one of:$known."
+done
+judge_rows

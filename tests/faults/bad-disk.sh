@@ -85,7 +85,7 @@ unreadable() { # GOAL TEXT ID
   : >"$work/$id.log"
   start "$id"
   deadline=$((SECONDS + held + 20))
-  until grep -q 'journal\.db' <(grep -v ' starts: ' "$work/$id.log"); do
+  until grep -q 'journal\.db' <(grep -v ' starts: ' "$work/$id.log" || true); do
     ((SECONDS < deadline)) || { said="The node did not name the file. "; break; }
     sleep 0.1
   done
@@ -114,4 +114,4 @@ for call in fsync pwrite; do
 done
 leads=$(leader)
 unreadable 0.2 "every pread of a follower fails" "$(others "$leads" | sed -n 1p)"
-exit $wrong
+judge_rows

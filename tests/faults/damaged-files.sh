@@ -48,9 +48,10 @@ judge_values() {
   until here=$(registers c) there=$(registers a) && [[ -n $here && $here == "$there" ]]; do
     ((SECONDS < deadline)) || {
       cp "$work/c.log" "$work/differs-$try.log"
-      echo "the registers of c and a still differ after 20 s: c applied $(status c applied), a applied $(status a applied)," \
-        "$(said | grep -o '"reason":"[^"]*' | head -1)" \
-        "$(diff <(tr '}' '\n' <<<"$here") <(tr '}' '\n' <<<"$there") | grep -c '^<') items differ"
+      echo "the registers of c and a still differ after 20 s: c applied $(try_status c applied || echo unknown)," \
+        "a applied $(try_status a applied || echo unknown)," \
+        "$(said | grep -o '"reason":"[^"]*' | head -1 || true)" \
+        "$(diff <(tr '}' '\n' <<<"$here") <(tr '}' '\n' <<<"$there") | grep -c '^<' || true) items differ"
       return
     }
     sleep 0.1
@@ -76,7 +77,7 @@ begin_anew() {
 
 start_all
 "${paxos[@]}" bench --op write --clients 8 --size 300 --keys 300 --total 3000 --endpoints "$(endpoints a b c)" >/dev/null
-for i in 1 2 3; do curl -sf -o /dev/null -d "value-$i" "$(http a)/v1/decisions/decided-$i"; done
+for i in 1 2 3; do curl -sSf -o /dev/null -d "value-$i" "$(http a)/v1/decisions/decided-$i"; done
 "${paxos[@]}" leader transfer a --endpoints "$(endpoints a b c)" >/dev/null
 until_applied c "$(status a applied)"
 [[ -n $(registers a) && $(registers c) == "$(registers a)" ]] || fail "Nodes a and c differ before any file is damaged."
@@ -130,4 +131,4 @@ for column in identity journal.db journal.db-wal snapshot; do
   printf '%-16s %6d %9d %20d %20d %8d\n' "$column" "${tried[$column]:-0}" "${harmless[$column]:-0}" "${refused[$column]:-0}" \
     "${old[$column]:-0}" "${failed[$column]:-0}"
 done
-((${#failed[@]} == 0))
+((${#failed[@]} == 0)) || fail "node c mishandled a damaged file: ${!failed[*]}. See the lines with FAILED."

@@ -17,7 +17,7 @@ for id in "${ids[@]}"; do
   mount -t tmpfs -o size=48m none "$work/$id" 2>/dev/null || { skipped "full disk" "no tmpfs can be mounted"; exit 0; }
 done
 
-trap 'umount -l "$work"/[abc] 2>/dev/null; end' EXIT
+trap 'code=$?; umount -l "$work"/[abc] 2>/dev/null || true; end $code' EXIT
 
 fill() { cat /dev/zero >"$work/$1/ballast" 2>/dev/null || true; }
 free_again() { rm "$work/$1/ballast"; }
@@ -68,4 +68,4 @@ measure 1.0 "the leader's disk full, then freed" "$leads"
 leads=$(leader)
 measure 0.2 "a follower's disk full, then freed" "$(others "$leads" | sed -n 1p)"
 measure - "all disks full, then freed" "${ids[@]}"
-exit $wrong
+judge_rows

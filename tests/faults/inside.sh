@@ -2,7 +2,8 @@
 # machine does not allow namespaces, `inside` is empty.
 if [[ -z ${PAXOS:-} ]]; then # build first, because the build may need the network
   PAXOS_DLL=$(cd "$(dirname "$0")/../../src/Paxos.Node" \
-    && nice dotnet publish -c Release -o bin/published -v q >&2 && pwd)/bin/published/paxos.dll
+    && nice dotnet publish -c Release -o bin/published -v q >&2 && pwd)/bin/published/paxos.dll \
+    || { echo "${0##*/}: the program could not be built." >&2; exit 1; }
   export PAXOS="dotnet exec $PAXOS_DLL"
 fi
 

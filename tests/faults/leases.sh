@@ -8,12 +8,15 @@
 #   ROUNDS  the number of rounds of each kind. A round takes about 40 s.
 #   KIND    the kinds of rounds. Default: all.
 # Prints one row per round. Exits with 1 if a round goes wrong, or if two holders of a lease wrote at the same time.
-set -euo pipefail
+. "$(dirname "$0")/../bench/common.sh"
 sample=$(cd "$(dirname "$0")/../../src/Paxos.Samples.Cluster" && pwd)
 rounds=${1:-20}
 kinds=("${@:2}")
 [[ ${#kinds[@]} -gt 0 ]] || kinds=(split leader crashes)
 dotnet publish "$sample" -c Release -o "$sample/bin/published" -v q >&2
 bad=0
-for kind in "${kinds[@]}"; do dotnet exec "$sample/bin/published/cluster.dll" trial "$kind" "$rounds" || bad=1; done
+for kind in "${kinds[@]}"; do
+  dotnet exec "$sample/bin/published/cluster.dll" trial "$kind" "$rounds" \
+    || { echo "leases.sh: the trial '$kind' failed with exit code $?." >&2; bad=1; }
+done
 exit $bad

@@ -9,7 +9,7 @@ bad=0
 run() { # TEXT COMMAND...
   printf '\n== %s\n' "$1"
   # New namespaces, so that earlier tests cannot affect this one.
-  env -u FAULTS_INSIDE "${@:2}" 2>&1 || { bad=1; echo "== $1: FAILED"; }
+  env -u FAULTS_INSIDE "${@:2}" 2>&1 || { echo "== $1: FAILED with exit code $?"; bad=1; }
 }
 echo "$(date -u '+%F %R') UTC, $(nproc) cores, load $(cut -d' ' -f1-3 /proc/loadavg)"
 run "Availability, three nodes" "$faults/availability.sh"

@@ -3,9 +3,10 @@ wrong=0
 runs=0
 
 row() { printf '%-34s %8s %8s   %-26s %5s  %-7s %s\n' "$@"; }
+judge_rows() { ((wrong == 0)) || fail "a check failed. The last column of the table has the reason."; }
 
 begin_writing() {
-  local id all=()
+  local id all=() deadline=$((SECONDS + 120))
   for id in "${ids[@]}"; do all+=("$id=$(http "$id")"); done
   log=$work/writes-$((++runs))
   python3 "$faults/writer.py" "$log" "${all[@]}" 2>>"$work/writer.err" &
@@ -13,6 +14,7 @@ begin_writing() {
   # On a busy machine, the writer may need seconds to start. They must not count as a part of the fault.
   until grep -qs ' ack$' "$log"; do
     kill -0 "${pids[writer]}" 2>/dev/null || fail "the writer exited: $(tail -1 "$work/writer.err")"
+    ((SECONDS < deadline)) || fail "no write was acknowledged within 120 s before the fault."
     sleep 0.05
   done
   sleep 2
@@ -20,7 +22,7 @@ begin_writing() {
 
 end_writing() {
   kill "${pids[writer]}"
-  wait "${pids[writer]}"
+  wait "${pids[writer]}" || fail "the writer exited with code $?: $(tail -1 "$work/writer.err")"
   unset 'pids[writer]'
 }
 

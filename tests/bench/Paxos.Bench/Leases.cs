@@ -8,9 +8,9 @@ namespace Paxos.Bench;
 /// <summary>How long a lease takes to acquire, to release and to take over, and what the renewals of many leases cost.</summary>
 internal static class Leases
 {
-    private const int Rounds = 2000;
-    private const int Shards = 300;
-    private static readonly TimeSpan RenewalsFor = TimeSpan.FromSeconds(30);
+    private static readonly int Rounds = QuickMode.Sized(2000, 20);
+    private static readonly int Shards = QuickMode.Sized(300, 6);
+    private static readonly TimeSpan RenewalsFor = TimeSpan.FromSeconds(QuickMode.Sized(30, 4));
 
     public static async Task MeasureAsync()
     {

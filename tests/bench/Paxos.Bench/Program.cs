@@ -1,7 +1,7 @@
 using Paxos.Bench;
 
 // Measures what only an app sees. Three nodes and their callers share this process.
-// usage: dotnet run -c Release --project tests/bench/Paxos.Bench -- leases|traces
+// usage: [QUICK=1] dotnet run -c Release --project tests/bench/Paxos.Bench -- leases|traces|all
 switch (args)
 {
     case ["leases"]:
@@ -10,7 +10,11 @@ switch (args)
     case ["traces"]:
         await Traces.MeasureAsync();
         return 0;
+    case ["all"]:
+        await Leases.MeasureAsync();
+        await Traces.MeasureAsync();
+        return 0;
     default:
-        Console.Error.WriteLine("usage: Paxos.Bench leases|traces");
+        Console.Error.WriteLine("usage: Paxos.Bench leases|traces|all");
         return 2;
 }

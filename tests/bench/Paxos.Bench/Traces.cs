@@ -7,8 +7,8 @@ namespace Paxos.Bench;
 internal static class Traces
 {
     private const int Callers = 64;
-    private const int Writes = 50_000;
-    private const int Rounds = 10;
+    private static readonly int Writes = QuickMode.Sized(50_000, 640);
+    private static readonly int Rounds = QuickMode.Sized(10, 1);
     private static long Spans;
 
     public static async Task MeasureAsync()
@@ -24,6 +24,8 @@ internal static class Traces
             using var listener = ListenToAll();
             traced.Add(await MicrosecondsPerWriteAsync(paxos));
         }
+        if (Interlocked.Read(ref Spans) == 0)
+            throw new InvalidOperationException($"The source {PaxosExtension.MeterName} produced no span.");
         var (without, with) = (Median(quiet), Median(traced));
         Console.WriteLine($"nobody listens: {without:0.0} µs per write. One check for listeners takes {NanosecondsPerCheck():0.0} ns");
         Console.WriteLine($"every write is traced: {with:0.0} µs per write ({(with / without - 1) * 100:+0;-0} %), "
@@ -58,14 +60,14 @@ internal static class Traces
 
     private static double NanosecondsPerCheck()
     {
-        const int Checks = 100_000_000;
+        var checks = QuickMode.Sized(100_000_000, 1_000_000);
         using var source = new ActivitySource(PaxosExtension.MeterName);
         var listened = 0;
         var began = Stopwatch.GetTimestamp();
-        for (var i = 0; i < Checks; i++)
+        for (var i = 0; i < checks; i++)
             listened += source.HasListeners() ? 1 : 0;
         var elapsed = Stopwatch.GetElapsedTime(began);
-        return listened == 0 ? elapsed.TotalNanoseconds / Checks : throw new InvalidOperationException("Somebody listens.");
+        return listened == 0 ? elapsed.TotalNanoseconds / checks : throw new InvalidOperationException("Somebody listens.");
     }
 
     private static double Median(List<double> values) => values.Order().ElementAt(values.Count / 2);

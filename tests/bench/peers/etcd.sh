@@ -3,18 +3,20 @@
 etcd_packages=(etcd-server golang-go golang-etcd-server-dev)
 
 build_go() { # NAME: compiles peers/NAME.go to $work/NAME
-  (cd "$here/peers" && GO111MODULE=off GOPATH=/usr/share/gocode GOCACHE="$work/go" go build -o "$work/$1" "$1.go") >&2
+  (cd "$here/peers" && GO111MODULE=off GOPATH=/usr/share/gocode GOCACHE="${GOCACHE:-$work/go}" go build -o "$work/$1" "$1.go") >&2
+}
+
+install_etcd() {
+  local was_here=1
+  installed etcd-server || was_here=0
+  need "${etcd_packages[@]}" || return 1
+  # The package also installs a service that starts etcd now and at every boot.
+  ((was_here)) || ! command -v systemctl >/dev/null || systemctl disable --now etcd >/dev/null 2>&1 || true
 }
 
 have_etcd() {
-  local was_here=1
-  installed etcd-server || was_here=0
-  need "${etcd_packages[@]}" \
-    || { note "SKIPPED: etcd: the packages ${etcd_packages[*]} are missing and could not be installed."; return 1; }
-  # The package also installs a service that starts etcd now and at every boot.
-  ((was_here)) || ! command -v systemctl >/dev/null || systemctl disable --now etcd >/dev/null 2>&1 || true
-  build_go etcdbench \
-    || { note "SKIPPED: etcd: etcdbench.go does not compile with the installed version of etcd's Go client."; return 1; }
+  install_etcd || { note "SKIPPED: etcd: the packages ${etcd_packages[*]} are missing and could not be installed."; return 1; }
+  build_go etcdbench || does_not_compile "etcd: etcdbench.go does not compile with the installed version of etcd's Go client."
 }
 
 version_etcd() { etcd --version | sed -n 's/^etcd Version: /etcd /p'; }
@@ -36,7 +38,8 @@ wait_etcd() {
   local i deadline=$((SECONDS + 120))
   for i in 1 2 3; do
     until curl -sf --max-time 2 "$(etcd_client $i)/health" | grep -q '"health":"true"'; do
-      kill -0 "${pids[etcd-$i]}" 2>/dev/null && ((SECONDS < deadline)) || { tail -5 "$work/etcd-$i.log" >&2; return 1; }
+      kill -0 "${pids[etcd-$i]}" 2>/dev/null && ((SECONDS < deadline)) \
+        || { echo "etcd-$i did not become healthy:" >&2; tail -5 "$work/etcd-$i.log" >&2; return 1; }
       sleep 0.1
     done
   done

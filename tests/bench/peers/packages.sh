@@ -12,3 +12,10 @@ need() { # PACKAGE...: succeeds if the packages are installed; installs missing 
   { "${apt[@]}" update && DEBIAN_FRONTEND=noninteractive "${apt[@]}" install --no-install-recommends "$@"; } </dev/null >"$work/apt" 2>&1 \
     || { tail -5 "$work/apt" >&2; return 1; }
 }
+
+# A benchmark continues without that system. A quick run fails, because its purpose is to find such faults.
+does_not_compile() { # MESSAGE
+  ! is_quick || fail "$1"
+  note "SKIPPED: $1"
+  return 1
+}

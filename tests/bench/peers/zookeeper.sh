@@ -2,11 +2,13 @@
 . "$here/peers/packages.sh"
 zookeeper_packages=(libzookeeper-java default-jre-headless libzookeeper-mt-dev gcc libc6-dev)
 
+install_zookeeper() { need "${zookeeper_packages[@]}"; }
+
 have_zookeeper() {
-  need "${zookeeper_packages[@]}" \
+  install_zookeeper \
     || { note "SKIPPED: ZooKeeper: the packages ${zookeeper_packages[*]} are missing and could not be installed."; return 1; }
   gcc -O2 -Wall -o "$work/zkbench" "$here/peers/zkbench.c" -lzookeeper_mt -lpthread >&2 \
-    || { note "SKIPPED: ZooKeeper: zkbench.c does not compile with the installed version of ZooKeeper's C client."; return 1; }
+    || does_not_compile "ZooKeeper: zkbench.c does not compile with the installed version of ZooKeeper's C client."
 }
 
 version_zookeeper() { dpkg-query -W -f='ZooKeeper ${Version}\n' libzookeeper-java; }
@@ -41,7 +43,8 @@ start_zookeeper() {
   done
   for i in 1 2 3; do
     until [[ $(zookeeper_says $i) == *"Mode: "* ]]; do # a member has a mode (leader or follower) only if there is a quorum
-      kill -0 "${pids[zookeeper-$i]}" 2>/dev/null && ((SECONDS < deadline)) || { tail -5 "$work/zookeeper-$i.log" >&2; return 1; }
+      kill -0 "${pids[zookeeper-$i]}" 2>/dev/null && ((SECONDS < deadline)) \
+        || { echo "zookeeper-$i did not join a quorum:" >&2; tail -5 "$work/zookeeper-$i.log" >&2; return 1; }
       sleep 0.1
     done
   done
