@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Paxos.Actors;
 using Xunit.Abstractions;
 
 namespace Paxos.Node.Tests.Processes;
@@ -19,22 +20,34 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         """;
 
     [Fact]
-    public async Task Every_acknowledged_increment_is_there_once_after_an_upgrade_node_by_node_and_back_and_again()
+    [Trait("Tier", "ci")]
+    public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_from_the_release_node_by_node_and_back_and_again() =>
+        UpgradeAsync(EarlierVersion.Release);
+
+    [Fact]
+    [Trait("Tier", "nightly")]
+    public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_to_newer_log_rules_node_by_node_and_back_and_again() =>
+        UpgradeAsync(EarlierVersion.WithLogRules3);
+
+    private async Task UpgradeAsync(EarlierVersion version)
     {
-        var earlier = await EarlierVersion.BuildAsync();
+        var earlier = await version.BuildAsync();
         await using var cluster = new ProcessCluster(Settings) { Program = earlier };
         var file = cluster.DataOf("upgrade.conf");
         await cluster.InitializeAsync();
         await using var counters = new Counters(cluster, "upgraded");
         await counters.MoreAnswersAsync(50);
 
-        await ReplaceAsync(NodeProcess.Built, $"paxos.log.newest-rules = {EarlierVersion.LogRules}");
+        await ReplaceAsync(NodeProcess.Built, $"paxos.log.newest-rules = {version.LogRules}");
         await ReplaceAsync(earlier, "");
         await ReplaceAsync(NodeProcess.Built, "");
 
-        await Eventually.HoldsAsync(
-            () => Task.FromResult(cluster.Ids.Any(id => cluster[id].Printed.Contains("Group default uses log rules", StringComparison.Ordinal))),
-            () => "the log does not use the new rules");
+        if (version.LogRules < PaxosExtension.DefaultConfig().GetInt("paxos.log.newest-rules"))
+        {
+            await Eventually.HoldsAsync(
+                () => Task.FromResult(cluster.Ids.Any(id => cluster[id].Printed.Contains("Group default uses log rules", StringComparison.Ordinal))),
+                () => "the log does not use the new rules");
+        }
         await counters.StopAsync();
         await counters.CheckAsync();
         await NobodyDivergedAsync(cluster);
