@@ -1,0 +1,138 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using Paxos.Actors.Registers;
+using Paxos.Coordination;
+using Paxos.Node.Tests.Processes;
+
+namespace Paxos.Node.Tests.Compatibility;
+
+/// <summary>This build finds in the data directories and backups of earlier releases exactly what those releases read from them.</summary>
+[Trait("Tier", "ci")]
+[Trait("Gate", "compatibility")]
+public sealed class StoredDataTests : IDisposable
+{
+    private const string Later = "later";
+
+    private static readonly string[] Stages = [SampleApp.InSnapshot, SampleApp.InJournal];
+
+    private readonly string scratch = Directory.CreateTempSubdirectory("paxos-stored-").FullName;
+
+    public static TheoryData<string> Directories => Fixtures("*.tar.gz");
+
+    public static TheoryData<string> Backups => Fixtures("*.backup");
+
+    private string Data => Path.Combine(scratch, "data");
+
+    public void Dispose() => Directory.Delete(scratch, recursive: true);
+
+    [Theory]
+    [MemberData(nameof(Directories))]
+    public async Task A_data_directory_of_a_release_opens_whole_and_takes_writes(string fixture)
+    {
+        await ExtractAsync(fixture);
+        var doctor = await CommandLineRun.Of("doctor", Data);
+        Assert.True(doctor.ExitCode == 0, doctor.Output + doctor.Error);
+        await CheckAsync(fixture);
+    }
+
+    [Theory]
+    [MemberData(nameof(Backups))]
+    public async Task A_backup_of_a_release_is_restored_whole_and_takes_writes(string fixture)
+    {
+        var restore = await CommandLineRun.Of("restore", Path.Combine(Releases.Folder, fixture), "--id", "a", "--data", Data);
+        Assert.True(restore.ExitCode == 0, restore.Output + restore.Error);
+        await CheckAsync(fixture);
+    }
+
+    // The program of that release used Akka.Persistence.Sql by default.
+    [Fact]
+    public async Task The_program_opens_the_oldest_data_directory_with_its_default_journal()
+    {
+        await ExtractAsync("aca5d01/paxos.journal.tar.gz");
+        var ports = FreePorts.Take(2);
+        await using var node = new NodeProcess("node", "--id", "a", "--data", Data, "--members", $"a=127.0.0.1:{ports[0]}", "--http", $"127.0.0.1:{ports[1]}");
+        var endpoint = $"http://127.0.0.1:{ports[1]}";
+
+        foreach (var stage in Stages)
+        {
+            Assert.Equal("second", await ProcessCluster.RunAsync(endpoint, "get", $"{stage}/changed"));
+            Assert.Contains($"välue of {stage}", await ProcessCluster.RunAsync(endpoint, "decide", $"{stage}/decided", "other"));
+        }
+        await ProcessCluster.RunAsync(endpoint, "set", Later, "written");
+        Assert.Equal("written", await ProcessCluster.RunAsync(endpoint, "get", Later));
+    }
+
+    private async Task CheckAsync(string fixture)
+    {
+        // RELEASE/PROTOCOL.JOURNAL.EXTENSION
+        var name = Path.GetFileName(fixture).Split('.');
+        var settings = $"paxos.protocol = {name[0]}\npaxos.journal-plugin = \"paxos.{name[1]}\"";
+        var expected = await File.ReadAllLinesAsync(Path.Combine(Releases.Folder, Path.GetDirectoryName(fixture)!, $"{name[0]}.{name[1]}.txt"));
+        var hasLeases = expected.Any(line => line.StartsWith("lease ", StringComparison.Ordinal));
+
+        List<string> later;
+        await using (var app = await SampleApp.StartAsync(Data, settings, AllKinds()))
+        {
+            Assert.Equal(expected, await app.ReadAsync(Stages));
+            await app.WriteAsync(Later);
+            later = await app.ReadAsync(Later);
+            var old = (await app.Paxos.Registers.RangeAsync($"{SampleApp.InJournal}/")).Items.Max(item => item.Version);
+            Assert.True((await app.Paxos.Registers.ReadAsync($"{Later}/changed"))!.Version > old, "A new write has an old version.");
+        }
+
+        await using var restarted = await SampleApp.StartAsync(Data, settings, AllKinds());
+        Assert.Equal([.. expected, .. later], await restarted.ReadAsync([.. Stages, Later]));
+        await RegistersExpireOnTimeAsync(restarted);
+        if (hasLeases)
+            await LeasesPassOnAsync(restarted);
+
+        ISampleData[] AllKinds() =>
+        [
+            new SampleRegisters(), new SampleDecisions(), new SampleMachine(),
+            .. hasLeases ? (ISampleData[])[new SampleLeases(), new SampleUsers(), new SampleTree()] : [],
+        ];
+    }
+
+    // The log's time continues where the fixture ended, whatever the date is.
+    private static async Task RegistersExpireOnTimeAsync(SampleApp app)
+    {
+        var registers = app.Paxos.Registers;
+        app.Clock.Advance(SampleRegisters.Ttl * 0.9);
+        Assert.Equal(Stages.Length, await ExpiringAsync());
+        app.Clock.Advance(SampleRegisters.Ttl * 0.2);
+        await Eventually.HoldsAsync(async () => await ExpiringAsync() == 0, () => "A register has lost its time to live.");
+
+        async Task<int> ExpiringAsync()
+        {
+            // A write takes the time to the state machine.
+            await registers.WriteAsync("time", Array.Empty<byte>());
+            RegisterItem?[] found = await Task.WhenAll(Stages.Select(stage => registers.ReadAsync($"{stage}/expiring")));
+            return found.Count(item => item is not null);
+        }
+    }
+
+    private static async Task LeasesPassOnAsync(SampleApp app)
+    {
+        var elections = Stages.Select(stage => app.Paxos.Election(stage, SampleLeases.Options)).ToList();
+        var holders = await Task.WhenAll(elections.Select(election => election.GetLeaderAsync()));
+        app.Clock.Advance(SampleLeases.Options.Timeout);
+        foreach (var (election, holder) in elections.Zip(holders))
+        {
+            await using var next = await election.CampaignAsync("next").WaitAsync(Eventually.Bound);
+            Assert.True(next.Token > holder!.Token, $"The fencing token went from {holder.Token} to {next.Token}.");
+        }
+    }
+
+    private async Task ExtractAsync(string fixture)
+    {
+        await using var archive = new GZipStream(File.OpenRead(Path.Combine(Releases.Folder, fixture)), CompressionMode.Decompress);
+        await TarFile.ExtractToDirectoryAsync(archive, scratch, overwriteFiles: false);
+    }
+
+    private static TheoryData<string> Fixtures(string pattern) =>
+    [
+        .. from release in Releases.All
+           from file in Directory.GetFiles(Path.Combine(Releases.Folder, release), pattern)
+           select $"{release}/{Path.GetFileName(file)}",
+    ];
+}
