@@ -34,7 +34,10 @@ for load in "1 5000" "256 100000"; do
   writes=$(applied_commands "$leads")
   slots=$(grown "$leads" paxos_log_proposals_total)
   awk -v clients="$clients" -v writes="$writes" -v slots="$slots" '
-    { share = $1 / $4
-      printf "clients=%d: %.2f messages and %.0f bytes a write, in addition to those of idle nodes (%d writes in %d slots)\n",
-        clients, ($2 - share * $5) / writes, ($3 - share * $6) / writes, writes, slots }' <<<"$used $idle"
+    { share = $1 / $4; messages = ($2 - share * $5) / writes; bytes = ($3 - share * $6) / writes
+      if (messages > 0 && bytes > 0)
+        cost = sprintf("%.2f messages and %.0f bytes a write, in addition to those of idle nodes", messages, bytes)
+      else
+        cost = "too little traffic to tell it from that of idle nodes"
+      printf "clients=%d: %s (%d writes in %d slots)\n", clients, cost, writes, slots }' <<<"$used $idle"
 done
