@@ -23,6 +23,7 @@ count() { # COMMAND...: prints the milliseconds, messages and bytes
 }
 
 start_all
+for id in "${ids[@]}"; do scrape before "$id"; done # the first request is slow, and would inflate the idle traffic
 bench --clients 256 --total "$(operations 20000)" >/dev/null # warm-up
 leads=$(leader)
 idle=$(count sleep "$(sized 5 0)")
