@@ -20,7 +20,7 @@ public sealed class NamespaceTests
     [MemberData(nameof(Projects))]
     public void No_two_namespaces_depend_on_each_other(string project, string assembly, OutputKind kind)
     {
-        var uses = Uses(new ProjectSources(project, assembly, kind, []));
+        var uses = Uses(new ProjectSources(project, assembly, kind));
         var edges = uses.Select(use => (use.From, use.To)).ToHashSet();
         var reached = edges.Select(edge => edge.From).Distinct().ToDictionary(from => from, from => Reach(from, edges));
         var cycles = uses
@@ -34,8 +34,7 @@ public sealed class NamespaceTests
     private static ImmutableHashSet<(string From, string To, string What)> Uses(ProjectSources project)
     {
         var uses = ImmutableHashSet.CreateBuilder<(string, string, string)>();
-        var written = project.Sources.Select(PatchedSources.Parse).ToHashSet();
-        foreach (var tree in project.Compilation.SyntaxTrees.Where(written.Contains))
+        foreach (var tree in project.Sources)
         {
             var root = tree.GetRoot();
             if (root.DescendantNodes().OfType<BaseNamespaceDeclarationSyntax>().FirstOrDefault()?.Name.ToString() is not { } from)

@@ -73,7 +73,7 @@ public sealed class ReadmeTests
 
     private static void Compile(params string[] sources)
     {
-        var compilation = PatchedSources.Compilation("readme", [.. sources, PatchedSources.ImplicitUsings], References);
+        var compilation = PatchedSources.Compilation("readme", sources.Append(PatchedSources.ImplicitUsings).Select(text => SourceFile.Parse(text)), References);
         var program = compilation.WithOptions(compilation.Options.WithOutputKind(OutputKind.ConsoleApplication));
         Assert.Empty(PatchedSources.Errors(program.GetDiagnostics()));
     }

@@ -6,19 +6,20 @@ namespace Paxos.TestKit.Tests.SeededBugs;
 
 /// <summary>
 /// Each seeded bug of the actors and the program applies, compiles, and names an existing spec and invariant. tests/mutants/actors.sh
-/// checks that the specs find the bugs. For this script, <c>PAXOS_ACTORS_BUGS=DIRECTORY</c> writes the assemblies of each patch, and those
-/// without a bug to "right".
+/// checks that the specs find the bugs. For this script, <c>PAXOS_ACTORS_BUGS=DIRECTORY</c> writes a folder for each bug, with its assembly
+/// and a file "spec" that names the test project and the spec. The folder "right" gets the assemblies without a bug.
 /// </summary>
+[Trait("Tier", "ci")]
 public sealed class ActorsBugTests
 {
-    // The projects without a bug. Files that a patch does not change are compiled only once.
+    // The projects without a bug. Files that a bug does not change are parsed only once.
     private static readonly Dictionary<string, Lazy<ProjectSources>> Right = new()
     {
-        ["Paxos.Actors"] = new(() => new ProjectSources("Paxos.Actors", "Paxos.Actors", OutputKind.DynamicallyLinkedLibrary, ["reference.conf", "remoting.conf"])),
-        ["Paxos.Remoting"] = new(() => new ProjectSources("Paxos.Remoting", "Paxos.Remoting", OutputKind.DynamicallyLinkedLibrary, [])),
-        ["Paxos.Protocol"] = new(() => new ProjectSources("Paxos.Protocol", "Paxos.Protocol", OutputKind.DynamicallyLinkedLibrary, [])),
-        ["Paxos.ZooKeeper"] = new(() => new ProjectSources("Paxos.ZooKeeper", "Paxos.ZooKeeper", OutputKind.DynamicallyLinkedLibrary, ["reference.conf"])),
-        ["Paxos.Node"] = new(() => new ProjectSources("Paxos.Node", "paxos", OutputKind.ConsoleApplication, [])),
+        ["Paxos.Actors"] = new(() => new ProjectSources("Paxos.Actors", "Paxos.Actors", OutputKind.DynamicallyLinkedLibrary)),
+        ["Paxos.Remoting"] = new(() => new ProjectSources("Paxos.Remoting", "Paxos.Remoting", OutputKind.DynamicallyLinkedLibrary)),
+        ["Paxos.Protocol"] = new(() => new ProjectSources("Paxos.Protocol", "Paxos.Protocol", OutputKind.DynamicallyLinkedLibrary)),
+        ["Paxos.ZooKeeper"] = new(() => new ProjectSources("Paxos.ZooKeeper", "Paxos.ZooKeeper", OutputKind.DynamicallyLinkedLibrary)),
+        ["Paxos.Node"] = new(() => new ProjectSources("Paxos.Node", "paxos", OutputKind.ConsoleApplication)),
     };
 
     public static TheoryData<string> Patches => [.. SeededBug.All.Where(bug => bug.Spec is not null).Select(bug => bug.Name).Order()];
@@ -31,21 +32,20 @@ public sealed class ActorsBugTests
     {
         var bug = SeededBug.Read(name);
         var right = Right[bug.Project].Value;
-        var sources = PatchedSources.Read(right.Folder, bug.Patch);
-        var changed = sources.Except(right.Sources).Select(PatchedSources.Parse).ToList();
-        var compilation = right.Compilation
-            .RemoveSyntaxTrees(right.Sources.Except(sources).Select(PatchedSources.Parse))
-            .AddSyntaxTrees(changed);
-        Assert.NotEmpty(changed);
-        Assert.Empty(changed.SelectMany(file => PatchedSources.Errors(compilation.GetSemanticModel(file).GetDiagnostics())));
-        right.Leave(compilation, name);
+        var compilation = right.Compilation.With(bug);
+        Assert.Empty(bug.Changes.Values.SelectMany(file => PatchedSources.Errors(compilation.GetSemanticModel(file).GetDiagnostics())));
 
         Assert.Contains(bug.Breaks, Enum.GetNames<LogInvariant>());
         var (spec, fact) = bug.Spec!.Split('.') is [var first, var second] ? (first, second) : throw new InvalidDataException($"{bug.Spec} is not CLASS.METHOD.");
         var method = new Regex($@"\[(Fact|Theory)\]\s+(\[(InlineData|MemberData|Trait).*\]\s+)*public (async Task|void) {Regex.Escape(fact)}\(");
-        Assert.Contains(
-            Directory.GetFiles(Path.Combine(Repository.Root, "tests"), spec + ".cs", SearchOption.AllDirectories),
-            file => method.IsMatch(File.ReadAllText(file)));
+        var project = Assert.Single(
+            Directory.GetDirectories(Path.Combine(Repository.Root, "tests"), "*.Tests", SearchOption.AllDirectories),
+            folder => Directory.GetFiles(folder, spec + ".cs", SearchOption.AllDirectories).Any(file => method.IsMatch(File.ReadAllText(file))));
+
+        if (OutputFor(name) is not { } output)
+            return;
+        right.Write(compilation, output);
+        File.WriteAllText(Path.Combine(output, "spec"), $"{Path.GetRelativePath(Repository.Root, project)} {bug.Spec}\n");
     }
 
     [Theory]
@@ -54,6 +54,11 @@ public sealed class ActorsBugTests
     {
         var right = Right[project].Value;
         Assert.Empty(PatchedSources.Errors(right.Compilation.GetDeclarationDiagnostics()));
-        right.Leave(right.Compilation, "right");
+        if (OutputFor("right") is { } output)
+            right.Write(right.Compilation, output);
     }
+
+    private static string? OutputFor(string bug) => Environment.GetEnvironmentVariable("PAXOS_ACTORS_BUGS") is { Length: > 0 } folder
+        ? Directory.CreateDirectory(Path.Combine(folder, bug)).FullName
+        : null;
 }

@@ -5,6 +5,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
 using Paxos.Actors;
 using Paxos.TestKit.Animations;
 using Paxos.TestKit.Charts;
@@ -21,14 +22,15 @@ namespace Paxos.TestKit.Tests.SeededBugs;
 /// </summary>
 internal sealed class Core : IDisposable
 {
-    private const string Sources = "src/Paxos.Protocol";
-
     private static readonly MetadataReference[] References =
     [
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
             .Where(path => Path.GetFileName(path).StartsWith("System.", StringComparison.Ordinal))
             .Select(path => MetadataReference.CreateFromFile(path)),
     ];
+
+    private static readonly CSharpCompilation Right = PatchedSources.Compilation(
+        "Paxos.Protocol", PatchedSources.Of("Paxos.Protocol").Append(SourceFile.Parse(PatchedSources.ImplicitUsings)), References);
 
     private static readonly JsonSerializerOptions Compact = new(JsonSerializerDefaults.Web)
     {
@@ -39,10 +41,9 @@ internal sealed class Core : IDisposable
     private readonly Context context;
     private readonly Assembly testKit;
 
-    public Core(string? patch)
+    public Core(SeededBug? bug)
     {
-        context = new Context(PatchedSources.Emit(
-            PatchedSources.Compilation("Paxos.Protocol", PatchedSources.Read(Sources, patch).Append(PatchedSources.ImplicitUsings), References)));
+        context = new Context(PatchedSources.Emit(Right.With(bug)));
         testKit = context.LoadFromAssemblyName(typeof(ExhaustiveCheck).Assembly.GetName());
     }
 

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Paxos.TestKit.Tests.SeededBugs;
 
 /// <summary>With a mistake in the core, a scenario breaks the invariant that it is about.</summary>
+[Trait("Tier", "ci")]
 public sealed class LogScenarioBugTests(ITestOutputHelper output)
 {
     [Theory]
@@ -15,7 +16,7 @@ public sealed class LogScenarioBugTests(ITestOutputHelper output)
     public void A_mistake_in_the_log_breaks_the_scenario_that_is_about_it(string mutant, string scenario)
     {
         var bug = SeededBug.Read(mutant);
-        using var core = new Core(bug.Patch);
+        using var core = new Core(bug);
         var run = core.Play(ScenarioLibrary.Open(scenario)!.Source);
         output.WriteLine($"{bug.Mistake}\n{run.Course}");
         Assert.Equal(bug.Breaks, run.Broken?.Invariant.ToString());
@@ -25,7 +26,7 @@ public sealed class LogScenarioBugTests(ITestOutputHelper output)
     public void The_core_as_it_is_takes_the_expected_course_in_the_same_harness()
     {
         var scenario = ScenarioLibrary.Open("24-a-new-leader-adopts-a-value")!;
-        using var core = new Core(patch: null);
+        using var core = new Core(bug: null);
         Assert.Equal(scenario.Expected, (string)core.Play(scenario.Source).Course);
     }
 }

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 
@@ -17,42 +15,14 @@ internal static class PatchedSources
         global using System.Threading.Tasks;
         """;
 
-    private static readonly CSharpParseOptions Latest = new(LanguageVersion.Latest);
-
-    // A patch changes only one or two files.
-    private static readonly ConcurrentDictionary<string, SyntaxTree> Parsed = new();
-
-    /// <param name="project">The project's folder, relative to the root of the repository.</param>
-    public static List<string> Read(string project, string? patch)
-    {
-        var original = Path.Combine(Repository.Root, project);
-        var copy = Directory.CreateTempSubdirectory("paxos-seeded-bug-").FullName;
-        try
-        {
-            foreach (var file in Directory.EnumerateFiles(original, "*.cs", SearchOption.AllDirectories))
-            {
-                var name = Path.GetRelativePath(original, file);
-                if (name.StartsWith("obj", StringComparison.Ordinal) || name.StartsWith("bin", StringComparison.Ordinal))
-                    continue;
-                var target = Path.Combine(copy, project, name);
-                Directory.CreateDirectory(Path.GetDirectoryName(target)!);
-                File.Copy(file, target);
-            }
-            if (patch is not null)
-                Apply(patch, copy);
-            return [.. Directory.EnumerateFiles(copy, "*.cs", SearchOption.AllDirectories).Select(File.ReadAllText)];
-        }
-        finally
-        {
-            Directory.Delete(copy, recursive: true);
-        }
-    }
+    /// <param name="project">The name of a project below src, such as Paxos.Protocol.</param>
+    public static IEnumerable<SyntaxTree> Of(string project) => SourceFile.All.Where(file => file.Project == project).Select(file => file.Tree);
 
     public static CSharpCompilation Compilation(
-        string assemblyName, IEnumerable<string> sources, IEnumerable<MetadataReference> references, OutputKind kind = OutputKind.DynamicallyLinkedLibrary) =>
+        string assemblyName, IEnumerable<SyntaxTree> sources, IEnumerable<MetadataReference> references, OutputKind kind = OutputKind.DynamicallyLinkedLibrary) =>
         CSharpCompilation.Create(
             assemblyName,
-            sources.Select(Parse),
+            sources,
             references,
             new CSharpCompilationOptions(
                 kind,
@@ -60,7 +30,8 @@ internal static class PatchedSources
                 allowUnsafe: true,
                 nullableContextOptions: NullableContextOptions.Enable));
 
-    public static SyntaxTree Parse(string source) => Parsed.GetOrAdd(source, text => CSharpSyntaxTree.ParseText(text, Latest));
+    public static CSharpCompilation With(this CSharpCompilation right, SeededBug? bug) =>
+        bug is null ? right : bug.Changes.Aggregate(right, (compilation, change) => compilation.ReplaceSyntaxTree(change.Key.Tree, change.Value));
 
     public static byte[] Emit(CSharpCompilation compilation, IEnumerable<ResourceDescription>? resources = null)
     {
@@ -73,20 +44,4 @@ internal static class PatchedSources
 
     public static IEnumerable<Diagnostic> Errors(IEnumerable<Diagnostic> diagnostics) =>
         diagnostics.Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error);
-
-    private static void Apply(string patch, string folder)
-    {
-        var start = new ProcessStartInfo("git", ["apply", "--whitespace=nowarn", patch])
-        {
-            WorkingDirectory = folder,
-            RedirectStandardError = true,
-        };
-        // Git must not search for a repository in the folders above the copy.
-        start.Environment["GIT_CEILING_DIRECTORIES"] = Path.GetDirectoryName(folder);
-        using var git = Process.Start(start)!;
-        var error = git.StandardError.ReadToEnd();
-        git.WaitForExit();
-        if (git.ExitCode != 0)
-            throw new InvalidDataException($"{patch} does not apply any more: make the same mistake in the sources as they are now.\n{error}");
-    }
 }

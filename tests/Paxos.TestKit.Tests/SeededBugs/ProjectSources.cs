@@ -1,37 +1,36 @@
+using System.Reflection;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 
 namespace Paxos.TestKit.Tests.SeededBugs;
 
 /// <summary>A project of this repository, compiled in memory.</summary>
-/// <param name="resources">Files that are embedded in the assembly.</param>
-internal sealed class ProjectSources(string name, string assembly, OutputKind kind, string[] resources)
+internal sealed class ProjectSources(string name, string assembly, OutputKind kind)
 {
-    public string Folder { get; } = $"src/{name}";
+    /// <summary>The files that are not generated.</summary>
+    public IEnumerable<SyntaxTree> Sources { get; } = PatchedSources.Of(name);
 
-    public List<string> Sources { get; } = PatchedSources.Read($"src/{name}", patch: null);
+    public CSharpCompilation Compilation { get; } =
+        PatchedSources.Compilation(assembly, [.. PatchedSources.Of(name), .. Generated(name)], References(assembly), kind);
 
-    public CSharpCompilation Compilation => field ??= PatchedSources.Compilation(assembly, [.. Sources, .. Generated()], References(), kind);
-
-    public void Leave(CSharpCompilation compilation, string bug)
+    /// <summary>Writes the assembly into a folder, with the embedded resources of the real one.</summary>
+    public void Write(CSharpCompilation compilation, string folder)
     {
-        if (Environment.GetEnvironmentVariable("PAXOS_ACTORS_BUGS") is not { Length: > 0 } folder)
-            return;
-        var output = Directory.CreateDirectory(Path.Combine(folder, bug));
-        var embedded = resources.Select(file => new ResourceDescription(
-            $"{name}.{file}", () => File.OpenRead(Path.Combine(Repository.Root, Folder, file)), isPublic: true));
-        File.WriteAllBytes(Path.Combine(output.FullName, assembly + ".dll"), PatchedSources.Emit(compilation, embedded));
+        var real = Assembly.Load(assembly);
+        var resources = real.GetManifestResourceNames()
+            .Select(resource => new ResourceDescription(resource, () => real.GetManifestResourceStream(resource)!, isPublic: true));
+        File.WriteAllBytes(Path.Combine(folder, assembly + ".dll"), PatchedSources.Emit(compilation, resources));
     }
 
-    private IEnumerable<MetadataReference> References() => ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
+    private static IEnumerable<MetadataReference> References(string assembly) => ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
         .Where(path => Path.GetFileName(path) != assembly + ".dll")
         .Select(path => MetadataReference.CreateFromFile(path));
 
     // From the .proto files and for JSON, the implicit usings, and the assembly's attributes.
-    private List<string> Generated()
+    private static IEnumerable<SyntaxTree> Generated(string name)
     {
         var output = new DirectoryInfo(AppContext.BaseDirectory);
-        var folder = Path.Combine(Repository.Root, Folder, "obj", output.Parent!.Name, output.Name);
-        return [.. Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories).Select(File.ReadAllText)];
+        var folder = Path.Combine(Repository.Root, "src", name, "obj", output.Parent!.Name, output.Name);
+        return Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories).Select(file => SourceFile.Parse(File.ReadAllText(file), file));
     }
 }

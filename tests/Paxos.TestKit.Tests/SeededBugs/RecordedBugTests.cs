@@ -7,6 +7,7 @@ namespace Paxos.TestKit.Tests.SeededBugs;
 /// <c>PAXOS_REWRITE=1</c> records them again.
 /// </summary>
 [TakesLong]
+[Trait("Tier", "ci")]
 public sealed class RecordedBugTests
 {
     private static readonly string Folder = Path.Combine(Repository.Root, "tests", "Paxos.Protocol.Tests", "Scenarios", "Mistakes");
@@ -18,7 +19,7 @@ public sealed class RecordedBugTests
     public void A_mistake_is_found_by_its_scenario_and_recorded(string name)
     {
         var bug = SeededBug.Read(name);
-        using var core = new Core(bug.Patch);
+        using var core = new Core(bug);
         var (broken, course) = core.Observe(ScenarioLibrary.Open(bug.Scenario!)!.Source);
         // Without the mistake, every expectation is met.
         Assert.Contains(course, step => step.Any(fact => fact.StartsWith('✗') || fact.StartsWith("nothing happens", StringComparison.Ordinal)));
@@ -38,7 +39,7 @@ public sealed class RecordedBugTests
     {
         const string lesson = "17-the-second-proposer";
         var folder = Path.Combine(Folder, "..", "WhatIf");
-        using var core = new Core(SeededBug.Read("04-own-value-pushed").Patch);
+        using var core = new Core(SeededBug.Read("04-own-value-pushed"));
 
         var animation = core.Animate(File.ReadAllText(Path.Combine(folder, $"{lesson}.txt")));
 
@@ -60,7 +61,7 @@ public sealed class RecordedBugTests
     [InlineData("222-raft-leader-counts-its-memory", "crashes=1", "AcknowledgedIsDurable")]
     public void The_exhaustive_check_finds_a_mistake_too(string name, string options, string breaks)
     {
-        using var core = new Core(SeededBug.Read(name).Patch);
+        using var core = new Core(SeededBug.Read(name));
         var result = core.CheckLog(SeededBug.ParseOptions($"commands=0 {options}"), "raft");
         Assert.Equal(breaks, result.Violation?.Invariant.ToString());
     }

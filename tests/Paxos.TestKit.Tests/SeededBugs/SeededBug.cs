@@ -1,8 +1,9 @@
 using System.Globalization;
+using Microsoft.CodeAnalysis;
 
 namespace Paxos.TestKit.Tests.SeededBugs;
 
-/// <summary>A mistake that was made on purpose. Each one is a patch in tests/mutants, and the lines above its diff describe it.</summary>
+/// <summary>A mistake that was made on purpose. Each one is a file in tests/mutants, with a description and edits.</summary>
 /// <param name="Breaks">The invariant that the mistake breaks first.</param>
 /// <param name="Options">The bounds within which the exhaustive check finds the mistake.</param>
 /// <param name="Seeds">The seeds with which the simulator finds it.</param>
@@ -12,7 +13,8 @@ namespace Paxos.TestKit.Tests.SeededBugs;
 /// <param name="Source">Who has made this mistake before, or the rule that it violates.</param>
 /// <param name="Found">How many states or storms were needed at the last search.</param>
 internal sealed record SeededBug(
-    string Patch,
+    string Name,
+    IReadOnlyList<Edit> Edits,
     string Mistake,
     string Breaks,
     IReadOnlyDictionary<string, int> Options,
@@ -25,26 +27,34 @@ internal sealed record SeededBug(
 {
     public static string Folder => Path.Combine(Repository.Root, "tests", "mutants");
 
-    public static IEnumerable<SeededBug> All => Directory.EnumerateFiles(Folder, "*.patch").Select(file => Read(Path.GetFileNameWithoutExtension(file)));
-
-    public string Name => Path.GetFileNameWithoutExtension(Patch);
+    public static IEnumerable<SeededBug> All => Directory.EnumerateFiles(Folder, "*.bug").Select(file => Read(Path.GetFileNameWithoutExtension(file)));
 
     /// <summary>The name without its number and its kind: 221-raft-commit-old-term is commit-old-term.</summary>
     public string Title => Name.Split('-', 3)[2];
 
-    public string Project
+    /// <summary>The files of the product that this bug changes, each with its new text.</summary>
+    public Dictionary<SourceFile, SyntaxTree> Changes => field ??= Naming(Name, () => Edit.ApplyAll(Edits, SourceFile.All));
+
+    public string Project => Changes.Keys.Select(file => file.Project).Distinct().ToList() is [var project]
+        ? project
+        : throw new InvalidDataException($"{Name} changes several projects, and the harness compiles only one.");
+
+    public static SeededBug Read(string name) => Naming(name, () => Parse(name, File.ReadAllLines(Path.Combine(Folder, name + ".bug"))));
+
+    private static T Naming<T>(string name, Func<T> read)
     {
-        get
+        try
         {
-            const string Start = "+++ b/src/";
-            return File.ReadLines(Patch).First(line => line.StartsWith(Start, StringComparison.Ordinal))[Start.Length..].Split('/')[0];
+            return read();
+        }
+        catch (InvalidDataException e)
+        {
+            throw new InvalidDataException($"tests/mutants/{name}.bug: {e.Message}", e);
         }
     }
 
-    public static SeededBug Read(string name)
+    private static SeededBug Parse(string name, string[] lines)
     {
-        var patch = Path.Combine(Folder, name + ".patch");
-        var lines = File.ReadAllLines(patch);
         const string WithLeases = " with leases";
         var storms = Find(lines, "Seeds");
         var hasLeases = storms?.EndsWith(WithLeases, StringComparison.Ordinal) == true;
@@ -55,7 +65,8 @@ internal sealed record SeededBug(
         var scenario = Find(lines, "Scenario");
         var options = (seeds, spec, scenario) is (null, null, null) ? Header(lines, "Options") : "";
         return new SeededBug(
-            patch,
+            name,
+            Edit.ParseAll(lines),
             Header(lines, "Mistake"),
             Header(lines, "Breaks"),
             ParseOptions(options),
@@ -73,11 +84,11 @@ internal sealed record SeededBug(
         .ToDictionary(option => option[0], option => int.Parse(option[1], CultureInfo.InvariantCulture), StringComparer.OrdinalIgnoreCase);
 
     private static string Header(string[] lines, string name) =>
-        Find(lines, name) ?? throw new InvalidDataException($"A patch says above its diff '# {name}: …'.");
+        Find(lines, name) ?? throw new InvalidDataException($"There is no line '{name}: …'.");
 
     private static string? Find(string[] lines, string name)
     {
-        var start = $"# {name}: ";
+        var start = $"{name}: ";
         return Array.Find(lines, line => line.StartsWith(start, StringComparison.Ordinal))?[start.Length..];
     }
 }

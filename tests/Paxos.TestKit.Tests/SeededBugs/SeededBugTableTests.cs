@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Paxos.TestKit.Tests.SeededBugs;
 
-/// <summary>docs/seeded-bugs.md lists all patches. <c>PAXOS_REWRITE=1</c> writes the list again.</summary>
+/// <summary>docs/seeded-bugs.md lists all seeded bugs. <c>PAXOS_REWRITE=1</c> writes the list again.</summary>
 public sealed class SeededBugTableTests
 {
     private const string Mark = "<!-- The rows below are made from tests/mutants. -->";

@@ -7,6 +7,7 @@ namespace Paxos.TestKit.Tests.SeededBugs;
 /// the bugs for the simulator.
 /// </summary>
 [TakesLong]
+[Trait("Tier", "ci")]
 public sealed class SeededBugTests(ITestOutputHelper output)
 {
     private static readonly string[] Kinds = ["log", "epoch"];
@@ -30,7 +31,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     public void A_mistake_is_found_by_name_and_its_scenario_shows_it_again(string name)
     {
         var bug = SeededBug.Read(name);
-        using var core = new Core(bug.Patch);
+        using var core = new Core(bug);
         var result = core.Check(bug.Options);
         output.WriteLine($"{bug.Mistake}\n{result}");
         Assert.NotNull(result.Violation);
@@ -46,7 +47,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     public void A_mistake_in_the_log_is_found_by_name(string name)
     {
         var bug = SeededBug.Read(name);
-        using var core = new Core(bug.Patch);
+        using var core = new Core(bug);
         var result = core.CheckLog(bug.Options);
         output.WriteLine($"{bug.Mistake}\n{result}");
         Assert.NotNull(result.Violation);
@@ -58,7 +59,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     public void A_mistake_in_a_change_of_voters_is_found_by_name(string name)
     {
         var bug = SeededBug.Read(name);
-        using var core = new Core(bug.Patch);
+        using var core = new Core(bug);
         var result = core.CheckMove(bug.Options);
         output.WriteLine($"{bug.Mistake}\n{result}");
         Assert.NotNull(result.Violation);
@@ -77,7 +78,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     [InlineData("proposers=1 readers=1 rounds=1 crashes=1")]
     public void The_core_as_it_is_passes_in_the_same_harness(string options)
     {
-        using var core = new Core(patch: null);
+        using var core = new Core(bug: null);
         var result = core.Check(SeededBug.ParseOptions(options));
         Assert.True(result.IsComplete, (string)result.ToString());
     }

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace Paxos.TestKit.Tests.SeededBugs;
 
 [TakesLong]
+[Trait("Tier", "ci")]
 public sealed class SimulatedBugTests(ITestOutputHelper output)
 {
     public static TheoryData<string> Patches => [.. SeededBug.All.Where(bug => bug.Spec is null && bug.Seeds is not null).Select(bug => bug.Name).Order()];
@@ -12,7 +13,7 @@ public sealed class SimulatedBugTests(ITestOutputHelper output)
     public void A_mistake_is_found_by_name_in_a_simulated_storm(string name)
     {
         var bug = SeededBug.Read(name);
-        using var core = new Core(bug.Patch);
+        using var core = new Core(bug);
         var result = core.Simulate(bug.Seeds!.Value.First, bug.Seeds.Value.Last, bug.HasLeases);
         Assert.NotNull(result);
         output.WriteLine($"{bug.Mistake}\n{result}");
