@@ -2,33 +2,26 @@ using System.Text.RegularExpressions;
 
 namespace Paxos.TestKit.Tests;
 
-/// <summary>
-/// docs/paxos-and-raft.md compares single lines of code. The text of each link is a part of its line. <c>PAXOS_REWRITE=1</c> corrects the
-/// line numbers.
-/// </summary>
+/// <summary>Links from the docs to the code name a file and no line, so that they stay right when lines move.</summary>
 public sealed partial class LinksToCodeTests
 {
-    private static readonly string Page = Path.Combine(Repository.Root, "docs", "paxos-and-raft.md");
+    [GeneratedRegex(@"\[`(?<code>[^`]+)`\]\(\.\./(?<file>src/[^)#]+)\)")]
+    private static partial Regex Quote { get; }
 
-    [GeneratedRegex(@"\[`(?<code>[^`]+)`\]\(\.\./(?<file>[^)#]+)#L\d+\)")]
-    private static partial Regex Link { get; }
-
+    // docs/paxos-and-raft.md compares single lines of code. The reader finds each line by searching its file for the text of the link.
     [Fact]
     public void Links_lead_to_the_lines_that_they_quote()
     {
-        var text = File.ReadAllText(Page);
-        Assert.Matches(Link, text);
-        var expected = Link.Replace(text, link => LinkTo(link.Groups["file"].Value, link.Groups["code"].Value));
-        if (Environment.GetEnvironmentVariable("PAXOS_REWRITE") == "1")
-            File.WriteAllText(Page, expected);
-        else
-            Assert.Equal(expected, text);
+        var links = Quote.Matches(File.ReadAllText(Path.Combine(Repository.Root, "docs", "paxos-and-raft.md")));
+
+        Assert.NotEmpty(links);
+        Assert.All(links, link => Assert.Single(
+            File.ReadAllLines(Path.Combine(Repository.Root, link.Groups["file"].Value)),
+            line => line.Contains(link.Groups["code"].Value, StringComparison.Ordinal)));
     }
 
-    private static string LinkTo(string file, string code)
-    {
-        var lines = File.ReadAllLines(Path.Combine(Repository.Root, file));
-        var (number, _) = Assert.Single(lines.Index(), line => line.Item.Contains(code, StringComparison.Ordinal));
-        return $"[`{code}`](../{file}#L{number + 1})";
-    }
+    [Fact]
+    public void No_page_links_to_a_line_number() => Assert.All(
+        Directory.GetFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories).Append(Path.Combine(Repository.Root, "README.md")),
+        page => Assert.DoesNotMatch(@"#L\d", File.ReadAllText(page)));
 }
