@@ -45,9 +45,9 @@ internal static class TortureCommand
         await output.WriteAsync(Describe(result));
         if (result.Broken is not { Broken: { } broken } storm)
         {
-            await output.WriteLineAsync(ct.IsCancellationRequested ? "Stopped. Until then no invariant was broken." : "No invariant was broken.");
-            // A situation that never happened was not tested.
-            return ct.IsCancellationRequested || result.Never.Any() ? ExitCode.Refused : ExitCode.Done;
+            var (exitCode, verdict) = Verdict(result, ct.IsCancellationRequested);
+            await output.WriteLineAsync(verdict);
+            return exitCode;
         }
         await output.WriteLineAsync($"seed {storm.Seed}: {broken}");
         await output.WriteLineAsync("Looking for a storm with fewer faults that breaks it too ...");
@@ -58,6 +58,17 @@ internal static class TortureCommand
         await output.WriteLineAsync($"To replay this storm step by step: paxos torture --replay {path}");
         return ExitCode.Refused;
     }
+
+    /// <summary>Returns the exit code and the last line of a campaign that broke no invariant.</summary>
+    internal static (int ExitCode, string Line) Verdict(TortureResult result, bool wasStopped) => result.Never.Count() switch
+    {
+        _ when wasStopped => (ExitCode.Refused, "Incomplete: the run was stopped before its last step."),
+        0 => (ExitCode.Done, "No invariant was broken."),
+        // A situation that never happened was not tested.
+        var never => (ExitCode.Refused, string.Create(
+            CultureInfo.InvariantCulture,
+            $"Incomplete: the invariants held, but {never} of the rare events never happened. Run more --steps.")),
+    };
 
     // Called before the campaign. Otherwise a result that took hours could be lost at the end.
     private static void CheckWritable(string directory)
@@ -106,7 +117,7 @@ internal static class TortureCommand
             text.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{count,12:N0}  {what}"));
         var never = result.Never.ToList();
         if (never.Count > 0)
-            text.WriteLine($"Never happened, and so was not tested: {string.Join("; ", never)}. More steps are needed.");
+            text.WriteLine($"Never happened, and so was not tested: {string.Join("; ", never)}.");
         var rate = result.Steps / Math.Max(result.Elapsed.TotalSeconds, 0.001);
         text.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
