@@ -56,6 +56,9 @@ internal abstract class TestedProtocol
     /// <summary>True if an entry of a deposed leader can be chosen after those of its successor.</summary>
     public virtual bool HasLateEntries => true;
 
+    /// <summary>True if a configuration is in force as soon as the leader has appended it, and not only when it is chosen.</summary>
+    public virtual bool UsesProposedMembers => false;
+
     /// <summary>The names of the messages that nodes send each other.</summary>
     public abstract IReadOnlyList<string> MessageNames { get; }
 

@@ -27,6 +27,8 @@ internal sealed class TestedRaft : TestedProtocol
 
     public override bool HasLateEntries => false;
 
+    public override bool UsesProposedMembers => true;
+
     public override IReadOnlyList<string> MessageNames { get; } =
     [
         nameof(PreVote), nameof(PreVoted), nameof(RequestVote), nameof(Voted), nameof(AppendEntries), nameof(Appended),

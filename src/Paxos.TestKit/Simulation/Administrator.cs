@@ -94,9 +94,33 @@ internal sealed class Administrator(LogSimulation world)
         world.Marks.Hit(answer.Why == Refusal.Behind, LogMarks.DoneLater);
         if (answer.Why != Refusal.Settled || configuration.Epoch <= done.Epoch)
             return;
+        world.Changes.Done(configuration);
+        // As on a real node, a change is not done before a learner has applied it.
+        if (configuration.Epoch > seen.Epoch)
+            return;
         world.Trace($"done: {configuration}");
         done = configuration;
-        world.Changes.Done(configuration);
+    }
+
+    /// <summary>
+    /// Asks whether a change is done that is in force but not chosen yet, as a node does that repeats its request. A question after
+    /// <see cref="Seen"/> would come too late, because in Raft the quorum that commits a configuration also holds it.
+    /// </summary>
+    public void Proposed(Configuration next) => world.Schedule.In(0, () =>
+    {
+        // If the leader has lost the entry meanwhile, the question requests the change again.
+        if (AskIfDone(next) is { } question)
+            Requested(question);
+    });
+
+    private Reconfigure? AskIfDone(Configuration configuration)
+    {
+        if (Leader is not { } leader || Living.FirstOrDefault(node => node.IsUp && !node.IsPaused) is not { } from)
+            return null;
+        var question = new Reconfigure(world.NextId(), configuration);
+        settling.Add(question.Id, configuration);
+        world.Send(from, leader.Id, question);
+        return question;
     }
 
     // Asks until the leader says that the change is done, as a real node does.
@@ -104,12 +128,7 @@ internal sealed class Administrator(LogSimulation world)
     {
         if (configuration.Epoch != seen.Epoch || configuration.Epoch <= done.Epoch)
             return;
-        if (Leader is { } leader && Living.FirstOrDefault(node => node.IsUp && !node.IsPaused) is { } from)
-        {
-            var id = world.NextId();
-            settling.Add(id, configuration);
-            world.Send(from, leader.Id, new Reconfigure(id, configuration));
-        }
+        AskIfDone(configuration);
         world.Schedule.In(AskAgainUs, () => AwaitDone(configuration));
     }
 

@@ -19,6 +19,9 @@ internal sealed class ChangeChecker
         invariants.Proposing = Proposing;
     }
 
+    /// <summary>Called when a leader proposes a configuration for the first time.</summary>
+    public Action<Configuration>? Proposed { get; set; }
+
     public void Asked(Configuration next) => acknowledged.TryAdd(Entry.Of(next), invariants.LearnedThrough);
 
     private void Proposing(Entry entry, ulong chosenThrough)
@@ -32,11 +35,14 @@ internal sealed class ChangeChecker
         var through = isPromotion ? slot : Math.Min(acknowledged.GetValueOrDefault(entry, slot), chosenThrough);
         Check(before, slot, $"when {next} was proposed");
         Check(next, through, "when it was proposed");
+        Proposed?.Invoke(next);
     }
 
     public void Done(Configuration configuration)
     {
-        if (configuration.Epoch == invariants.Newest.Epoch)
+        if (configuration.Epoch > invariants.Newest.Epoch)
+            invariants.Break(LogInvariant.AcknowledgedIsDurable, $"the change to {configuration} was reported as done before it was chosen");
+        else if (configuration.Epoch == invariants.Newest.Epoch)
             Check(configuration, invariants.LearnedThrough, "when the change to it was reported as done");
     }
 

@@ -38,6 +38,8 @@ public sealed class LogSimulation
         Decisions = new DecisionChecker(Invariants, Configuration, Marks);
         History = new RegisterHistory(Invariants, Schedule);
         Administrator = new Administrator(this);
+        if (tested.UsesProposedMembers)
+            Changes.Proposed = Administrator.Proposed;
         LongFaults = new LongFaults(this);
         Service = createService?.Invoke(this);
         Nodes = [.. names.Select(node => new SimulatedNode(node, Configuration, joins: false, Configuration.IndexOfVoter(node.Id) >= 0, this))];
