@@ -42,10 +42,16 @@ internal sealed class LeaseKeeper
     /// </summary>
     /// <param name="owner">The lease belongs to this name. If the same owner asks again, it takes over its own earlier lease.</param>
     /// <param name="waits">True: if the lease is taken, the result is a place in the queue. Await <see cref="KeptLease.Won"/>.</param>
+    /// <param name="withdraws">
+    /// True: if the caller stops waiting for the answer, the request is withdrawn in the background. Only for an owner that never asks
+    /// again, because the withdrawal could take over its next lease.
+    /// </param>
     /// <returns>Null: another owner holds the lease.</returns>
     /// <exception cref="OperationCanceledException">There was no answer. The message has the last error.</exception>
-    public async Task<KeptLease?> AcquireAsync(string name, string owner, LeaseTimes times, bool waits, string note, CancellationToken ct)
+    public async Task<KeptLease?> AcquireAsync(
+        string name, string owner, LeaseTimes times, bool waits, string note, bool withdraws, CancellationToken ct)
     {
+        ct.ThrowIfCancellationRequested();
         var attempt = Incarnations.Draw().Number;
         var command = new LeaseCommand.Acquire(name, owner, attempt, (ulong)times.Timeout.TotalMilliseconds, waits, note);
         if (command.Problem is { } problem)
@@ -58,6 +64,11 @@ internal sealed class LeaseKeeper
         {
             answer = LeaseAnswer.Decode(await CallAsync(command, LeaseMachine.TopicOf(attempt), ct).ConfigureAwait(false));
             outcome = answer.Ticket == 0 ? "refused" : answer.Token == 0 ? "queued" : "acquired";
+        }
+        catch (OperationCanceledException) when (withdraws)
+        {
+            _ = WithdrawAsync(command, times.Timeout);
+            throw;
         }
         finally
         {
@@ -132,6 +143,22 @@ internal sealed class LeaseKeeper
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // The request may have been applied, or may still be. Under its idempotency key, a repetition returns its ticket and adds no second one.
+    private async Task WithdrawAsync(LeaseCommand.Acquire command, TimeSpan within)
+    {
+        using var limit = new CancellationTokenSource(within, clock.Time);
+        try
+        {
+            var answer = LeaseAnswer.Decode(await CallAsync(command, LeaseMachine.TopicOf(command.Process), limit.Token).ConfigureAwait(false));
+            if (answer.Ticket != 0)
+                await CallAsync(new LeaseCommand.Release(answer.Ticket), null, limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is PaxosException or OperationCanceledException)
+        {
+            // The cluster ends the ticket after its timeout, because nobody renews it.
+        }
+    }
 
     private Task<Value> CallAsync(LeaseCommand command, string? key, CancellationToken ct)
     {

@@ -24,7 +24,7 @@ public static class PaxosCoordination
     {
         while (true)
         {
-            var lease = (await keeper.AcquireAsync(name, NewOwner(), times, waits: true, note, ct).ConfigureAwait(false))!;
+            var lease = (await keeper.AcquireAsync(name, NewOwner(), times, waits: true, note, withdraws: true, ct).ConfigureAwait(false))!;
             try
             {
                 await lease.Won.WaitAsync(ct).ConfigureAwait(false);
@@ -50,7 +50,7 @@ public static class PaxosCoordination
 
         public async Task<IHeldLock?> TryAcquireAsync(CancellationToken ct)
         {
-            var won = await keeper.AcquireAsync(lease, NewOwner(), times, waits: false, "", ct).ConfigureAwait(false);
+            var won = await keeper.AcquireAsync(lease, NewOwner(), times, waits: false, "", withdraws: true, ct).ConfigureAwait(false);
             return won is null ? null : new HeldLock(keeper, won);
         }
     }

@@ -105,7 +105,7 @@ public sealed class PaxosLease : Lease
         if (held is not { Ended.IsCompleted: false } lease || !await keeper.Value.RenewAsync(lease, ct).ConfigureAwait(false))
         {
             held?.End(null);
-            lease = await keeper.Value.AcquireAsync(name, Settings.OwnerName, times, waits: false, note: "", ct).ConfigureAwait(false);
+            lease = await keeper.Value.AcquireAsync(name, Settings.OwnerName, times, waits: false, note: "", withdraws: false, ct).ConfigureAwait(false);
             if (lease is null)
                 return false;
             await EnsureTimeAsync(lease, ct).ConfigureAwait(false);

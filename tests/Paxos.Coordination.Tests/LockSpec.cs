@@ -38,16 +38,38 @@ public sealed class LockSpec
         var held = await Lock(cluster, "a").AcquireAsync();
         using var impatient = new CancellationTokenSource();
         var cancelled = Lock(cluster, "b").AcquireAsync(impatient.Token);
-        // The query goes to b, because b can only give up a place that it knows of.
-        await cluster.UntilAsync(async () => (await Keeper(cluster, "b").GetAsync("lock/reports", default)).Waiting == 1, "b waits");
-        var since = cluster.Clock.GetTimestamp();
+        await cluster.UntilAsync(async () => (await Keeper(cluster).GetAsync("lock/reports", default)).Waiting == 1, "b waits");
         await impatient.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+        // The lock's timeout is longer than this wait, so only b can have removed its place.
+        await cluster.UntilAsync(async () => (await Keeper(cluster).GetAsync("lock/reports", default)).Waiting == 0, "b waits no more");
+        var since = cluster.Clock.GetTimestamp();
         await held.DisposeAsync();
         // A release waits at most 5 s for its answer. On a busy machine, it may take effect later.
         if (cluster.Clock.GetElapsedTime(since) > TimeSpan.FromSeconds(4))
             await cluster.UntilAsync(async () => (await Keeper(cluster).GetAsync("lock/reports", default)).Token == 0, "the lock is free");
         Assert.NotNull(await Lock(cluster, "c").TryAcquireAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_call_that_is_cancelled_before_its_answer_does_not_keep_the_lock(bool waits)
+    {
+        await using var cluster = await PaxosCluster.StartAsync();
+        var leader = await cluster.LeaderAsync(group: "paxos-leases");
+        var caller = cluster.Names.First(node => node != leader);
+        // The caller's node can send commands, but learns no results.
+        var unanswered = cluster.Network.Lose(envelope => envelope.To.Id.ToString() == caller && envelope.Group.ToString() == "paxos-leases");
+        using var impatient = new CancellationTokenSource();
+        var cancelled = waits ? (Task)Lock(cluster, caller).AcquireAsync(impatient.Token) : Lock(cluster, caller).TryAcquireAsync(impatient.Token);
+        await cluster.UntilAsync(async () => (await Keeper(cluster, leader).GetAsync("lock/reports", default)).Token > 0, "the lock is taken");
+
+        await impatient.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+        unanswered.Stop();
+        await cluster.UntilAsync(async () => (await Keeper(cluster, leader).GetAsync("lock/reports", default)).Token == 0, "the lock is free");
     }
 
     [Fact]
