@@ -5,6 +5,7 @@ using Paxos.Protocol;
 namespace Paxos.Actors.Tests;
 
 /// <summary>A node that shuts down first lets other nodes lead its groups.</summary>
+[Trait("Tier", "ci")]
 public sealed class ShutdownSpec
 {
     // The shutdown waits as long as it has to. A spec fails if that is too long.
@@ -26,6 +27,22 @@ public sealed class ShutdownSpec
         Assert.Equal(groups, leaders.Count);
         Assert.DoesNotContain(new NodeId(leader), leaders);
         Assert.DoesNotContain(default, leaders);
+    }
+
+    [Fact]
+    [Trait("Protocol", "paxos")]
+    public async Task A_handover_that_the_leader_has_given_up_begins_again()
+    {
+        await using var cluster = await Cluster.LedAsync(Patient);
+        var leader = cluster.Leader;
+        await cluster[leader].ReadyAsync();
+        // More messages than the leader sends for one handover.
+        var lost = cluster.Network.Lose<Protocol.MultiPaxos.TakeOver>(times: 20);
+
+        var leaders = await ShutDownAsync(cluster, leader);
+
+        Assert.Equal(20, lost.Fired);
+        Assert.Contains(Assert.Single(leaders).ToString(), cluster.Others(leader));
     }
 
     [Fact]

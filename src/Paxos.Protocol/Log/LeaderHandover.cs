@@ -6,8 +6,15 @@ namespace Paxos.Protocol.Log;
 /// </summary>
 internal sealed class LeaderHandover(NodeId self)
 {
-    // The groups that do not have their new leader yet.
-    private readonly Dictionary<GroupId, NodeId> successors = [];
+    /// <summary>
+    /// The number of calls of <see cref="Next"/> after which a group that this node still leads is handed over again. A leader refuses a
+    /// handover while it is not ready, and gives it up if the successor is slow.
+    /// </summary>
+    public const int Patience = 15;
+
+    // The groups that do not have their new leader yet, each with the call in which it was last handed over.
+    private readonly Dictionary<GroupId, (NodeId To, long Call)> successors = [];
+    private long calls;
 
     // A group has no possible successor yet, but a node that has just started may become one when it hears the others.
     private bool mayFindSuccessor;
@@ -22,13 +29,15 @@ internal sealed class LeaderHandover(NodeId self)
     {
         var handed = new List<(GroupId, NodeId)>();
         mayFindSuccessor = false;
+        calls++;
         var leads = groups.Where(group => group.Leader != default).CountBy(group => group.Leader).ToDictionary();
         foreach (var group in groups)
         {
             if (successors.TryGetValue(group.Group, out var chosen))
             {
                 // The successor may have ended too, for example because the whole cluster is stopped.
-                if ((group.Leader == self || group.Leader == default) && HearsQuorum(chosen, group, view))
+                var isPending = group.Leader == default || (group.Leader == self && calls - chosen.Call < Patience);
+                if (isPending && HearsQuorum(chosen.To, group, view))
                     continue;
                 successors.Remove(group.Group);
             }
@@ -45,7 +54,7 @@ internal sealed class LeaderHandover(NodeId self)
                 mayFindSuccessor |= view.Heard.Any(heard => heard.Value.IsNew && group.Configuration.IndexOfVoter(heard.Key) >= 0);
                 continue;
             }
-            successors.Add(group.Group, successor);
+            successors.Add(group.Group, (successor, calls));
             leads[successor] = leads.GetValueOrDefault(successor) + 1;
             handed.Add((group.Group, successor));
         }

@@ -33,6 +33,16 @@ public sealed class LeaderHandoverTests
     }
 
     [Fact]
+    public void A_group_that_this_node_still_leads_is_handed_over_again()
+    {
+        Assert.Equal("g0 to b", Next(All, A));
+        for (var call = 1; call < LeaderHandover.Patience; call++)
+            Assert.Equal("", Next(All, A));
+        Assert.Equal("g0 to b", Next(All, A));
+        Assert.Equal("", Next(All, A));
+    }
+
+    [Fact]
     public void Another_node_is_asked_if_the_successor_ends_too()
     {
         Assert.Equal("g0 to b", Next(All, A));
