@@ -47,14 +47,6 @@ internal static class Eventually
         return answer;
     }
 
-    // Retries while the outcome is unknown. After a pause of the machine, the call may time out before the node refuses it.
-    public static async Task<NotAppliedException> IsNotAppliedAsync(Func<Task> call)
-    {
-        PaxosException? failed = null;
-        await HoldsAsync(async () => (failed = await Assert.ThrowsAnyAsync<PaxosException>(call)) is not OutcomeUnknownException, () => $"{failed}");
-        return Assert.IsType<NotAppliedException>(failed);
-    }
-
     // A follower may start an election until it knows that the leader hears a quorum. It learns this in the second round of heartbeats.
     public static async Task AgreeOnLeadersAsync(PaxosExtension[] nodes)
     {

@@ -9,6 +9,7 @@ using Accepted = Paxos.Protocol.SingleDecree.Accepted;
 namespace Paxos.Actors.Tests;
 
 /// <summary>Calls about decisions at nodes that must ask others to propose. "Not applied" must then be true for all nodes.</summary>
+[Trait("Tier", "ci")]
 public sealed class HandedOnCallsSpec
 {
     private static readonly NodeId D = new("d");
@@ -54,12 +55,12 @@ public sealed class HandedOnCallsSpec
     [Fact]
     public async Task A_node_that_has_nobody_to_ask_says_that_nothing_was_proposed()
     {
-        await using var cluster = await Cluster.StartedAsync("paxos.members.d.roles = [\"learner\"]\npaxos.operation-timeout = 1s", "a", "b", "c", "d");
+        await using var cluster = await Cluster.StartedAsync("paxos.members.d.roles = [\"learner\"]", "a", "b", "c", "d");
         cluster.Network.Isolate("d");
         await Eventually.HoldsAsync(() => !cluster["d"].Status.Groups[0].QuorumConnected, () => "d still hears a quorum");
         await Eventually.HoldsAsync(() => cluster["d"].Status.Peers.All(peer => peer.HeardAgo > TimeSpan.FromSeconds(2)), () => "d still hears another node");
         var handedOn = cluster.Network.Watch<Forward>();
-        var failed = await Eventually.IsNotAppliedAsync(() => cluster["d"].DecideAsync("color", "blue"));
+        var failed = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["d"].DecideAsync("color", "blue"));
         Assert.Equal(NotAppliedReason.NoQuorum, failed.Reason);
         Assert.Equal(0, handedOn.Fired);
         cluster.Network.Heal();

@@ -7,6 +7,7 @@ using Paxos.Protocol.MultiPaxos;
 
 namespace Paxos.Actors.Tests;
 
+[Trait("Tier", "ci")]
 public sealed class MembersSpec
 {
     private const string Joins = "paxos.bootstrap = off\npaxos.join = on\n";
@@ -106,7 +107,7 @@ public sealed class MembersSpec
     [Fact]
     public async Task If_a_majority_of_the_disks_is_lost_replace_says_that_it_cannot_help()
     {
-        await using var cluster = await Cluster.LedAsync("paxos.operation-timeout = 1s");
+        await using var cluster = await Cluster.LedAsync();
         // A leader does not notice at once that its majority is gone.
         await LeadsAsync(cluster, "a");
         await cluster.StopAsync("b");
@@ -114,7 +115,7 @@ public sealed class MembersSpec
         await Eventually.HoldsAsync(
             () => cluster["a"].Status.Groups[0] is { QuorumConnected: false, Leader: null }, () => cluster["a"].Status.ToString());
 
-        var failed = await Eventually.IsNotAppliedAsync(() => cluster["a"].Members.ReplaceAsync(C));
+        var failed = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].Members.ReplaceAsync(C));
 
         Assert.Contains("needs a majority of the voters, and b and c cannot be heard", failed.Message, StringComparison.Ordinal);
         Assert.Contains("If the disks of a majority are lost, the cluster cannot be repaired", failed.Message, StringComparison.Ordinal);

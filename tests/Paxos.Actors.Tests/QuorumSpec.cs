@@ -26,21 +26,44 @@ public sealed class QuorumSpec
     [Fact]
     public async Task Two_of_three_dead_is_said_within_the_deadline_and_over_when_one_returns()
     {
-        await using var cluster = await Cluster.StartedAsync("paxos.operation-timeout = 2s");
-        Assert.Equal("blue", await Eventually.SucceedsAsync(() => cluster["a"].DecideAsync("color", "blue")));
+        await using var cluster = await Cluster.StartedAsync();
+        Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
         await Task.WhenAll(cluster.StopAsync("b"), cluster.StopAsync("c"));
         var accept = cluster.Network.Watch<Accept>(from: "a");
-        var failed = await Eventually.IsNotAppliedAsync(() => cluster["a"].DecideAsync("size", "large"));
-        Assert.Equal(NotAppliedReason.NoQuorum, failed.Reason);
+        var failures = await Task.WhenAll(
+            Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].DecideAsync("size", "large")),
+            Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].ReadDecisionAsync("size")));
+        Assert.All(failures, failed => Assert.Equal(NotAppliedReason.NoQuorum, failed.Reason));
         Assert.Equal(0, accept.Fired);
-        await Eventually.IsNotAppliedAsync(() => cluster["a"].ReadDecisionAsync("size"));
         await Eventually.HoldsAsync(() => !cluster["a"].Status.Groups[0].QuorumConnected, () => "a still hears a quorum");
         // A known result needs no quorum.
-        Assert.Equal("blue", await Eventually.SucceedsAsync(() => cluster["a"].ReadDecisionAsync("color")));
-        Assert.Equal("blue", await Eventually.SucceedsAsync(() => cluster["a"].DecideAsync("color", "red")));
+        Assert.Equal("blue", await cluster["a"].ReadDecisionAsync("color"));
+        Assert.Equal("blue", await cluster["a"].DecideAsync("color", "red"));
         cluster.Start("b");
         await cluster.RunningAsync();
-        Assert.Equal("small", await Eventually.SucceedsAsync(() => cluster["a"].DecideAsync("size", "small")));
+        Assert.Equal("small", await cluster["a"].DecideAsync("size", "small"));
+    }
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public async Task A_pause_across_the_deadline_does_not_make_a_known_outcome_unknown()
+    {
+        await using var cluster = await Cluster.StartedAsync("paxos.operation-timeout = 10s");
+        await cluster["a"].DecideAsync("color", "blue");
+        await Task.WhenAll(cluster.StopAsync("b"), cluster.StopAsync("c"));
+        var call = cluster["a"].DecideAsync("size", "large");
+        var pause = new TaskCompletionSource<bool>();
+
+        // Blocks the thread of all timers. Afterwards, the timers that were due meanwhile fire together.
+        cluster.System("a").Scheduler.Advanced.ScheduleOnce(TimeSpan.FromSeconds(7), () =>
+        {
+            var wasWaiting = !call.IsCompleted;
+            Thread.Sleep(TimeSpan.FromSeconds(4));
+            pause.SetResult(wasWaiting);
+        });
+
+        Assert.True(await pause.Task, "The call had ended before the pause.");
+        await Assert.ThrowsAsync<NotAppliedException>(() => call);
     }
 
     [Fact]
@@ -99,6 +122,11 @@ public sealed class QuorumSpec
         Directory.CreateDirectory(older);
         foreach (var file in Directory.GetFiles(data))
             File.Copy(file, Path.Combine(older, Path.GetFileName(file)));
+        // If c led after its restart, its votes would not cross the network. It deposes no leader that the others have elected meanwhile.
+        await Eventually.HoldsAsync(
+            () => cluster.Others("c").Select(id => cluster[id].Status.Groups[0].Leader?.ToString()).Distinct().ToArray() is ["a" or "b"],
+            () => "a and b have elected no leader");
+        await cluster["a"].Register<int>("key/0").WriteAsync(0);
         var votes = cluster.Network.Watch<Accepted>(from: "c");
         cluster.Start("c");
         await cluster.RunningAsync();

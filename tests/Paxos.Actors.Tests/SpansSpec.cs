@@ -14,27 +14,30 @@ public sealed class SpansSpec
     [Trait("Protocol", "paxos")]
     public async Task One_trace_leads_over_remoting_from_the_caller_through_the_leader_and_the_voters_to_the_result()
     {
-        await using var cluster = await Nodes.LedAsync(PaxosSetup.Empty, Calm);
+        var clock = new StoppableClock();
+        await using var cluster = await Nodes.LedAsync(PaxosSetup.Empty.WithClock(clock), Calm);
         var leader = cluster.Leader;
         var other = cluster.Up.First(id => id != leader);
         var registers = PaxosExtension.For(cluster.System(other)).Registers;
         await registers.WriteAsync("lamp", Blue);
+        clock.Stop();
         using var trace = new Trace();
 
         await registers.WriteAsync("lamp", Blue);
 
-        // On a busy machine, a message may be sent again. Each copy has a span.
         await trace.EndedAsync("paxos.propose", 1);
-        var proposal = trace.All("paxos.propose")[0];
-        Activity[] Accepts() => [.. trace.All("paxos.accept").Where(accept => accept.ParentSpanId == proposal.SpanId)];
-        await Eventually.HoldsAsync(() => Accepts().DistinctBy(NodeOf).Count() == 3, () => "not all voters have a span below the leader's");
+        await trace.EndedAsync("paxos.accept", 3);
+        // The read comes first, so that a surplus span has had a round trip in which to appear.
+        await registers.ReadAsync("lamp");
         var call = trace.Single("paxos.apply");
         Assert.Equal((trace.Root.SpanId, ActivityKind.Client, other), (call.ParentSpanId, call.Kind, NodeOf(call)));
         Assert.Equal(("default", "paxos"), (call.GetTagItem("paxos.group"), call.GetTagItem("paxos.cluster")));
+        var proposal = trace.Single("paxos.propose");
         Assert.Equal((call.SpanId, ActivityKind.Server, leader), (proposal.ParentSpanId, proposal.Kind, NodeOf(proposal)));
-        Assert.All(Accepts(), accept => Assert.Equal(proposal.GetTagItem("paxos.slot"), accept.GetTagItem("paxos.slot")));
-        Assert.Equal(["a", "b", "c"], Accepts().Select(NodeOf).Distinct().Order());
-        await registers.ReadAsync("lamp");
+        var accepted = trace.All("paxos.accept");
+        Assert.All(accepted, accept => Assert.Equal(proposal.SpanId, accept.ParentSpanId));
+        Assert.All(accepted, accept => Assert.Equal(proposal.GetTagItem("paxos.slot"), accept.GetTagItem("paxos.slot")));
+        Assert.Equal(["a", "b", "c"], accepted.Select(NodeOf).Order());
         Assert.Equal(trace.Root.SpanId, trace.Single("paxos.read").ParentSpanId);
         Assert.All(trace.All(), span => Assert.Equal(ActivityStatusCode.Unset, span.Status));
     }
@@ -43,16 +46,20 @@ public sealed class SpansSpec
     [Trait("Protocol", "paxos")]
     public async Task The_trace_of_an_app_that_is_no_member_goes_on_at_the_member()
     {
-        await using var cluster = await Nodes.LedAsync(PaxosSetup.Empty, Calm);
+        var clock = new StoppableClock();
+        await using var cluster = await Nodes.LedAsync(PaxosSetup.Empty.WithClock(clock), Calm);
         await cluster.Client.Registers.WriteAsync("lamp", Blue);
+        clock.Stop();
         using var trace = new Trace();
 
         await cluster.Client.Registers.WriteAsync("lamp", Blue);
 
         await trace.EndedAsync("paxos.propose", 1);
+        await trace.EndedAsync("paxos.accept", 3);
         var call = Assert.Single(trace.All("paxos.apply"), span => span.Kind == ActivityKind.Client);
         var served = Assert.Single(trace.All("paxos.apply"), span => span.Kind == ActivityKind.Server);
-        var proposal = trace.All("paxos.propose")[0];
+        var proposal = trace.Single("paxos.propose");
+        Assert.Equal(["a", "b", "c"], trace.All("paxos.accept").Select(NodeOf).Order());
         Assert.Equal((trace.Root.SpanId, call.SpanId, served.SpanId), (call.ParentSpanId, served.ParentSpanId, proposal.ParentSpanId));
     }
 
@@ -116,6 +123,19 @@ public sealed class SpansSpec
     }
 
     private static string? NodeOf(Activity span) => span.GetTagItem("paxos.node")?.ToString();
+
+    /// <summary>
+    /// A node repeats a message when its clock says that the answer is late, and each copy has a span. While the clock stands still, no
+    /// message is repeated, however busy the machine is.
+    /// </summary>
+    private sealed class StoppableClock : TimeProvider
+    {
+        private long stoppedAt;
+
+        public void Stop() => Volatile.Write(ref stoppedAt, base.GetTimestamp());
+
+        public override long GetTimestamp() => Volatile.Read(ref stoppedAt) is > 0 and var stopped ? stopped : base.GetTimestamp();
+    }
 
     /// <summary>A trace of an app, and the spans of Paxos in it that have ended. Spans of other tests are not created.</summary>
     private sealed class Trace : IDisposable

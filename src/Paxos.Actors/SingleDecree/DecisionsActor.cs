@@ -51,6 +51,10 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
             case CallEnded ended when pending.TryGetValue(ended.Id, out var call):
                 OnEnded(ended, call);
                 break;
+            // The grace period begins only now. Otherwise a pause of the process could use it up before the proposer has run.
+            case Due due when pending.ContainsKey(due.Call):
+                Timers.StartSingleTimer(due.Call, new Overdue(due.Call), Grace);
+                break;
             case Overdue overdue when pending.TryGetValue(overdue.Call, out var late):
                 End(overdue.Call, NoAnswer(late));
                 break;
@@ -67,7 +71,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         var id = unchecked(++lastCall);
         var call = new Pending(request, caller, Now + timeout, new DecisionCall(HasProposer, turn++));
         pending.Add(id, call);
-        Timers.StartSingleTimer(id, new Overdue(id), timeout + Grace);
+        Timers.StartSingleTimer(id, new Due(id), timeout);
         open!.Roles.Tell(new Call(id, timeout, request));
         if (caller is Caller.Local && DecisionCall.NeedsOthers(open.Group.Configuration, node.Self.Id, HasProposer))
             HandOn(id, call);
@@ -192,6 +196,8 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
     private sealed record Pending(Decision.Request Request, Caller Caller, TimeSpan Deadline, DecisionCall Judge);
 
     private sealed record Again(ulong Call) : INoSerializationVerificationNeeded;
+
+    private sealed record Due(ulong Call) : INoSerializationVerificationNeeded;
 
     private sealed record Overdue(ulong Call) : INoSerializationVerificationNeeded;
 
