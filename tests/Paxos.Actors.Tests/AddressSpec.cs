@@ -7,6 +7,7 @@ using Paxos.Actors.Exceptions;
 namespace Paxos.Actors.Tests;
 
 /// <summary>Nodes are found by id and incarnation. Their addresses only say where to look.</summary>
+[Trait("Tier", "ci")]
 public sealed class AddressSpec : IAsyncLifetime
 {
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-address-");

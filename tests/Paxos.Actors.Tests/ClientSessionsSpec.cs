@@ -11,6 +11,7 @@ using Paxos.TestKit.Network;
 namespace Paxos.Actors.Tests;
 
 /// <summary>Sessions of an app that is not a member. The app calls three nodes over Akka.Remote.</summary>
+[Trait("Tier", "ci")]
 public sealed class ClientSessionsSpec
 {
     private const string Machine = "visits";

@@ -8,6 +8,7 @@ using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Tests;
 
+[Trait("Tier", "ci")]
 public sealed class ClientSpec
 {
     private static readonly byte[] Blue = "blue"u8.ToArray();

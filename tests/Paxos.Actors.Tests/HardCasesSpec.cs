@@ -7,6 +7,7 @@ using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Tests;
 
+[Trait("Tier", "ci")]
 public sealed class HardCasesSpec
 {
     private const string LearnerD = """

@@ -3,6 +3,7 @@ using Paxos.Protocol.MultiPaxos;
 
 namespace Paxos.Actors.Tests;
 
+[Trait("Tier", "ci")]
 public sealed class JournalChangeSpec
 {
     [Fact]

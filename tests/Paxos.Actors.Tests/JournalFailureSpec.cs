@@ -108,6 +108,8 @@ public sealed class JournalFailureSpec
         var unwritten = await FailingWrites.BeginAsync(cluster, "a", "genesis-agreed");
         cluster.Start("c");
         await unwritten.FiredAsync();
+        // The status of c may lag behind its first heartbeat.
+        await Eventually.HoldsAsync(() => cluster["c"].Status.State != NodeState.Recovering, () => cluster["c"].Status.ToString());
         Assert.Equal(NodeState.Forming, cluster["c"].Status.State);
         await unwritten.StopAsync();
         await cluster.RunningAsync();

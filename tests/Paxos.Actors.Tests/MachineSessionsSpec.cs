@@ -12,6 +12,7 @@ using Paxos.TestKit.Clusters;
 namespace Paxos.Actors.Tests;
 
 /// <summary>A lock service as a state machine: locks belong to sessions.</summary>
+[Trait("Tier", "ci")]
 public sealed class MachineSessionsSpec
 {
     private static readonly PaxosSetup Setup = PaxosSetup.Empty.WithMachine("locks", () => new Locks());

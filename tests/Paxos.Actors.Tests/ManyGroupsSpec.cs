@@ -8,6 +8,7 @@ using Paxos.Protocol.MultiPaxos;
 
 namespace Paxos.Actors.Tests;
 
+[Trait("Tier", "ci")]
 public sealed class ManyGroupsSpec
 {
     private const int Many = 50;

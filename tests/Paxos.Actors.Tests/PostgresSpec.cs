@@ -5,6 +5,7 @@ using Paxos.Postgres;
 
 namespace Paxos.Actors.Tests;
 
+[Trait("Tier", "ci")]
 public sealed class PostgresSpec
 {
     [PostgresFact]

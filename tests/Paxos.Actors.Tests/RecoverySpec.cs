@@ -9,6 +9,7 @@ namespace Paxos.Actors.Tests;
 
 /// <summary>A new cluster begins with the data of one node (<see cref="ClusterRecovery"/>).</summary>
 [Trait("Journal", "file")]
+[Trait("Tier", "ci")]
 public sealed class RecoverySpec
 {
     // The newest snapshot lacks some of the entries.

@@ -11,6 +11,7 @@ using Paxos.Protocol.MultiPaxos;
 
 namespace Paxos.Actors.Tests;
 
+[Trait("Tier", "ci")]
 public sealed class RegisterHardCasesSpec
 {
     private const string Trimming = "paxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2";

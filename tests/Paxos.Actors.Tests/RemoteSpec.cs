@@ -10,6 +10,7 @@ using Paxos.Actors.Tests.Remoting;
 namespace Paxos.Actors.Tests;
 
 /// <summary>Nodes over Akka.Remote on loopback, with and without Akka.Cluster, whose gossip does not count for a quorum.</summary>
+[Trait("Tier", "ci")]
 public sealed class RemoteSpec
 {
     [Theory]

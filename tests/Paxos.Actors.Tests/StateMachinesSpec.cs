@@ -85,6 +85,7 @@ public sealed class StateMachinesSpec
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_node_that_is_cut_off_answers_local_queries_alone()
     {
         await using var cluster = await LedAsync("paxos.operation-timeout = 2s");
@@ -163,6 +164,7 @@ public sealed class StateMachinesSpec
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task For_how_long_a_snapshot_stops_the_log_is_measured()
     {
         const string Name = "slow-to-freeze";
@@ -217,6 +219,7 @@ public sealed class StateMachinesSpec
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_machine_that_is_not_deterministic_is_found_out_and_serves_no_more()
     {
         await using var cluster = await LedAsync("paxos.log.digest-interval = 3");
@@ -243,6 +246,7 @@ public sealed class StateMachinesSpec
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_leader_whose_machine_is_not_where_the_others_are_makes_way()
     {
         var (made, wrong) = (0, 0);

@@ -38,7 +38,6 @@ public sealed class CommandLineTests
     [InlineData("no-such-file.conf", "node", "--config", "no-such-file.conf")]
     [InlineData("--config: '.' is a directory: name a file.", "node", "--config", ".")]
     [InlineData("--out: there is no directory 'no-such-folder'", "torture", "--steps", "1", "--out", "no-such-folder")]
-    [InlineData("--out: no file can be written into '/proc'", "torture", "--steps", "1", "--out", "/proc")]
     [InlineData("DIRECTORY: there is no directory 'no-such-folder'", "zookeeper", "import", "no-such-folder")]
     [InlineData("NAME: The name is empty", "decide", "", "blue")]
     [InlineData("NAME: The name 'a//b' has a segment ''", "decide", "a//b", "blue")]
@@ -88,6 +87,12 @@ public sealed class CommandLineTests
         Assert.Equal(2, run.ExitCode);
         Assert.Empty(run.Output);
     }
+
+    // Not in the first tier, because only Linux has a directory that even root cannot write.
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task A_directory_that_cannot_be_written_is_named() => A_mistake_is_named_and_ends_with_exit_code_2(
+        "--out: no file can be written into '/proc'", "torture", "--steps", "1", "--out", "/proc");
 
     [Fact]
     public async Task A_name_or_value_that_is_too_long_is_told_the_limit()

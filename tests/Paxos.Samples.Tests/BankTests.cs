@@ -5,6 +5,7 @@ namespace Paxos.Samples.Tests;
 public sealed class BankTests
 {
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task No_money_is_lost_or_made_while_its_nodes_are_killed()
     {
         var printed = await SampleProgram.RunAsync(typeof(Bank.Bank).Assembly);

@@ -5,11 +5,11 @@ namespace Paxos.Samples.Tests;
 /// <summary>Real processes of an Akka.Cluster that use the lease. tests/faults/leases.sh runs many more rounds.</summary>
 public sealed class ClusterTests
 {
-    // The two clusters wait for timeouts most of the time, so they run side by side.
-    [Fact]
-    public Task The_nodes_with_two_of_three_voters_go_on_and_the_others_end() => Task.WhenAll(TryAsync("leader"), TryAsync("crashes"));
-
-    private static async Task TryAsync(string kind)
+    [Theory]
+    [InlineData("leader")]
+    [InlineData("crashes")]
+    [Trait("Tier", "ci")]
+    public async Task The_nodes_with_two_of_three_voters_go_on_and_the_others_end(string kind)
     {
         var printed = await SampleProgram.RunAsync(typeof(FencedStore).Assembly, "trial", kind, "1");
         Assert.Contains("1 of 1 rounds are good.", printed, StringComparison.Ordinal);

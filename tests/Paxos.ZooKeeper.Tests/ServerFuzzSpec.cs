@@ -13,6 +13,7 @@ using Paxos.ZooKeeper.Tree;
 namespace Paxos.ZooKeeper.Tests;
 
 /// <summary>Sends wrong bytes to a real cluster.</summary>
+[Trait("Tier", "ci")]
 public sealed class ServerFuzzSpec
 {
     private const int Connections = 2000;

@@ -6,6 +6,7 @@ using Paxos.Remoting;
 namespace Paxos.Actors.Tests.Remoting;
 
 /// <summary>Other programs cannot keep systems apart, whatever they send, and however often they connect.</summary>
+[Trait("Tier", "ci")]
 public sealed class FloodSpec : IDisposable
 {
     private const int Strangers = 40;

@@ -32,10 +32,14 @@ public sealed class FramesTests
             void Carry(int most)
             {
                 var free = input.Free;
-                var waiting = output.Waiting.SelectMany(part => part).Take(Math.Min(free.Length, most)).ToArray();
-                var count = waiting.Length;
+                var count = 0;
+                foreach (var part in output.Waiting)
+                {
+                    var taken = Math.Min(part.Count, Math.Min(free.Length, most) - count);
+                    part.AsSpan(0, taken).CopyTo(free[count..]);
+                    count += taken;
+                }
                 Assert.True(count > 0, $"seed {seed}: no room for what comes");
-                waiting.CopyTo(free);
                 output.Advance(count);
                 input.Advance(count);
                 while (input.Next() is { } frame)

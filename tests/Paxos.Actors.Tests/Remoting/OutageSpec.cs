@@ -8,6 +8,7 @@ using Paxos.Remoting;
 
 namespace Paxos.Actors.Tests.Remoting;
 
+[Trait("Tier", "ci")]
 public sealed class OutageSpec : IAsyncLifetime
 {
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-outage-");

@@ -16,6 +16,7 @@ using MemberStatus = Akka.Cluster.MemberStatus;
 
 namespace Paxos.Actors.Tests.Remoting;
 
+[Trait("Tier", "ci")]
 public sealed class TlsSpec : IDisposable
 {
     // DotNetty's transport trusts only the authorities of the operating system.

@@ -1,6 +1,7 @@
 namespace Paxos.Node.Tests.Processes;
 
-[TakesLong]
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class BackupTests(CalmCluster cluster) : IClassFixture<CalmCluster>
 {
     [Fact]

@@ -5,6 +5,8 @@ using Paxos.Node.Client;
 
 namespace Paxos.Node.Tests.Processes;
 
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class BenchTests(BenchTests.Cluster cluster) : IClassFixture<BenchTests.Cluster>
 {
     private const int Groups = 4;

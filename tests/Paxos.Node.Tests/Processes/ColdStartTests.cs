@@ -1,6 +1,8 @@
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary>Checks how the process of a node starts. tests/bench/cold-start.sh measures the time.</summary>
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class ColdStartTests : IDisposable
 {
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory();

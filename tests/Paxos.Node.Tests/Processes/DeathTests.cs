@@ -3,7 +3,7 @@ using System.Net;
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary>Kills real processes that use real disks. Each test leaves all three nodes running.</summary>
-[TakesLong]
+[Collection(OneClusterAtATime.Name)]
 public sealed class DeathTests(ProcessCluster cluster) : IClassFixture<ProcessCluster>
 {
 
@@ -39,6 +39,7 @@ public sealed class DeathTests(ProcessCluster cluster) : IClassFixture<ProcessCl
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task Two_of_three_dead_get_a_clear_answer_in_time_and_service_returns_with_one()
     {
         Assert.Equal((HttpStatusCode.OK, "before"), await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync("a", "before", "before")));

@@ -6,6 +6,8 @@ using System.Text.Json;
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary>Starts a node as the files in docs/deploy do.</summary>
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class DeploymentTests : IDisposable
 {
     private static readonly string Folder = Path.Combine(Repository.Root, "docs", "deploy");

@@ -3,6 +3,8 @@ using System.Net.Sockets;
 
 namespace Paxos.Node.Tests.Processes;
 
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class IdleConnectionsTests : IDisposable
 {
     // A node opens about 170 files at its start. Its limit of 200 connections from one address must not be reached first.

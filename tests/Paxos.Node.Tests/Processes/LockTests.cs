@@ -4,7 +4,8 @@ using System.Globalization;
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary><c>paxos lock</c> with real processes. The tests share three nodes, and each test leaves all of them running.</summary>
-[TakesLong]
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
 {
     // It ignores SIGTERM, and starts a process that does the same.

@@ -1,6 +1,7 @@
 namespace Paxos.Node.Tests.Processes;
 
-[TakesLong]
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class MembersTests(ProcessCluster cluster) : IClassFixture<ProcessCluster>
 {
     private string Endpoints => $"{cluster.Endpoints},{cluster.Endpoint("d")}";

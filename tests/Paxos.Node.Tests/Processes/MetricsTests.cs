@@ -4,6 +4,8 @@ using System.Text.RegularExpressions;
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary>The metrics are exactly those in docs/metrics.md, and they change with what happens.</summary>
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed partial class MetricsTests(CalmCluster cluster) : IClassFixture<CalmCluster>
 {
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(20) };

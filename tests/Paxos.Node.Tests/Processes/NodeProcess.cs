@@ -24,8 +24,10 @@ internal sealed class NodeProcess : IAsyncDisposable
     public NodeProcess(
         string program, IEnumerable<string> arguments, string? outputFile = null, int? maxOpenFiles = null, IEnumerable<string>? environment = null)
     {
-        // Tests that run in the background ignore SIGINT, and the nodes must not inherit this.
-        process = Process.Start(new ProcessStartInfo("env", ["--default-signal=INT", .. environment ?? [], .. Shell(outputFile, maxOpenFiles), "dotnet", "exec", program, .. arguments])
+        // Tests that run in the background ignore SIGINT, and the nodes must not inherit this. Only GNU's env has that option.
+        string[] launcher = OperatingSystem.IsLinux() ? ["env", "--default-signal=INT"] : environment is null ? [] : ["env"];
+        string[] command = [.. launcher, .. environment ?? [], .. Shell(outputFile, maxOpenFiles), "dotnet", "exec", program, .. arguments];
+        process = Process.Start(new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -46,8 +48,8 @@ internal sealed class NodeProcess : IAsyncDisposable
     {
         Assert.False(process.HasExited, $"It was dead before it was killed:\n{Printed}");
         process.Kill();
-        // 128 + SIGKILL
-        Assert.Equal(137, await ExitAsync());
+        // 128 + SIGKILL. Windows has no signals, and .NET passes -1 to TerminateProcess.
+        Assert.Equal(OperatingSystem.IsWindows() ? -1 : 137, await ExitAsync());
     }
 
     public async Task<int> SignalAsync(string signal)
@@ -88,7 +90,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     {
         var limit = maxOpenFiles is null ? "" : $"ulimit -n {maxOpenFiles}; ";
         var redirect = outputFile is null ? "" : $" > {outputFile}";
-        return ["sh", "-c", $"{limit}exec \"$@\"{redirect}", "sh"];
+        return limit + redirect == "" ? [] : ["sh", "-c", $"{limit}exec \"$@\"{redirect}", "sh"];
     }
 
     private void Keep(object sender, DataReceivedEventArgs e)

@@ -5,7 +5,8 @@ using Xunit.Abstractions;
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary>Real nodes with their journals in PostgreSQL, configured as in hocon/postgres.conf.</summary>
-[TakesLong]
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class PostgresTests(PostgresTests.Fixture fixture, ITestOutputHelper output) : IClassFixture<PostgresTests.Fixture>
 {
     private readonly ProcessCluster cluster = fixture.Cluster;

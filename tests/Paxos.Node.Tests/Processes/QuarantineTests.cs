@@ -5,6 +5,8 @@ using Paxos.Actors;
 
 namespace Paxos.Node.Tests.Processes;
 
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class QuarantineTests : IDisposable
 {
     private const string Watcher = "/system/remote-watcher";

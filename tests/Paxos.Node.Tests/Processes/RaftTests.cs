@@ -5,7 +5,8 @@ using System.Text.Json;
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary>Real processes that keep their log with Raft.</summary>
-[TakesLong]
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class RaftTests : IAsyncLifetime
 {
     private const int WritesInARow = 20;

@@ -3,7 +3,8 @@ using System.Text.Json;
 
 namespace Paxos.Node.Tests.Processes;
 
-[TakesLong]
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class RecoveryTests(CalmCluster cluster) : IClassFixture<CalmCluster>
 {
     [Fact]

@@ -3,6 +3,8 @@ using System.Net.Sockets;
 
 namespace Paxos.Node.Tests.Processes;
 
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class RefusedNodeTests : IAsyncLifetime
 {
     private readonly ProcessCluster cluster = new();

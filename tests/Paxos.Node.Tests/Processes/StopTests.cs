@@ -6,6 +6,8 @@ using System.Text.Json;
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary>SIGTERM ends a node, whatever its clients and the other nodes do. Each test leaves all three nodes running.</summary>
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class StopTests(StopTests.Cluster cluster) : IClassFixture<StopTests.Cluster>
 {
     /// <summary>Its nodes end by themselves, or the test fails. They notice late that another one is dead.</summary>

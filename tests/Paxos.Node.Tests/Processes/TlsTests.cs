@@ -3,7 +3,8 @@ using Paxos.Node.Client;
 
 namespace Paxos.Node.Tests.Processes;
 
-[TakesLong]
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class TlsTests : IDisposable
 {
     private const string Off = "akka.remote.dot-netty.tcp.enable-ssl = off";

@@ -2,6 +2,8 @@ using System.Diagnostics;
 
 namespace Paxos.Node.Tests.Processes;
 
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class UpTests : IDisposable
 {
     private readonly string data = Directory.CreateTempSubdirectory("paxos-up-").FullName;

@@ -1,6 +1,7 @@
 namespace Paxos.Node.Tests.Processes;
 
-[TakesLong]
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class UserTests : IDisposable
 {
     private readonly string directory = Directory.CreateTempSubdirectory("paxos-users-").FullName;

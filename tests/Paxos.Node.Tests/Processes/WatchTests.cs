@@ -2,6 +2,8 @@ using System.Net;
 
 namespace Paxos.Node.Tests.Processes;
 
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class WatchTests(ProcessCluster cluster) : IClassFixture<ProcessCluster>
 {
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(20) };

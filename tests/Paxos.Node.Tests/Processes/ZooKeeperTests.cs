@@ -1,6 +1,8 @@
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary>A node with <c>--zookeeper</c>.</summary>
+[Collection(OneClusterAtATime.Name)]
+[Trait("Tier", "ci")]
 public sealed class ZooKeeperTests : IDisposable
 {
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(20) };

@@ -20,6 +20,7 @@ public sealed class ExhaustiveCheckTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Approved), DisableDiscoveryEnumeration = true)]
+    [Trait("Tier", "ci")]
     public void Every_invariant_holds_in_every_state(CheckOptions options, int states, int depth)
     {
         var result = ExhaustiveCheck.Run(options);

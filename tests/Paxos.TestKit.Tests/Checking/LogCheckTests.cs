@@ -23,6 +23,7 @@ public sealed class LogCheckTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Approved), DisableDiscoveryEnumeration = true)]
+    [Trait("Tier", "ci")]
     public void Every_invariant_holds_in_every_state_of_the_log(LogCheckOptions options, int states, int depth)
     {
         var result = LogCheck.Run(options);

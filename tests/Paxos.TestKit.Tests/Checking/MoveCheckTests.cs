@@ -14,6 +14,7 @@ public sealed class MoveCheckTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Approved), DisableDiscoveryEnumeration = true)]
+    [Trait("Tier", "ci")]
     public void No_interleaving_of_a_change_of_voters_decides_twice(MoveCheckOptions options, int states, int depth)
     {
         var result = MoveCheck.Run(options);

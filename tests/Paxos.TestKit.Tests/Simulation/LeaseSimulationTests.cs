@@ -8,6 +8,7 @@ namespace Paxos.TestKit.Tests.Simulation;
 /// Runs clusters that store leases, with random faults, while owners rely on their leases. <c>PAXOS_LEASE_SEEDS=first..last</c> selects
 /// other seeds.
 /// </summary>
+[Trait("Tier", "ci")]
 public sealed class LeaseSimulationTests(ITestOutputHelper output)
 {
     private static readonly string? Chosen = Environment.GetEnvironmentVariable("PAXOS_LEASE_SEEDS");

@@ -6,6 +6,7 @@ namespace Paxos.TestKit.Tests.Simulation;
 
 /// <summary>Runs one simulated cluster with random faults for each seed. <c>PAXOS_SEEDS=first..last</c> selects other seeds.</summary>
 [TakesLong]
+[Trait("Tier", "ci")]
 public sealed class LogSimulationTests(ITestOutputHelper output)
 {
     private static readonly (int First, int Last) Seeds = Environment.GetEnvironmentVariable("PAXOS_SEEDS")?.Split("..") is [var first, var last]

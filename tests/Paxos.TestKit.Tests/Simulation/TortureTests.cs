@@ -24,6 +24,7 @@ public sealed class TortureTests
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void Disks_that_lie_break_an_invariant_and_the_smallest_storm_shows_it_again()
     {
         var campaign = Torture.Run(seed: 1, steps: 5_000_000, cores: 2, draw: Lying);

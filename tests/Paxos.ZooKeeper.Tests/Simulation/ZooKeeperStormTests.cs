@@ -18,6 +18,7 @@ public sealed class ZooKeeperStormTests(ITestOutputHelper output)
     private const int TraceLines = 200;
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void Clients_see_the_promised_order_in_every_storm_and_everything_rare_has_happened()
     {
         var sometimes = StormMarks.All.ToDictionary(what => what, _ => 0);

@@ -1,0 +1,67 @@
+# shellcheck shell=bash
+# Runs the steps of a tier and adds up their results. Source this file in the root of the repository.
+
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en PYTHONDONTWRITEBYTECODE=1
+steps=$(mktemp -d) || exit 1
+trap 'rm -rf "$steps"' EXIT
+: >"$steps/results"
+: >"$steps/failures"
+
+# Prints the numbers of passed and failed tests in the output of a step. A step that counts nothing itself is one test.
+count() { # OUTPUT STATUS
+  local last
+  last=$(tail -1 "$1")
+  if [[ $last =~ ^([0-9]+)\ passed,\ ([0-9]+)\ failed ]]; then
+    echo "${BASH_REMATCH[1]} ${BASH_REMATCH[2]}"
+  elif grep -qE '^(Test run for|Passed!|Failed!) ' "$1"; then
+    awk '/^(Passed|Failed)! / { failed += $4; passed += $6 } END { print passed + 0, failed + 0 }' "$1"
+  else
+    echo "$(($2 == 0)) $(($2 != 0))"
+  fi
+}
+
+# Runs a command, prints its output, and records its result. Returns 1 if it has failed, hung, or run no test.
+step() { # NAME MINUTES COMMAND...
+  local name=$1 minutes=$2 began=$SECONDS output status passed failed why=''
+  shift 2
+  output=$(mktemp "$steps/output-XXXXXX")
+  printf '\n===== %s: %s\n' "$name" "$*"
+  # Through a file, because a process that the step leaves behind would keep a pipe open.
+  timeout --kill-after=30 "${minutes}m" "$@" >"$output" 2>&1 </dev/null &
+  tail --pid=$! -s 0.2 -n +1 -f "$output"
+  wait $!
+  status=$?
+  read -r passed failed < <(count "$output" "$status")
+  if ((status == 124 || status == 137)); then why="it was killed, or took longer than $minutes minutes"
+  elif ((status != 0)); then why="its exit code is $status"
+  elif ((failed > 0)); then why="it has failed tests"
+  elif ((passed == 0)); then why="it ran no test"; fi
+  if [[ -n $why ]]; then
+    # A test host that crashes reports no failed test.
+    ((failed > 0)) || failed=1
+    { echo "$name failed, because $why."; grep -E '^( +Failed .* \[|FAILED|NOT FOUND)' "$output" | head -20; } >>"$steps/failures"
+  fi
+  printf '%6d %6d %7d  %s\n' "$passed" "$failed" $((SECONDS - began)) "$name" >>"$steps/results"
+  [[ -z $why ]]
+}
+
+# Runs a function with steps at the lowest priority, so that they get the CPU time in which the other steps wait.
+# Only for steps whose verdict does not depend on time.
+in_background() { # FUNCTION
+  { renice -n 19 -p "$BASHPID" >/dev/null; "$1"; } >"$steps/background" 2>&1 &
+  background=$!
+}
+
+await_background() {
+  wait "$background"
+  cat "$steps/background"
+}
+
+# Prints a table of the steps and the line "N passed, N failed", and exits.
+finish() {
+  printf '\npassed failed seconds\n'
+  cat "$steps/results" "$steps/failures"
+  echo "Time: $((SECONDS / 60)) min $((SECONDS % 60)) s"
+  awk '{ passed += $1; failed += $2 } END { printf "%d passed, %d failed\n", passed, failed; exit failed > 0 }' "$steps/results"
+  exit
+}

@@ -1,0 +1,16 @@
+name: nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  nightly:
+    uses: ./.github/workflows/tier.yml
+    with:
+      script: .ci/nightly
+      minutes: 120

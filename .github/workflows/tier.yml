@@ -1,0 +1,44 @@
+# Runs the script of the second or third tier. Both need Debian 12 and root.
+name: tier
+
+on:
+  workflow_call:
+    inputs:
+      script:
+        type: string
+        required: true
+      minutes:
+        type: number
+        required: true
+
+permissions:
+  contents: read
+
+jobs:
+  run:
+    runs-on: ubuntu-latest
+    timeout-minutes: ${{ inputs.minutes }}
+    container:
+      image: debian:12
+      # The fault tests create network namespaces and mount small disks. --init reaps the processes that the tests kill.
+      options: --privileged --init
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git libicu72
+      - uses: actions/checkout@v4
+        with:
+          # The compatibility gate and the upgrade tests build earlier releases.
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache: false
+      - run: bash "$SCRIPT"
+        env:
+          SCRIPT: ${{ inputs.script }}
