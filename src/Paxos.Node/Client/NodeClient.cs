@@ -13,7 +13,9 @@ namespace Paxos.Node.Client;
 
 internal sealed class NodeClient : IDisposable
 {
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
+    // Includes the TLS handshake, whose first run loads and compiles much code. Shorter than the callers' timeouts, so that a node that was
+    // never reached does not make an outcome unknown.
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(4);
 
     private readonly HttpClient http;
 
