@@ -5,6 +5,7 @@ using System.Xml.Linq;
 namespace Paxos.Packages.Tests;
 
 /// <summary>Packs this build, and uses the packages as an application outside the repository does.</summary>
+[Trait("Tier", "ci")]
 [Collection(nameof(Packages))]
 public sealed class PackageTests(Packages packages)
 {
