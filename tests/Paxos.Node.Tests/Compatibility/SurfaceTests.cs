@@ -1,6 +1,7 @@
 namespace Paxos.Node.Tests.Compatibility;
 
 /// <summary>The program has everything that an earlier release had. It may have more.</summary>
+[Collection(Processes.OneClusterAtATime.Name)]
 [Trait("Tier", "ci")]
 [Trait("Gate", "compatibility")]
 public sealed class SurfaceTests : IDisposable

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Paxos.Node.Tests.Processes;
 
-[TakesLong]
+[Collection(OneClusterAtATime.Name)]
 [Trait("Protocol", "paxos")]
 public sealed class UpgradeTests(ITestOutputHelper output)
 {

@@ -8,6 +8,7 @@ public sealed partial class TierTests
     // Scripts that check nothing. They write files that are checked in, and a person runs them.
     private static readonly string[] Generators =
     [
+        "tests/compatibility/record.sh",
         "tests/page/browser/screenshots.js",
         "tests/zookeeper/import-data.sh",
     ];
