@@ -60,7 +60,7 @@ internal sealed partial class Scripts(IReadOnlyDictionary<string, string> texts)
         .SelectMany(word => Resolve(script, word));
 
     // A path may begin in the script's folder or in one above it. Python names a module without its extension.
-    private IEnumerable<string> Resolve(string script, string word)
+    private List<string> Resolve(string script, string word)
     {
         var path = string.Join('/', word.Split('/').SkipWhile(part => part is "" or "." or ".."));
         for (var folder = script.Split('/')[..^1]; ; folder = folder[..^1])
