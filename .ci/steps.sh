@@ -3,7 +3,16 @@
 
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en PYTHONDONTWRITEBYTECODE=1
 steps=$(mktemp -d) || exit 1
-trap 'rm -rf "$steps"' EXIT
+background=''
+
+# timeout gives each step a process group of its own, so Ctrl-C does not reach it.
+clean_up() {
+  local running
+  [[ -z $background ]] || kill "$background" 2>/dev/null
+  for running in "$steps"/running-*; do [[ ! -e $running ]] || kill "${running##*-}" 2>/dev/null; done
+  rm -rf "$steps"
+}
+trap clean_up EXIT
 : >"$steps/results"
 : >"$steps/failures"
 
@@ -22,15 +31,18 @@ count() { # OUTPUT STATUS
 
 # Runs a command, prints its output, and records its result. Returns 1 if it has failed, hung, or run no test.
 step() { # NAME MINUTES COMMAND...
-  local name=$1 minutes=$2 began=$SECONDS output status passed failed why=''
+  local name=$1 minutes=$2 began=$SECONDS output pid status passed failed why=''
   shift 2
   output=$(mktemp "$steps/output-XXXXXX")
   printf '\n===== %s: %s\n' "$name" "$*"
   # Through a file, because a process that the step leaves behind would keep a pipe open.
   timeout --kill-after=30 "${minutes}m" "$@" >"$output" 2>&1 </dev/null &
-  tail --pid=$! -s 0.2 -n +1 -f "$output"
-  wait $!
+  pid=$!
+  : >"$steps/running-$pid"
+  tail --pid="$pid" -s 0.2 -n +1 -f "$output"
+  wait "$pid"
   status=$?
+  rm -f "$steps/running-$pid"
   read -r passed failed < <(count "$output" "$status")
   if ((status == 124 || status == 137)); then why="it was killed, or took longer than $minutes minutes"
   elif ((status != 0)); then why="its exit code is $status"
@@ -41,6 +53,7 @@ step() { # NAME MINUTES COMMAND...
     ((failed > 0)) || failed=1
     { echo "$name failed, because $why."; grep -E '^( +Failed .* \[|FAILED|NOT FOUND)' "$output" | head -20; } >>"$steps/failures"
   fi
+  [[ ! $(tail -1 "$output") =~ ,\ ([0-9]+\ skipped)$ ]] || name+=" (${BASH_REMATCH[1]})"
   printf '%6d %6d %7d  %s\n' "$passed" "$failed" $((SECONDS - began)) "$name" >>"$steps/results"
   [[ -z $why ]]
 }
@@ -48,13 +61,15 @@ step() { # NAME MINUTES COMMAND...
 # Runs a function with steps at the lowest priority, so that they get the CPU time in which the other steps wait.
 # Only for steps whose verdict does not depend on time.
 in_background() { # FUNCTION
-  { renice -n 19 -p "$BASHPID" >/dev/null; "$1"; } >"$steps/background" 2>&1 &
+  { renice -n 19 -p "$BASHPID" >/dev/null; "$1"; : >"$steps/background-ended"; } >"$steps/background" 2>&1 &
   background=$!
 }
 
 await_background() {
   wait "$background"
+  background=''
   cat "$steps/background"
+  [[ -e $steps/background-ended ]] || step "the steps in the background ran to their end" 1 false
 }
 
 # Prints a table of the steps and the line "N passed, N failed", and exits.
