@@ -43,8 +43,8 @@ internal sealed class LeaseKeeper
     /// <param name="owner">The lease belongs to this name. If the same owner asks again, it takes over its own earlier lease.</param>
     /// <param name="waits">True: if the lease is taken, the result is a place in the queue. Await <see cref="KeptLease.Won"/>.</param>
     /// <param name="withdraws">
-    /// True: if the caller stops waiting for the answer, the request is withdrawn in the background. Only for an owner that never asks
-    /// again, because the withdrawal could take over its next lease.
+    /// True: if the caller stops waiting for the answer, the request is withdrawn in the background. The owner's name must then be unique to
+    /// this call, because the withdrawal could otherwise end that owner's next lease.
     /// </param>
     /// <returns>Null: another owner holds the lease.</returns>
     /// <exception cref="OperationCanceledException">There was no answer. The message has the last error.</exception>
@@ -145,14 +145,17 @@ internal sealed class LeaseKeeper
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // The request may have been applied, or may still be. Under its idempotency key, a repetition returns its ticket and adds no second one.
+    // If the repetition is the first copy to be applied, it holds the lease until the release that follows.
     private async Task WithdrawAsync(LeaseCommand.Acquire command, TimeSpan within)
     {
-        using var limit = new CancellationTokenSource(within, clock.Time);
         try
         {
-            var answer = LeaseAnswer.Decode(await CallAsync(command, LeaseMachine.TopicOf(command.Process), limit.Token).ConfigureAwait(false));
-            if (answer.Ticket != 0)
-                await CallAsync(new LeaseCommand.Release(answer.Ticket), null, limit.Token).ConfigureAwait(false);
+            using var asking = new CancellationTokenSource(within, clock.Time);
+            var answer = LeaseAnswer.Decode(await CallAsync(command, LeaseMachine.TopicOf(command.Process), asking.Token).ConfigureAwait(false));
+            if (answer.Ticket == 0)
+                return;
+            using var releasing = new CancellationTokenSource(within, clock.Time);
+            await CallAsync(new LeaseCommand.Release(answer.Ticket), null, releasing.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is PaxosException or OperationCanceledException)
         {

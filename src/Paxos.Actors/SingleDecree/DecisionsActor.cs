@@ -86,10 +86,11 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
 
     private void HandOn(ulong id, Pending call)
     {
-        if (call.Deadline <= Now)
+        var left = call.Deadline - Now;
+        if (left <= TimeSpan.Zero)
             return;
         if (call.Judge.HandOn(OtherProposers()) is { } proposer)
-            open!.Group.Send(proposer, "", new Forward(id, call.Deadline - Now, call.Request));
+            open!.Group.Send(proposer, "", new Forward(id, left, call.Request));
         Timers.StartSingleTimer((id, nameof(Again)), new Again(id), node.Settings.HeartbeatInterval);
     }
 
