@@ -14,6 +14,7 @@ public sealed class BackupSpec : IDisposable
 
     [Theory]
     [MemberData(nameof(Cluster.Protocols), MemberType = typeof(Cluster))]
+    [Trait("Journal", "file")]
     public async Task A_new_cluster_begins_with_the_registers_and_decisions_of_a_backup(string protocol)
     {
         ulong newest;

@@ -101,6 +101,7 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Protocol", "paxos")]
     public void A_log_with_newer_rules_is_refused()
     {
         var newer = Copy("killed", "newer");

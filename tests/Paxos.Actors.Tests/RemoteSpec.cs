@@ -86,10 +86,20 @@ public sealed class RemoteSpec
             foreach (var node in nodes)
                 await node.ReadyAsync();
 
-            // Akka.Cluster does the same with a member that it removes.
+            // Akka.Cluster does the same with a member that it removes. Akka.Remote may keep an association that is just being set up, and
+            // keeps one to another spelling of the address. Node c could go on using these, and would not be quarantined.
             var address = ((ExtendedActorSystem)systems[2]).Provider.DefaultAddress;
-            foreach (var other in systems[..2])
-                ((IRemoteActorRefProvider)((ExtendedActorSystem)other).Provider).Quarantine(address, AddressUidExtension.Uid(systems[2]));
+            await Eventually.HoldsAsync(
+                () =>
+                {
+                    foreach (var other in systems[..2].Select(system => (IRemoteActorRefProvider)((ExtendedActorSystem)system).Provider))
+                    {
+                        other.Quarantine(address, AddressUidExtension.Uid(systems[2]));
+                        other.Quarantine(address.WithHost(hostOfOthers), AddressUidExtension.Uid(systems[2]));
+                    }
+                    return nodes[2].WhenQuarantined.IsCompleted;
+                },
+                () => $"c did not notice the quarantine: {nodes[2].Status}");
             var reason = await nodes[2].WhenQuarantined;
 
             Assert.Contains("accept no messages from this actor system any more", reason, StringComparison.Ordinal);

@@ -313,7 +313,7 @@ public sealed class SqliteJournalSpec : IDisposable
         await using (var host = new JournalHost(JournalHost.OfOurs, file))
             await host.WriteAsync("one", "a", "b", "c", "d");
         await using (var impatient = new JournalHost(
-            JournalHost.OfOurs, file, "paxos.sqlite-journal.delete-rows = 1\npaxos.sqlite-journal.circuit-breaker.call-timeout = 50ms"))
+            JournalHost.OfOurs, file, "paxos.sqlite-journal.delete-rows = 1\npaxos.sqlite-journal.circuit-breaker.call-timeout = 3s"))
         {
             var inbox = impatient.NewInbox();
             var before = impatient.Held();

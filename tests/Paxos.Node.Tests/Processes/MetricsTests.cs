@@ -28,6 +28,9 @@ public sealed partial class MetricsTests(CalmCluster cluster) : IClassFixture<Ca
         await Eventually.HoldsAsync(
             async () => (after = await ScrapeAsync(leader)).Sum("paxos_log_reads_total", "paxos_outcome=\"confirmed\"") >= before.Sum("paxos_log_reads_total", "paxos_outcome=\"confirmed\"") + 1,
             () => $"the read was never counted:\n{after.Text}");
+        // The node counts the read before it updates the number of pending calls.
+        await Eventually.HoldsAsync(
+            async () => (after = await ScrapeAsync(leader)).Sum("paxos_log_pending_calls") == 0, () => $"a call is still pending:\n{after.Text}");
 
         Assert.Equal(1, after.Sum("paxos_node_running"));
         Assert.Equal(40, after.Sum("paxos_log_commands_total", "paxos_outcome=\"applied\"") - before.Sum("paxos_log_commands_total", "paxos_outcome=\"applied\""));
@@ -42,7 +45,7 @@ public sealed partial class MetricsTests(CalmCluster cluster) : IClassFixture<Ca
             Assert.True(after.Sum(there) >= 1, $"{there} is not there:\n{after.Text}");
         foreach (var idle in (string[])["paxos_log_trimmed_slot", "paxos_log_pending_calls", "paxos_log_queue_size_bytes", "paxos_snapshot_writes_total",
             "paxos_snapshot_failures_total", "paxos_snapshot_written_bytes_total", "paxos_snapshot_longest_hold_seconds"])
-            Assert.Equal(0, after.Sum(idle));
+            Assert.True(after.Sum(idle) == 0, $"{idle} is not 0:\n{after.Text}");
     }
 
     [Fact]
