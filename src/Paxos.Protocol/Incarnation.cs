@@ -19,9 +19,11 @@ public readonly record struct Incarnation : IComparable<Incarnation>
     public UInt128 Number
     {
         get => new(high, low);
+        // Applications of commit aca5d01 use it in with-expressions.
         init => (high, low) = ((ulong)(value >> 64), (ulong)value);
     }
 
+    /// <summary>The form that applications of commit aca5d01 use.</summary>
     public void Deconstruct(out UInt128 Number) => Number = this.Number;
 
     public static bool TryParse([NotNullWhen(true)] string? text, out Incarnation incarnation)

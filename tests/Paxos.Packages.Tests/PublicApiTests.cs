@@ -29,7 +29,7 @@ public sealed class PublicApiTests
         string[] difference = [.. approved.Except(current).Select(line => $"- {line.Trim()}"), .. current.Except(approved).Select(line => $"+ {line.Trim()}")];
         Assert.True(
             approved.SequenceEqual(current),
-            $"The public API of {library} has changed. To approve it, run PAXOS_REWRITE=1 dotnet test tests/Paxos.Packages.Tests, and commit {file}.\n"
+            $"The public API of {library} has changed. Nothing may be removed. To approve an addition, run PAXOS_REWRITE=1 dotnet test tests/Paxos.Packages.Tests, and commit {file}.\n"
             + string.Join('\n', difference));
     }
 }

@@ -28,27 +28,27 @@ switch (args)
         break;
 
     case [SampleApp.InSnapshot, var data, var settings]:
-    {
-        const string Often = "paxos.log { snapshot-every-slots = 10, snapshot-soonest-slots = 1, retain-slots = 1, retain-bytes = 1 }";
-        var app = await SampleApp.StartAsync(data, $"{settings}\n{Often}", kinds);
-        await app.WriteAsync(SampleApp.InSnapshot);
-        // The status may lag behind the writes by a few slots.
-        var written = app.Paxos.Status.Groups.ToDictionary(group => group.Group, group => group.Applied + 20);
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                await app.PadAsync();
-                return app.Paxos.Status.Groups.All(group => group.Trimmed > written[group.Group]);
-            },
-            () => "The journal was not compacted.");
-        break;
-    }
+        {
+            const string Often = "paxos.log { snapshot-every-slots = 10, snapshot-soonest-slots = 1, retain-slots = 1, retain-bytes = 1 }";
+            var app = await SampleApp.StartAsync(data, $"{settings}\n{Often}", kinds);
+            await app.WriteAsync(SampleApp.InSnapshot);
+            // The status may lag behind the writes by a few slots.
+            var written = app.Paxos.Status.Groups.ToDictionary(group => group.Group, group => group.Applied + 20);
+            await Eventually.HoldsAsync(
+                async () =>
+                {
+                    await app.PadAsync();
+                    return app.Paxos.Status.Groups.All(group => group.Trimmed > written[group.Group]);
+                },
+                () => "The journal was not compacted.");
+            break;
+        }
 
     case [SampleApp.InJournal, var data, var settings, var fixture]:
-    {
-        var app = await SampleApp.StartAsync(data, settings, kinds);
-        await app.WriteAsync(SampleApp.InJournal);
-        File.WriteAllLines($"{fixture}.txt", await app.ReadAsync(SampleApp.InSnapshot, SampleApp.InJournal));
+        {
+            var app = await SampleApp.StartAsync(data, settings, kinds);
+            await app.WriteAsync(SampleApp.InJournal);
+            File.WriteAllLines($"{fixture}.txt", await app.ReadAsync(SampleApp.InSnapshot, SampleApp.InJournal));
 #if SERVICES
         // A backup does not depend on the journal plugin.
         if (fixture.EndsWith(".sqlite-journal", StringComparison.Ordinal))
@@ -57,8 +57,8 @@ switch (args)
             await app.Paxos.BackupAsync(backup);
         }
 #endif
-        break;
-    }
+            break;
+        }
 
     default:
         throw new ArgumentException("Run tests/compatibility/record.sh instead of this program.");

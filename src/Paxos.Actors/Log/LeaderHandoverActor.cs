@@ -15,6 +15,7 @@ internal sealed class LeaderHandoverActor : UntypedActor, IWithTimers
     /// <summary>The name of the actor below the endpoint.</summary>
     public const string Name = "handover";
 
+    // So a handover is repeated after 300 ms (LeaderHandover.RepeatAfterCalls), well within paxos.election.hand-over-within.
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly ILoggingAdapter logger = Context.GetLogger();

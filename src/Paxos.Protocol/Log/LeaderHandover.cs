@@ -10,7 +10,7 @@ internal sealed class LeaderHandover(NodeId self)
     /// The number of calls of <see cref="Next"/> after which a group that this node still leads is handed over again. A leader refuses a
     /// handover while it is not ready, and gives it up if the successor is slow.
     /// </summary>
-    public const int Patience = 15;
+    public const int RepeatAfterCalls = 15;
 
     // The groups that do not have their new leader yet, each with the call in which it was last handed over.
     private readonly Dictionary<GroupId, (NodeId To, long Call)> successors = [];
@@ -36,7 +36,7 @@ internal sealed class LeaderHandover(NodeId self)
             if (successors.TryGetValue(group.Group, out var chosen))
             {
                 // The successor may have ended too, for example because the whole cluster is stopped.
-                var isPending = group.Leader == default || (group.Leader == self && calls - chosen.Call < Patience);
+                var isPending = group.Leader == default || (group.Leader == self && calls - chosen.Call < RepeatAfterCalls);
                 if (isPending && HearsQuorum(chosen.To, group, view))
                     continue;
                 successors.Remove(group.Group);

@@ -103,7 +103,7 @@ internal sealed class Administrator(LogSimulation world)
     }
 
     /// <summary>
-    /// Asks whether a change is done that is in force but not chosen yet, as a node does that repeats its request. A question after
+    /// Asks the leader whether a proposed, uncommitted change is done. A real node does so when it repeats its request. A question after
     /// <see cref="Seen"/> would come too late, because in Raft the quorum that commits a configuration also holds it.
     /// </summary>
     public void Proposed(Configuration next) => world.Schedule.In(0, () =>

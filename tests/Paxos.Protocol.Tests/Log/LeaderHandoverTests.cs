@@ -36,7 +36,7 @@ public sealed class LeaderHandoverTests
     public void A_group_that_this_node_still_leads_is_handed_over_again()
     {
         Assert.Equal("g0 to b", Next(All, A));
-        for (var call = 1; call < LeaderHandover.Patience; call++)
+        for (var call = 1; call < LeaderHandover.RepeatAfterCalls; call++)
             Assert.Equal("", Next(All, A));
         Assert.Equal("g0 to b", Next(All, A));
         Assert.Equal("", Next(All, A));

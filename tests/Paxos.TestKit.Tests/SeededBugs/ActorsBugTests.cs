@@ -22,12 +22,12 @@ public sealed class ActorsBugTests
         ["Paxos.Node"] = new(() => new ProjectSources("Paxos.Node", "paxos", OutputKind.ConsoleApplication)),
     };
 
-    public static TheoryData<string> Patches => [.. SeededBug.All.Where(bug => bug.Spec is not null).Select(bug => bug.Name).Order()];
+    public static TheoryData<string> Bugs => [.. SeededBug.All.Where(bug => bug.Spec is not null).Select(bug => bug.Name).Order()];
 
     public static TheoryData<string> Projects => [.. Right.Keys];
 
     [Theory]
-    [MemberData(nameof(Patches))]
+    [MemberData(nameof(Bugs))]
     public void A_mistake_in_the_actors_compiles_and_names_a_spec_and_an_invariant(string name)
     {
         var bug = SeededBug.Read(name);

@@ -12,10 +12,10 @@ public sealed class RecordedBugTests
 {
     private static readonly string Folder = Path.Combine(Repository.Root, "tests", "Paxos.Protocol.Tests", "Scenarios", "Mistakes");
 
-    public static TheoryData<string> Patches => [.. SeededBug.All.Where(bug => bug.Scenario is not null).Select(bug => bug.Name).Order()];
+    public static TheoryData<string> Bugs => [.. SeededBug.All.Where(bug => bug.Scenario is not null).Select(bug => bug.Name).Order()];
 
     [Theory]
-    [MemberData(nameof(Patches))]
+    [MemberData(nameof(Bugs))]
     public void A_mistake_is_found_by_its_scenario_and_recorded(string name)
     {
         var bug = SeededBug.Read(name);

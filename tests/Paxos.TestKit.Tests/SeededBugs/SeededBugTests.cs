@@ -12,11 +12,11 @@ public sealed class SeededBugTests(ITestOutputHelper output)
 {
     private static readonly string[] Kinds = ["log", "epoch"];
 
-    public static TheoryData<string> Patches => [.. Names(null)];
+    public static TheoryData<string> Bugs => [.. Names(null)];
 
-    public static TheoryData<string> LogPatches => [.. Names("log")];
+    public static TheoryData<string> LogBugs => [.. Names("log")];
 
-    public static TheoryData<string> EpochPatches => [.. Names("epoch")];
+    public static TheoryData<string> EpochBugs => [.. Names("epoch")];
 
     private static IEnumerable<SeededBug> All => SeededBug.All.Where(bug => bug.Spec is null && bug.Scenario is null);
 
@@ -27,7 +27,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
         .Order();
 
     [Theory]
-    [MemberData(nameof(Patches))]
+    [MemberData(nameof(Bugs))]
     public void A_mistake_is_found_by_name_and_its_scenario_shows_it_again(string name)
     {
         var bug = SeededBug.Read(name);
@@ -43,7 +43,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [MemberData(nameof(LogPatches))]
+    [MemberData(nameof(LogBugs))]
     public void A_mistake_in_the_log_is_found_by_name(string name)
     {
         var bug = SeededBug.Read(name);
@@ -55,7 +55,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [MemberData(nameof(EpochPatches))]
+    [MemberData(nameof(EpochBugs))]
     public void A_mistake_in_a_change_of_voters_is_found_by_name(string name)
     {
         var bug = SeededBug.Read(name);

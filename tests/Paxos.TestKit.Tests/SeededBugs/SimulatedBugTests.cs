@@ -6,10 +6,10 @@ namespace Paxos.TestKit.Tests.SeededBugs;
 [Trait("Tier", "ci")]
 public sealed class SimulatedBugTests(ITestOutputHelper output)
 {
-    public static TheoryData<string> Patches => [.. SeededBug.All.Where(bug => bug.Spec is null && bug.Seeds is not null).Select(bug => bug.Name).Order()];
+    public static TheoryData<string> Bugs => [.. SeededBug.All.Where(bug => bug.Spec is null && bug.Seeds is not null).Select(bug => bug.Name).Order()];
 
     [Theory]
-    [MemberData(nameof(Patches))]
+    [MemberData(nameof(Bugs))]
     public void A_mistake_is_found_by_name_in_a_simulated_storm(string name)
     {
         var bug = SeededBug.Read(name);
