@@ -22,7 +22,8 @@ class Cluster:
         self.directory = tempfile.mkdtemp(prefix='paxos-security-')
         self.processes = {}
         self.tokens = {}
-        base = random.randrange(20_000, 30_000, 20)
+        # Below 32768, because the system gives higher ports to outgoing connections, and a node could not listen there.
+        base = random.randrange(22_000, 25_000, 20)
         self.ports = {node: base + i for i, node in enumerate(NODES + 'wxyz')}
         # Another authority, whose certificates have the same names.
         for authority in ('ours', 'theirs'):
@@ -52,10 +53,10 @@ class Cluster:
         return self.ports[node]
 
     def remoting(self, node):
-        return self.ports[node] + 10_000
+        return self.ports[node] + 3_000
 
     def zookeeper(self, node):
-        return self.ports[node] + 20_000
+        return self.ports[node] + 6_000
 
     def members(self):
         return ','.join(f'{node}=127.0.0.1:{self.remoting(node)}' for node in NODES)
@@ -92,7 +93,13 @@ class Cluster:
         return False
 
     def await_ready(self, *nodes, seconds=180):
-        until(lambda: all(self.is_ready(node) for node in nodes), f'{nodes} are not ready', seconds)
+        def are_ready():
+            for node in nodes:
+                if (code := self.processes[node].poll()) is not None:
+                    raise RuntimeError(f'Node {node} has exited with {code}:\n{self.log(node)}')
+            return all(self.is_ready(node) for node in nodes)
+
+        until(are_ready, f'{nodes} are not ready', seconds)
 
     def add_user(self, name, *permissions):
         self.tokens[name] = self.ask('users', 'add', name, *permissions).stdout.strip()
