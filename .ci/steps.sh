@@ -61,6 +61,7 @@ step() { # NAME MINUTES COMMAND...
 # Runs a function with steps at the lowest priority, so that they get the CPU time in which the other steps wait.
 # Only for steps whose verdict does not depend on time.
 in_background() { # FUNCTION
+  rm -f "$steps/background-ended"
   { renice -n 19 -p "$BASHPID" >/dev/null; "$1"; : >"$steps/background-ended"; } >"$steps/background" 2>&1 &
   background=$!
 }

@@ -5,6 +5,7 @@ using Paxos.Protocol.MultiPaxos;
 
 namespace Paxos.Actors.Tests;
 
+[Trait("Tier", "ci")]
 public sealed class ElectionTurnsSpec() : Akka.TestKit.Xunit2.TestKit(Eventually.OfProbes)
 {
     private const int Many = 12;

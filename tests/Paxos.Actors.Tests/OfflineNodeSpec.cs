@@ -10,6 +10,7 @@ namespace Paxos.Actors.Tests;
 
 /// <summary>Reads the directory of a node that was killed, intact and with damaged files.</summary>
 [Trait("Journal", "file")]
+[Trait("Tier", "ci")]
 public sealed class OfflineNodeSpec : IAsyncLifetime
 {
     private Cluster cluster = null!;

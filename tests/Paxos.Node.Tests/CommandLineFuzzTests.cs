@@ -3,6 +3,7 @@ using Paxos.Fuzzing;
 namespace Paxos.Node.Tests;
 
 /// <summary>Whatever the arguments are, the program ends with a documented exit code and without a stack trace.</summary>
+[Trait("Tier", "ci")]
 public sealed class CommandLineFuzzTests
 {
     private const int Rounds = 300;

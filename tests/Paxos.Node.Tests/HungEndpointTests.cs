@@ -9,6 +9,7 @@ using Paxos.Node.Tests.Processes;
 namespace Paxos.Node.Tests;
 
 /// <summary>The first endpoint accepts connections and never answers. It gets only a probe, and the second endpoint serves.</summary>
+[Trait("Tier", "ci")]
 public sealed class HungEndpointTests : IAsyncLifetime, IDisposable
 {
     private readonly TcpListener hung = new(IPAddress.Loopback, 0);

@@ -7,6 +7,7 @@ namespace Paxos.Node.Tests;
 /// <summary>
 /// Whatever a node file contains, the result is a configuration or a <see cref="UsageException"/>, which names a wrong setting.
 /// </summary>
+[Trait("Tier", "ci")]
 public sealed class NodeFileFuzzTests : IDisposable
 {
     // All defaults of Akka and Paxos are read together with each file.

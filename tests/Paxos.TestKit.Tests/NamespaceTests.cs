@@ -6,6 +6,7 @@ using Paxos.TestKit.Tests.SeededBugs;
 namespace Paxos.TestKit.Tests;
 
 /// <summary>The folders of each project depend on each other in one direction only.</summary>
+[Trait("Tier", "ci")]
 public sealed class NamespaceTests
 {
     public static TheoryData<string, string, OutputKind> Projects => new()

@@ -5,6 +5,7 @@ using Paxos.Protocol;
 
 namespace Paxos.Actors.Tests.Storage;
 
+[Trait("Tier", "ci")]
 public sealed class StorageFuzzTests : IDisposable
 {
     private const int Rounds = 5_000;

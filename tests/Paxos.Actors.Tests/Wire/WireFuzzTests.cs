@@ -12,6 +12,7 @@ using Proto = Paxos.Actors.Wire.Proto;
 namespace Paxos.Actors.Tests.Wire;
 
 /// <summary>For invalid bytes, the result is a <see cref="SerializationException"/>. Akka then drops them.</summary>
+[Trait("Tier", "ci")]
 public sealed class WireFuzzTests : IDisposable
 {
     private const int Rounds = 5_000;

@@ -7,6 +7,7 @@ using Paxos.Node.Http;
 namespace Paxos.Node.Tests.Http;
 
 /// <summary>Whatever a request is, the server answers or closes the connection, and then serves the next request.</summary>
+[Trait("Tier", "ci")]
 public sealed class HttpFuzzTests : IAsyncLifetime
 {
     private const int Rounds = 500;

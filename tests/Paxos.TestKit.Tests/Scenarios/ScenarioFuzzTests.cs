@@ -4,6 +4,7 @@ using Paxos.TestKit.Scenarios;
 namespace Paxos.TestKit.Tests.Scenarios;
 
 /// <summary>Whatever a scenario file contains, the result is a scenario or a <see cref="ScenarioException"/>.</summary>
+[Trait("Tier", "ci")]
 public sealed class ScenarioFuzzTests
 {
     private static readonly string[] Words =

@@ -4,6 +4,7 @@ using Paxos.TestKit.Simulation;
 
 namespace Paxos.TestKit.Tests.Simulation;
 
+[Trait("Tier", "ci")]
 public sealed class StormFileFuzzTests
 {
     private static readonly string[] Words =
