@@ -122,11 +122,6 @@ public sealed class QuorumSpec
         Directory.CreateDirectory(older);
         foreach (var file in Directory.GetFiles(data))
             File.Copy(file, Path.Combine(older, Path.GetFileName(file)));
-        // If c led after its restart, its votes would not cross the network. It deposes no leader that the others have elected meanwhile.
-        await Eventually.HoldsAsync(
-            () => cluster.Others("c").Select(id => cluster[id].Status.Groups[0].Leader?.ToString()).Distinct().ToArray() is ["a" or "b"],
-            () => "a and b have elected no leader");
-        await cluster["a"].Register<int>("key/0").WriteAsync(0);
         var votes = cluster.Network.Watch<Accepted>(from: "c");
         cluster.Start("c");
         await cluster.RunningAsync();
@@ -136,6 +131,9 @@ public sealed class QuorumSpec
             async () =>
             {
                 await cluster["a"].Register<int>($"key/{writes}").WriteAsync(writes);
+                // After its restart, c may have won an election. The votes of a leader do not cross the network.
+                if (votes.Fired == 0 && cluster.Leader == "c")
+                    await Eventually.SucceedsAsync(() => HandOverAsync(cluster, "a"));
                 return ++writes >= 5 && votes.Fired > 0;
             },
             () => "c never voted");
@@ -206,5 +204,11 @@ public sealed class QuorumSpec
         {
             return null;
         }
+    }
+
+    private static async Task<string> HandOverAsync(Cluster cluster, string successor)
+    {
+        await cluster[successor].Members.TransferLeadershipAsync(new NodeId(successor));
+        return successor;
     }
 }
