@@ -12,7 +12,7 @@ public sealed class ServerSettingsSpec
     private readonly int port = FreePorts.Take(1)[0];
 
     [Fact]
-    public async Task A_server_limits_connections_requests_words_and_exists()
+    public async Task A_server_limits_connections_requests_and_exists()
     {
         await using var cluster = await StartAsync(new ZooKeeperOptions
         {
@@ -33,16 +33,24 @@ public sealed class ServerSettingsSpec
         Assert.Equal((3, ErrorCode.NoNode), await client.ReceiveAsync());
         Assert.Equal((4, ErrorCode.Ok), await client.ReceiveAsync());
 
-        Assert.Equal("ruok is not executed because it is not in the whitelist.\n", await Client.AskWordAsync(port, "ruok"));
-        Assert.Equal("stmk is not executed because it is not in the whitelist.\n", await Client.AskWordAsync(port, "stmk"));
-        Assert.StartsWith("Zookeeper version: 3.8.0-", await Client.AskWordAsync(port, "srvr"));
-        Assert.Equal("", await Client.AskWordAsync(port, "nope"));
-
         using (await Client.ConnectAsync(cluster, port))
             Assert.Null(await Client.ConnectAsync(port, 0, NoPassword));
 
         await client.SendAsync(5, RequestType.SetData, new SetDataRequest("/n", new byte[1000], -1));
         Assert.Null(await client.ReceiveAsync());
+    }
+
+    // Without a tight limit of connections, because a closed connection still counts for a moment.
+    [Fact]
+    public async Task A_server_answers_only_the_words_of_its_whitelist()
+    {
+        await using var cluster = await StartAsync(new ZooKeeperOptions());
+        using var client = await Client.ConnectAsync(cluster, port);
+
+        Assert.Equal("ruok is not executed because it is not in the whitelist.\n", await Client.AskWordAsync(port, "ruok"));
+        Assert.Equal("stmk is not executed because it is not in the whitelist.\n", await Client.AskWordAsync(port, "stmk"));
+        Assert.StartsWith("Zookeeper version: 3.8.0-", await Client.AskWordAsync(port, "srvr"));
+        Assert.Equal("", await Client.AskWordAsync(port, "nope"));
     }
 
     [Fact]
