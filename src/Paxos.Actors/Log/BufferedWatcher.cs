@@ -1,14 +1,22 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
+using Paxos.Actors.Limits;
 
 namespace Paxos.Actors.Log;
 
 /// <summary>
 /// A watch with a buffer for the caller's thread. If the buffer is full, the watch ends, and the caller begins a new one.
 /// </summary>
-internal abstract class BufferedWatcher<TEvent>(string topicOrPrefix, bool isPrefix, ulong? after, int buffer) : Watcher(topicOrPrefix, isPrefix, after)
+/// <param name="buffer">The number of events that may wait.</param>
+/// <param name="memory">Limits the bytes that wait for all watchers of the node. Null: there is no such limit.</param>
+internal abstract class BufferedWatcher<TEvent>(string topicOrPrefix, bool isPrefix, ulong? after, int buffer, SharedBuffer? memory)
+    : Watcher(topicOrPrefix, isPrefix, after)
 {
+    // The approximate size of an event without its value.
+    private const int EventBytes = 128;
+
+    private readonly SharedBuffer.Part? waiting = memory?.NewPart();
     private readonly Channel<TEvent> events = Channel.CreateUnbounded<TEvent>();
     private volatile bool isClosed;
 
@@ -22,6 +30,7 @@ internal abstract class BufferedWatcher<TEvent>(string topicOrPrefix, bool isPre
     public void Close()
     {
         isClosed = true;
+        waiting?.Close();
         events.Writer.TryComplete();
     }
 
@@ -39,10 +48,15 @@ internal abstract class BufferedWatcher<TEvent>(string topicOrPrefix, bool isPre
         }
     }
 
+    protected abstract int ValueBytesOf(TEvent item);
+
     protected virtual bool TryTake([MaybeNullWhen(false)] out TEvent next)
     {
         if (events.Reader.TryRead(out next))
+        {
+            waiting?.Add(-(EventBytes + ValueBytesOf(next)));
             return true;
+        }
         allowance = 0;
         return false;
     }
@@ -51,8 +65,15 @@ internal abstract class BufferedWatcher<TEvent>(string topicOrPrefix, bool isPre
     protected void Begin(TEvent first, int more = 1)
     {
         allowance = Math.Max(allowance, more);
-        events.Writer.TryWrite(first);
+        TryWrite(first);
     }
 
-    protected bool Add(TEvent next) => events.Reader.Count - allowance < buffer && events.Writer.TryWrite(next);
+    protected bool Add(TEvent next) => events.Reader.Count - allowance < buffer && waiting is not { IsFull: true } && TryWrite(next);
+
+    // The write fails only after the end of the watch. Close then releases the bytes.
+    private bool TryWrite(TEvent next)
+    {
+        waiting?.Add(EventBytes + ValueBytesOf(next));
+        return events.Writer.TryWrite(next);
+    }
 }

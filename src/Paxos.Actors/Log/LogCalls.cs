@@ -51,7 +51,7 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     }
 
     public IAsyncEnumerable<TopicEvent> WatchAsync(string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct) =>
-        WatchAsync(from => new TopicWatcher(topicOrPrefix, isPrefix, from, settings.Log.WatchBuffer), after, ct);
+        WatchAsync(from => new TopicWatcher(topicOrPrefix, isPrefix, from, settings.Log.WatchBuffer, settings.Buffers.Watches), after, ct);
 
     public async IAsyncEnumerable<TEvent> WatchAsync<TEvent>(
         Func<ulong?, BufferedWatcher<TEvent>> create, ulong? after, [EnumeratorCancellation] CancellationToken ct)

@@ -1,3 +1,4 @@
+using Paxos.Actors.Limits;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -16,8 +17,8 @@ internal enum TopicEventKind
 
 internal sealed record TopicEvent(TopicEventKind Kind, ulong Index, string Topic, Value Notification = default);
 
-internal sealed class TopicWatcher(string topicOrPrefix, bool isPrefix, ulong? after, int buffer)
-    : BufferedWatcher<TopicEvent>(topicOrPrefix, isPrefix, after, buffer)
+internal sealed class TopicWatcher(string topicOrPrefix, bool isPrefix, ulong? after, int buffer, SharedBuffer? memory = null)
+    : BufferedWatcher<TopicEvent>(topicOrPrefix, isPrefix, after, buffer, memory)
 {
     public override Action Read(IStateMachine machine, ulong index) => () =>
     {
@@ -32,4 +33,6 @@ internal sealed class TopicWatcher(string topicOrPrefix, bool isPrefix, ulong? a
         || Add(new TopicEvent(TopicEventKind.Notification, notified.Index, notified.Topic, notified.Notification));
 
     public override bool Progress(ulong index) => index < After || Add(new TopicEvent(TopicEventKind.Progress, index, TopicOrPrefix));
+
+    protected override int ValueBytesOf(TopicEvent item) => item.Notification.Bytes.Length;
 }

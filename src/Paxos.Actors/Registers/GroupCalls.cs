@@ -16,5 +16,6 @@ internal sealed class GroupCalls(LogGroup group, PaxosSettings settings) : IRegi
         calls.AskAsync(machine => ((RegisterMachine)machine).Answer(query), isLocal: consistency == Consistency.Local, ct);
 
     public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct) =>
-        calls.WatchAsync(from => new RegisterWatcher(keyOrPrefix, isPrefix, from, settings.Log.WatchBuffer), after, ct);
+        calls.WatchAsync(
+            from => new RegisterWatcher(keyOrPrefix, isPrefix, from, settings.Log.WatchBuffer, settings.Buffers.Watches), after, ct);
 }

@@ -1,12 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
+using Paxos.Actors.Limits;
 using Paxos.Actors.Log;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Registers;
 
-internal sealed class RegisterWatcher(string keyOrPrefix, bool isPrefix, ulong? after, int buffer)
-    : BufferedWatcher<RegisterEvent>(keyOrPrefix, isPrefix, after, buffer)
+internal sealed class RegisterWatcher(string keyOrPrefix, bool isPrefix, ulong? after, int buffer, SharedBuffer? memory = null)
+    : BufferedWatcher<RegisterEvent>(keyOrPrefix, isPrefix, after, buffer, memory)
 {
     // The caller's thread reads the rows of a reset, because copying them into the buffer would block an actor.
     private IReadOnlyList<RegisterRow> rows = [];
@@ -34,6 +35,8 @@ internal sealed class RegisterWatcher(string keyOrPrefix, bool isPrefix, ulong? 
         if (IsPrefix)
             Begin(new RegisterEvent(RegisterEventKind.Progress, revision, TopicOrPrefix, null, 0), more);
     }
+
+    protected override int ValueBytesOf(RegisterEvent item) => item.Value?.Length ?? 0;
 
     protected override bool TryTake([MaybeNullWhen(false)] out RegisterEvent next)
     {

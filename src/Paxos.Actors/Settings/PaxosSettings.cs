@@ -48,6 +48,7 @@ public sealed class PaxosSettings
         foreach (var limit in (string[])["max-connections", "max-connections-per-address", "max-handshakes"])
             read.Number($"limits.nodes.{limit}", limit == "max-handshakes" ? 1 : 0, int.MaxValue);
         HttpLimits = new HttpLimits(read.Section("limits.http"));
+        Buffers = new BufferLimits(paxos);
         OperationTimeout = read.Duration("operation-timeout");
         HeartbeatInterval = read.Duration("heartbeat-interval");
         SilentAfter = read.Duration("silent-after");
@@ -104,6 +105,8 @@ public sealed class PaxosSettings
     internal TimeSpan StopWithin { get; }
 
     internal HttpLimits HttpLimits { get; }
+
+    internal BufferLimits Buffers { get; }
 
     public TimeSpan OperationTimeout { get; }
 

@@ -1,0 +1,20 @@
+using Akka.Configuration;
+using Paxos.Actors.Limits;
+
+namespace Paxos.Actors.Settings;
+
+/// <summary>
+/// The limits in bytes of a node's buffers. Each one is its setting, or a share of the process's memory if that is less. reference.conf
+/// names the shares.
+/// </summary>
+internal sealed class BufferLimits
+{
+    public BufferLimits(Config paxos)
+    {
+        var read = new SettingReader(paxos, "paxos");
+        Watches = new SharedBuffer(MemoryBudget.Share(read.AtLeastOne("log.watch-buffer-bytes"), 8));
+    }
+
+    /// <summary>The events that wait for the watchers of all groups.</summary>
+    public SharedBuffer Watches { get; }
+}
