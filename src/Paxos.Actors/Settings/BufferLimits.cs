@@ -13,8 +13,14 @@ internal sealed class BufferLimits
     {
         var read = new SettingReader(paxos, "paxos");
         Watches = new SharedBuffer(MemoryBudget.Share(read.AtLeastOne("log.watch-buffer-bytes"), 8));
+        DecisionsInFlight = MemoryBudget.Share(read.AtLeastOne("decisions.max-in-flight-bytes"), 16);
+        DecisionsLoaded = MemoryBudget.Share(read.AtLeastOne("decisions.max-loaded-bytes"), 16);
     }
 
     /// <summary>The events that wait for the watchers of all groups.</summary>
     public SharedBuffer Watches { get; }
+
+    public long DecisionsInFlight { get; }
+
+    public long DecisionsLoaded { get; }
 }

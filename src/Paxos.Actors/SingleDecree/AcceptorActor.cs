@@ -25,6 +25,13 @@ internal sealed class AcceptorActor(GroupContext group, string name)
     {
         acceptor.Recover(@event);
         isNamed |= @event is ValueAccepted or ValueCopied or ValueChosen;
+        Noted(@event);
+    }
+
+    protected override void Noted(Event @event)
+    {
+        if (InstanceSize.After(@event) is { } size)
+            Context.Parent.Tell(size, Self);
     }
 
     protected override void Handle(object message)

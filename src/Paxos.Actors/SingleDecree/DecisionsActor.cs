@@ -22,6 +22,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
     private readonly Dictionary<ulong, Pending> pending = [];
     private readonly HashSet<Caller.Remote> handedOn = [];
     private GroupOpened? open;
+    private long pendingBytes;
 
     // Random, so that a late answer from before a restart matches no new call.
     private ulong lastCall = unchecked((ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue));
@@ -71,6 +72,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         var id = unchecked(++lastCall);
         var call = new Pending(request, caller, Now + timeout, new DecisionCall(HasProposer, turn++));
         pending.Add(id, call);
+        pendingBytes += SizeOf(request);
         Timers.StartSingleTimer(id, new Due(id), timeout);
         open!.Roles.Tell(new Call(id, timeout, request));
         if (caller is Caller.Local && DecisionCall.NeedsOthers(open.Group.Configuration, node.Self.Id, HasProposer))
@@ -130,6 +132,13 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
                 Decision.Failure.NotMember,
                 "This node takes no part in decisions. Ask another node.");
         }
+        if (pendingBytes >= node.Settings.Buffers.DecisionsInFlight)
+        {
+            return new Decision.Failed(
+                request.Name,
+                Decision.Failure.Overloaded,
+                $"This node has calls of {pendingBytes} bytes in progress, which is its limit (paxos.decisions.max-in-flight-bytes). Try again later.");
+        }
         return pending.Count < node.Settings.MaxInFlight
             ? null
             : new Decision.Failed(
@@ -137,6 +146,9 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
                 Decision.Failure.Overloaded,
                 $"This node has {pending.Count} calls in progress, which is its limit (paxos.decisions.max-in-flight). Try again later.");
     }
+
+    private static int SizeOf(Decision.Request request) =>
+        (request.Name.Length + (request is Decision.Decide decide ? decide.Value.Length : 0)) * sizeof(char);
 
     private bool HasProposer => node.Settings.Self.Roles.HasFlag(NodeRoles.Proposer);
 
@@ -153,6 +165,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
     {
         if (!pending.Remove(call, out var ended))
             return;
+        pendingBytes -= SizeOf(ended.Request);
         Timers.Cancel(call);
         Timers.Cancel((call, nameof(Again)));
         Reply(ended.Caller, response);

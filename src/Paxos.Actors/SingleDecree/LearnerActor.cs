@@ -12,7 +12,17 @@ internal sealed class LearnerActor(GroupContext group, string name) : RoleActor(
     private readonly Learner learner = new(group.Node.Self.Id, group.Configuration, group.Node.Settings.Retry);
     private readonly Dictionary<ulong, IActorRef> waiting = [];
 
-    protected override void Recover(Event @event) => learner.Recover(@event);
+    protected override void Recover(Event @event)
+    {
+        learner.Recover(@event);
+        Noted(@event);
+    }
+
+    protected override void Noted(Event @event)
+    {
+        if (InstanceSize.After(@event) is { } size)
+            Context.Parent.Tell(size, Self);
+    }
 
     protected override void Handle(object message)
     {

@@ -33,6 +33,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     private readonly List<ConfigurationInForce> comeThrough = [];
     private uint votingEpoch;
     private ulong started;
+    private long loadedBytes;
 
     public RoleSupervisor(GroupContext group)
     {
@@ -73,6 +74,9 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
                 break;
             case Call call:
                 OnCall(call);
+                break;
+            case InstanceSize size when children.TryGetValue(Sender, out var instance):
+                OnSize(instance, size.Bytes);
                 break;
             case VotesIn votes:
                 OnVotesIn(votes.Epoch);
@@ -297,6 +301,17 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
         Timers.StartSingleTimer(entry, new Revive(entry), delay);
     }
 
+    private void OnSize(Entry entry, int bytes)
+    {
+        // The instance is already stopping.
+        if (entry.Place.List is null)
+            return;
+        loadedBytes += bytes - entry.Bytes;
+        entry.Bytes = bytes;
+        while (loadedBytes > group.Node.Settings.Buffers.DecisionsLoaded && loaded.Count > 1)
+            LetGo(loaded.First!.Value);
+    }
+
     private void LetGoOfIdle()
     {
         while (loaded.First is { Value: var oldest } && Now - oldest.LastUsed >= group.Node.Settings.IdleAfter)
@@ -306,6 +321,8 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     private void LetGo(Entry entry)
     {
         loaded.Remove(entry.Place);
+        loadedBytes -= entry.Bytes;
+        entry.Bytes = 0;
         if (entry.State == State.Down)
         {
             Forget(entry);
@@ -350,6 +367,9 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
         public Queue<(object Message, IActorRef Sender)> Held { get; } = new();
 
         public TimeSpan LastUsed { get; set; }
+
+        /// <summary>The size of the instance's value.</summary>
+        public int Bytes { get; set; }
 
         public RestartDelay Restarts { get; }
     }
