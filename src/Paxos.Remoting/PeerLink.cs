@@ -31,6 +31,9 @@ internal sealed class PeerLink(Address address, ICanTell target)
 
     public Address Address => address;
 
+    /// <summary>False: the link drops almost all messages.</summary>
+    public bool IsOpen => isOpen;
+
     public bool HasAnswered => hasAnswered;
 
     public string? Problem => problem;

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
+using Paxos.Actors.Limits;
 using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Registers;
@@ -14,6 +15,7 @@ using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
+using Paxos.Remoting;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -43,6 +45,8 @@ internal sealed class ReceptionistActor(
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<IActorRef, ReplyBox> boxes = [];
+    private readonly SharedBuffer unsentReplies = new(node.Settings.Buffers.Replies);
+    private readonly PortCounts counts = PortCounts.Of(Context.System);
 
     // The key is a part, because the permission to read it was checked when the watch began.
     private readonly Dictionary<(ulong Caller, ulong Watch, string Key), OpenWatch> watches = [];
@@ -50,6 +54,7 @@ internal sealed class ReceptionistActor(
     // The calls of the current message, by the client actor of their group.
     private readonly Dictionary<IActorRef, List<object>> gathered = [];
     private int uncheckedMessages;
+    private long uncheckedBytes;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -76,6 +81,7 @@ internal sealed class ReceptionistActor(
                 break;
             case Checked { Calls: var calls, User: var user, Refusal: var refusal }:
                 uncheckedMessages--;
+                uncheckedBytes -= calls.CalculateSize();
                 Begin(calls, user, refusal);
                 break;
             case ReplyBox box:
@@ -84,7 +90,10 @@ internal sealed class ReceptionistActor(
             case Sweep:
                 // A caller without open calls may be gone. If it is only idle, it gets a new box with its next call.
                 foreach (var idle in boxes.Values.Where(box => box.Open == 0).ToList())
+                {
+                    idle.Close();
                     boxes.Remove(idle.Caller);
+                }
                 foreach (var (key, _) in watches.Where(watch => watch.Value.TryEnd(SweepInterval)).ToList())
                     watches.Remove(key);
                 break;
@@ -122,7 +131,10 @@ internal sealed class ReceptionistActor(
     private ReplyBox BoxOf(IActorRef caller, ulong number)
     {
         if (!boxes.TryGetValue(caller, out var box) || box.Number != number)
-            boxes[caller] = box = new ReplyBox(Self, caller, number);
+        {
+            box?.Close();
+            boxes[caller] = box = new ReplyBox(Self, caller, number, unsentReplies.NewPart(), counts);
+        }
         return box;
     }
 
@@ -133,13 +145,15 @@ internal sealed class ReceptionistActor(
         {
             Begin(calls, finding.Result, refusal: null);
         }
-        else if (uncheckedMessages >= MaxUnchecked)
+        else if (uncheckedMessages >= MaxUnchecked || uncheckedBytes >= node.Settings.Buffers.UncheckedCalls)
         {
+            counts.RefusalsOf(PortCounts.Nodes, "max-unchecked-bytes").Add();
             Begin(calls, user: null, new NotAppliedException(NotAppliedReason.Overloaded, "Too many calls of unknown users wait. Try again later."));
         }
         else
         {
             uncheckedMessages++;
+            uncheckedBytes += calls.CalculateSize();
             _ = TellAsync(finding, calls, Self, Sender);
         }
     }
@@ -331,7 +345,8 @@ internal sealed class ReceptionistActor(
         {
             reply = new Proto.Reply { Id = id, Failed = CallFailure.ToProto(e) };
         }
-        box.Add(reply);
+        // Of these calls, only a range has a result. Decisions and pages of watches are never refused.
+        box.AddRead(reply);
     }
 
     private async Task<Proto.Reply> RangeAsync(RegisterQuery.Range range, bool isLocal)
@@ -384,7 +399,7 @@ internal sealed class ReceptionistActor(
             try
             {
                 var answer = replica.Query(machine => LogCalls.Answer(machine, query));
-                box.Add(new Proto.Reply { Id = id, Result = UnsafeByteOperations.UnsafeWrap(answer.Bytes) });
+                box.AddRead(new Proto.Reply { Id = id, Result = UnsafeByteOperations.UnsafeWrap(answer.Bytes) });
             }
             catch (Exception e)
             {

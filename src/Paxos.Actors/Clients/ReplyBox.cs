@@ -1,5 +1,8 @@
 using Akka.Actor;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Limits;
 using Paxos.Actors.Wire;
+using Paxos.Remoting;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -8,14 +11,20 @@ namespace Paxos.Actors.Clients;
 /// Collects the replies for one caller. Any thread may add a reply. The first one wakes the receptionist, which sends all replies that wait
 /// by then in one message.
 /// </summary>
-internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong number) : INoSerializationVerificationNeeded
+/// <param name="memory">Counts the replies until Akka.Remote sends them.</param>
+internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong number, SharedBuffer.Part memory, PortCounts counts)
+    : INoSerializationVerificationNeeded
 {
+    private const string Limit = "max-reply-bytes";
+
     private readonly Lock gate = new();
+    private readonly SharedBuffer.Part memory = memory;
+    private readonly SendQueue unsent = new(memory);
 
     // The commands of sessions that are not answered yet.
     private readonly HashSet<ulong> running = [];
-    private Queue<Proto.Reply> waiting = new();
-    private Queue<Proto.Reply> sending = new();
+    private Queue<WaitingReply> waiting = new();
+    private Queue<WaitingReply> sending = new();
 
     public IActorRef Caller => caller;
 
@@ -34,12 +43,27 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
             return running.Add(id);
     }
 
+    /// <summary>Adds the answer to a read, or a refusal if the answer is large and too many bytes wait.</summary>
+    public void AddRead(Proto.Reply reply)
+    {
+        if (reply.Result.Length <= SendQueue.SmallBytes || !memory.IsFull)
+        {
+            Add(reply);
+            return;
+        }
+        counts.RefusalsOf(PortCounts.Nodes, Limit).Add();
+        var refusal = new NotAppliedException(
+            NotAppliedReason.Overloaded, $"Too many bytes of replies wait at the member ({PortLimits.Path}.{Limit}). Try again later.");
+        Add(new Proto.Reply { Id = reply.Id, Failed = CallFailure.ToProto(refusal) });
+    }
+
     public void Add(Proto.Reply reply)
     {
+        var bytes = reply.CalculateSize();
         lock (gate)
         {
             running.Remove(reply.Id);
-            waiting.Enqueue(reply);
+            waiting.Enqueue(new WaitingReply(reply, bytes, unsent.Add(bytes)));
             if (waiting.Count > 1)
                 return;
         }
@@ -51,7 +75,21 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
         lock (gate)
             (waiting, sending) = (sending, waiting);
         Open -= sending.Count;
-        while (Batches.Next(sending, static reply => reply.CalculateSize()) is { Count: > 0 } batch)
-            caller.Tell(new Replies(new Proto.Replies { Caller = number, IsServing = isServing, Taken = Taken, Items = { batch } }), receptionist);
+        while (Batches.Next(sending, static item => item.Bytes) is { Count: > 0 } batch)
+        {
+            var content = new Proto.Replies { Caller = number, IsServing = isServing, Taken = Taken };
+            foreach (var each in batch)
+                content.Items.Add(each.Reply);
+            var position = batch[^1].Position;
+            // No serializer reports a message to a caller in this actor system.
+            if (caller.Path.Address.HasLocalScope)
+                position.OnSent();
+            caller.Tell(new Replies(content) { Position = position }, receptionist);
+        }
     }
+
+    /// <summary>Stops counting the replies of this box. The last ones for a caller that is gone are never reported as sent.</summary>
+    public void Close() => memory.Close();
+
+    private readonly record struct WaitingReply(Proto.Reply Reply, int Bytes, SendQueue.Position Position);
 }

@@ -15,6 +15,9 @@ internal sealed class BufferLimits
         Watches = new SharedBuffer(MemoryBudget.Share(read.AtLeastOne("log.watch-buffer-bytes"), 8));
         DecisionsInFlight = MemoryBudget.Share(read.AtLeastOne("decisions.max-in-flight-bytes"), 16);
         DecisionsLoaded = MemoryBudget.Share(read.AtLeastOne("decisions.max-loaded-bytes"), 16);
+        QueuedForNode = MemoryBudget.Share(read.AtLeastOne("limits.nodes.max-queued-bytes"), 16);
+        Replies = MemoryBudget.Share(read.AtLeastOne("limits.nodes.max-reply-bytes"), 8);
+        UncheckedCalls = MemoryBudget.Share(read.AtLeastOne("limits.nodes.max-unchecked-bytes"), 32);
     }
 
     /// <summary>The events that wait for the watchers of all groups.</summary>
@@ -23,4 +26,10 @@ internal sealed class BufferLimits
     public long DecisionsInFlight { get; }
 
     public long DecisionsLoaded { get; }
+
+    public long QueuedForNode { get; }
+
+    public long Replies { get; }
+
+    public long UncheckedCalls { get; }
 }

@@ -5,6 +5,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport.DotNetty;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Limits;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
@@ -22,11 +23,15 @@ internal sealed class AkkaTransport : ITransport
     public const string EndpointName = "paxos";
 
     private const int FrameOverhead = 8 * 1024;
+    private const string QueueLimit = "max-queued-bytes";
 
     private readonly ConcurrentDictionary<NodeId, Place> places = [];
+    private readonly ConcurrentDictionary<Address, SendQueue> queues = [];
     private readonly ExtendedActorSystem system;
     private readonly PeerLinks links;
     private readonly long silentAfterMs;
+    private readonly long maxQueuedBytes;
+    private readonly FailureLog drops;
     private NodeId self;
     private IActorRef endpoint = ActorRefs.Nobody;
     private IActorRef? processes;
@@ -39,6 +44,9 @@ internal sealed class AkkaTransport : ITransport
         // The endpoint does not exist yet, so it gets no message that was not checked.
         Tls.Of(system)?.AddRule(certificate => new NodeRule(certificate, OwnerOf, hasUsers));
         silentAfterMs = (long)system.Settings.Config.GetTimeSpan("paxos.silent-after").TotalMilliseconds;
+        maxQueuedBytes = new BufferLimits(system.Settings.Config.GetConfig("paxos")).QueuedForNode;
+        var log = Logging.GetLogger(system, typeof(AkkaTransport));
+        drops = new FailureLog(line => log.Warning("{0}", line));
     }
 
     public void Start(NodeId self, IActorRef endpoint)
@@ -59,7 +67,7 @@ internal sealed class AkkaTransport : ITransport
         var link = links.To(parsed);
         if (isItsWord)
             link.OnAnswer();
-        places[node] = new Place(link, isItsWord ? Environment.TickCount64 : null);
+        places[node] = new Place(link, queues.GetOrAdd(parsed, static _ => new SendQueue()), isItsWord ? Environment.TickCount64 : null);
     }
 
     public string? ProblemAt(string address) => AddressIn(system, address) is { } parsed ? links.To(parsed).Problem : "not an address";
@@ -70,7 +78,29 @@ internal sealed class AkkaTransport : ITransport
             endpoint.Tell(envelope, ActorRefs.NoSender);
         // Until the other node has answered, its link sends few messages. They must be heartbeats, because only those say where to answer.
         else if (places.TryGetValue(envelope.To.Id, out var place) && (place.Link.HasAnswered || envelope.Message is Heartbeat))
+            SendTo(place, envelope);
+    }
+
+    private void SendTo(Place place, NodeEnvelope envelope)
+    {
+        if (!place.Link.IsOpen)
+        {
+            // Akka.Remote drops its queue when the connection ends.
+            place.Queue.Clear();
             place.Link.Tell(envelope, ActorRefs.NoSender);
+            return;
+        }
+        // This copies no values.
+        var bytes = EnvelopeFormat.ToProto(envelope).CalculateSize();
+        // Small messages have extra room, so that large values cause no election. Heartbeats always pass, because only a message that is
+        // sent shows that earlier ones were lost.
+        if (envelope.Message is Heartbeat || place.Queue.Bytes < (bytes <= SendQueue.SmallBytes ? 2 * maxQueuedBytes : maxQueuedBytes))
+        {
+            place.Link.Tell(envelope with { Position = place.Queue.Add(bytes) }, ActorRefs.NoSender);
+            return;
+        }
+        PortCounts.Of(system).RefusalsOf(PortCounts.Nodes, QueueLimit).Add();
+        drops.Warn($"Messages to node {envelope.To.Id} are dropped, because {maxQueuedBytes} bytes wait for it ({PortLimits.Path}.{QueueLimit}).");
     }
 
     public static void Check(ExtendedActorSystem system, PaxosSettings settings)
@@ -193,5 +223,5 @@ internal sealed class AkkaTransport : ITransport
     }
 
     /// <param name="HeardAtMs">When the node last gave this address itself. Null: it has not.</param>
-    private sealed record Place(PeerLink Link, long? HeardAtMs);
+    private sealed record Place(PeerLink Link, SendQueue Queue, long? HeardAtMs);
 }

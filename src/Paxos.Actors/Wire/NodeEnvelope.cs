@@ -1,4 +1,5 @@
 using Akka.Event;
+using Paxos.Actors.Limits;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.Wire;
@@ -15,4 +16,7 @@ public sealed record NodeEnvelope(string Cluster, GroupId Group, uint Epoch, Mem
     /// The trace context of the command that caused the message, in the form of the W3C header <c>traceparent</c>. Null: it is not traced.
     /// </summary>
     public string? TraceParent { get; init; }
+
+    /// <summary>Only the sender's process knows it.</summary>
+    internal SendQueue.Position Position { get; init; }
 }

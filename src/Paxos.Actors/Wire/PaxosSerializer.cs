@@ -36,7 +36,14 @@ internal sealed class PaxosSerializer(ExtendedActorSystem system) : SerializerWi
         _ => throw Unknown(o),
     };
 
-    public override byte[] ToBinary(object obj) => obj switch
+    public override byte[] ToBinary(object obj)
+    {
+        (obj as NodeEnvelope)?.Position.OnSent();
+        (obj as Replies)?.Position.OnSent();
+        return Encode(obj);
+    }
+
+    private byte[] Encode(object obj) => obj switch
     {
         NodeEnvelope envelope => Attachments.Serialize(system, envelope, EnvelopeFormat.ToProto),
         StoredEvent stored => stored.Bytes,

@@ -1,0 +1,105 @@
+using System.Threading.Channels;
+using Akka.Actor;
+using Google.Protobuf;
+using Paxos.Actors.Clients;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Limits;
+using Paxos.Actors.Tests.Remoting;
+using Paxos.Actors.Users;
+using Paxos.Actors.Wire;
+using Paxos.Remoting;
+using Proto = Paxos.Actors.Wire.Proto;
+
+namespace Paxos.Actors.Tests.Clients;
+
+public sealed class ReceptionistBytesSpec
+{
+    private readonly Channel<Proto.Reply> replies = Channel.CreateUnbounded<Proto.Reply>();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Large_reads_are_refused_until_the_waiting_replies_are_sent(bool isRemote)
+    {
+        await using var app = new Party();
+        await using var member = new Party();
+        var local = (isRemote ? app : member).Start("caller", Collect);
+        var caller = isRemote ? await member.System.ActorSelection($"{app.Address}/user/caller").ResolveOne(Eventually.Bound) : local;
+        var memory = new SharedBuffer(100_000);
+        var box = new ReplyBox(member.Start("receptionist", _ => null), caller, 7, memory.NewPart(), new PortCounts());
+
+        box.AddRead(Result(60_000));
+        box.AddRead(Result(60_000));
+        box.AddRead(Result(100));
+        // The result of a command, which is applied already.
+        box.Add(Result(60_000));
+        box.Send(isServing: true);
+
+        Assert.Equal(60_000, (await NextAsync()).Result.Length);
+        Assert.Equal(NotAppliedReason.Overloaded, ReasonOf(await NextAsync()));
+        Assert.Equal(100, (await NextAsync()).Result.Length);
+        Assert.Equal(60_000, (await NextAsync()).Result.Length);
+        Assert.Equal(0, memory.Bytes);
+    }
+
+    [Fact]
+    public async Task Calls_of_unknown_users_are_refused_while_too_many_bytes_wait()
+    {
+        var time = new HeldTime();
+        var users = new UserDirectory(TimeSpan.FromHours(1), time);
+        await using var cluster = await Cluster.LedAsync(
+            PaxosSetup.Empty.WithUsers(users), "paxos.limits.nodes.max-unchecked-bytes = 50000", "a");
+        var receptionist = await cluster.System("a").ActorSelection($"/user/{ReceptionistActor.Name}").ResolveOne(Eventually.Bound);
+        using var inbox = Inbox.Create(cluster.System("a"));
+        // The next read of the users waits for a timer.
+        await users.ReadAsync(CancellationToken.None);
+
+        Send();
+        Send();
+        Assert.Equal(NotAppliedReason.Overloaded, await ReceiveAsync());
+        await time.ReleaseAsync();
+        Assert.Equal(NotAppliedReason.Forbidden, await ReceiveAsync());
+        Send();
+        Assert.Equal(NotAppliedReason.Forbidden, await ReceiveAsync());
+
+        void Send()
+        {
+            var call = new Proto.Call { Id = 1, Command = ByteString.CopyFrom(new byte[60_000]) };
+            inbox.Send(receptionist, new Calls(new Proto.Calls { Caller = 7, Token = "nobody.wrong", Items = { call } }));
+        }
+
+        async Task<NotAppliedReason> ReceiveAsync() =>
+            ReasonOf(Assert.Single(((Replies)await inbox.ReceiveAsync(Eventually.Bound)).Content.Items));
+    }
+
+    private static Proto.Reply Result(int bytes) => new() { Id = 1, Result = ByteString.CopyFrom(new byte[bytes]) };
+
+    private static NotAppliedReason ReasonOf(Proto.Reply reply) =>
+        Assert.IsType<NotAppliedException>(CallFailure.FromProto(reply.Failed)).Reason;
+
+    private object? Collect(object message)
+    {
+        foreach (var reply in ((Replies)message).Content.Items)
+            replies.Writer.TryWrite(reply);
+        return null;
+    }
+
+    private Task<Proto.Reply> NextAsync() => replies.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Bound);
+
+    /// <summary>A clock that stands still. Its first timer fires when the test releases it, and later ones fire at once.</summary>
+    private sealed class HeldTime : TimeProvider
+    {
+        private readonly TaskCompletionSource<ITimer> first = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override long GetTimestamp() => 0;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            var timer = base.CreateTimer(callback, state, first.Task.IsCompleted ? TimeSpan.Zero : Timeout.InfiniteTimeSpan, period);
+            first.TrySetResult(timer);
+            return timer;
+        }
+
+        public async Task ReleaseAsync() => (await first.Task.WaitAsync(Eventually.Bound)).Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+    }
+}
