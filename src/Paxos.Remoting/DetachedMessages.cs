@@ -32,6 +32,9 @@ internal sealed class DetachedMessages
     /// <summary>The serializer that understands tickets. Null: nothing is detached.</summary>
     public int? SerializerId { get; set; }
 
+    /// <summary>If the waiting messages occupy this many bytes, further ones are not detached.</summary>
+    public long MaxWaitingBytes { get; set; } = long.MaxValue;
+
     /// <summary>Returns the frame with a ticket in place of its message, or the same frame if there is nothing to detach.</summary>
     /// <param name="frame">A frame of <see cref="FrameInput"/>. The caller must not use it afterwards.</param>
     public ByteString Detach(ByteString frame, long nowMs)
@@ -79,12 +82,15 @@ internal sealed class DetachedMessages
     {
         lock (waiting)
         {
+            var bytes = 0L;
             foreach (var (number, other) in waiting)
             {
                 if (nowMs - other.SinceMs > KeepMs)
                     waiting.Remove(number);
+                else
+                    bytes += other.Message.Array!.Length;
             }
-            if (waiting.Count >= MaxWaiting)
+            if (waiting.Count >= MaxWaiting || bytes >= MaxWaitingBytes)
                 return null;
             waiting.Add(++lastNumber, (message, nowMs));
             var ticket = new byte[MarkBytes + sizeof(long)];

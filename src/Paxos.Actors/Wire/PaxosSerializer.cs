@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Serialization;
 using Google.Protobuf;
 using Paxos.Actors.Decisions;
+using Paxos.Actors.Settings;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Wire;
@@ -18,7 +19,14 @@ internal sealed class PaxosSerializer(ExtendedActorSystem system) : SerializerWi
     // Must be the same as in reference.conf.
     public const int Id = 19901;
 
-    static PaxosSerializer() => DetachedMessages.Shared.SerializerId = Id;
+    // Not a setting, because all actor systems of a process share the detached messages. The limit refuses nothing.
+    private const long MaxDetachedBytes = 128 * 1024 * 1024;
+
+    static PaxosSerializer()
+    {
+        DetachedMessages.Shared.SerializerId = Id;
+        DetachedMessages.Shared.MaxWaitingBytes = MemoryBudget.Share(MaxDetachedBytes, 16);
+    }
 
     public override int Identifier => Id;
 

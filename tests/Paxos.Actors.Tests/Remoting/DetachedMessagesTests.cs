@@ -66,6 +66,17 @@ public sealed class DetachedMessagesTests
     }
 
     [Fact]
+    public void Lost_tickets_hold_a_limited_number_of_bytes()
+    {
+        detached.MaxWaitingBytes = Large.Length;
+        var ticket = MessageIn(detached.Detach(Frame(Large), nowMs: 0));
+        var frame = Frame(Large);
+        Assert.Same(frame, detached.Detach(frame, nowMs: 0));
+        Assert.NotNull(detached.Take(ticket));
+        Assert.NotSame(frame, detached.Detach(frame, nowMs: 0));
+    }
+
+    [Fact]
     public void The_serializer_returns_a_message_that_outlives_the_memory_of_its_frame()
     {
         using var system = ActorSystem.Create("detached");
