@@ -9,6 +9,7 @@ internal sealed class HttpLimits
 
     // Less would refuse ordinary requests.
     private const int MinHeaderBytes = 1024;
+    private const int MinBufferBytes = 4096;
 
     public HttpLimits(Config section)
     {
@@ -18,6 +19,8 @@ internal sealed class HttpLimits
         MaxRequestsPerSecond = read.Number("max-requests-per-second", 0, int.MaxValue);
         MaxHeaderBytes = read.Number("max-header-bytes", MinHeaderBytes, int.MaxValue);
         MaxBodyBytes = read.AtLeastOne("max-body-bytes");
+        MaxBufferedBytes = MemoryBudget.Share(read.AtLeastOne("max-buffered-bytes"), 16);
+        ConnectionBufferBytes = (int)MemoryBudget.Share(read.Number("connection-buffer-bytes", MinBufferBytes, int.MaxValue), 8192);
         HeaderTimeout = read.Duration("header-timeout");
         MinBytesPerSecond = read.Number("min-bytes-per-second", 0, int.MaxValue);
     }
@@ -34,6 +37,10 @@ internal sealed class HttpLimits
     public int MaxHeaderBytes { get; }
 
     public int MaxBodyBytes { get; }
+
+    public long MaxBufferedBytes { get; }
+
+    public int ConnectionBufferBytes { get; }
 
     public TimeSpan HeaderTimeout { get; }
 

@@ -100,7 +100,9 @@ internal sealed class HttpServer : IHttpApplication<HttpContext>, IAsyncDisposab
                 });
             }
         });
-        var sockets = new GuardedListenerFactory(Options.Create(SocketBuffers.TransportOptions()), clients, DescriptorGuard.ForHttp(warn ?? (_ => { })));
+        var transport = SocketBuffers.TransportOptions();
+        transport.MaxReadBufferSize = clients.ConnectionBufferBytes;
+        var sockets = new GuardedListenerFactory(Options.Create(transport), clients, DescriptorGuard.ForHttp(warn ?? (_ => { })));
         var kestrel = new KestrelServer(Options.Create(options), sockets, clients);
         var stopping = new CancellationTokenSource();
         var pages = new NodePages(() => decisions.Status);
@@ -165,6 +167,7 @@ internal sealed class HttpServer : IHttpApplication<HttpContext>, IAsyncDisposab
     {
         try
         {
+            using var memory = clients.Begin(context);
             if (await RouteAsync(context) is { } problem)
                 await problem.WriteAsync(context);
         }

@@ -12,6 +12,13 @@ namespace Paxos.Node.Http;
 /// <param name="clientHasId">The client has an id to resume after.</param>
 internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, bool clientHasId)
 {
+    /// <summary>
+    /// A larger value is encoded and sent in pieces, so that a slow client holds no copy of it. Base64 has no padding after a multiple of 3.
+    /// </summary>
+    public const int PieceBytes = 24 * 1024;
+
+    private const string ValueBegins = "\"value\":\"";
+
     // Only the next event shows whether this one ends the reset of a prefix.
     private RegisterEvent? heldReset;
 
@@ -44,8 +51,25 @@ internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, 
         {
             Revision = isPrefix && e.Kind == RegisterEventKind.Reset ? e.Revision : null,
         };
-        return WriteAsync($"{id}event: {name}\ndata: {JsonSerializer.Serialize(document, Json.Http.RegisterDocument)}\n\n", ct);
+        return e.Value is { Length: > PieceBytes } large
+            ? WriteInPiecesAsync(Format(id, name, document with { Value = ReadOnlyMemory<byte>.Empty }), large, ct)
+            : WriteAsync(Format(id, name, document), ct);
     }
 
-    private async Task WriteAsync(string text, CancellationToken ct) => await response.Body.WriteAsync(Encoding.UTF8.GetBytes(text), ct);
+    private static string Format(string id, string name, RegisterDocument document) =>
+        $"{id}event: {name}\ndata: {JsonSerializer.Serialize(document, Json.Http.RegisterDocument)}\n\n";
+
+    /// <param name="frame">The whole event, but with an empty value.</param>
+    private async Task WriteInPiecesAsync(string frame, ReadOnlyMemory<byte> value, CancellationToken ct)
+    {
+        // The key comes before the value, and only a number follows it.
+        var valueAt = frame.LastIndexOf(ValueBegins, StringComparison.Ordinal) + ValueBegins.Length;
+        await WriteAsync(frame[..valueAt], ct);
+        for (var at = 0; at < value.Length; at += PieceBytes)
+            await WriteAsync(Convert.ToBase64String(value.Slice(at, Math.Min(PieceBytes, value.Length - at)).Span), ct);
+        await WriteAsync(frame[valueAt..], ct);
+    }
+
+    // Not async, because the text would then stay in memory while the client is slow.
+    private Task WriteAsync(string text, CancellationToken ct) => response.Body.WriteAsync(Encoding.UTF8.GetBytes(text), ct).AsTask();
 }

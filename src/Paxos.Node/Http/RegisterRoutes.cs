@@ -41,6 +41,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
             return await watch.HandleAsync(context, prefix, isPrefix: true);
         var page = await registers.RangeAsync(
             prefix, RequestTarget.Parameter(target, "after"), Limit(target), ConsistencyOf(target), context.RequestAborted);
+        RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Key.Length + item.Value.Length));
         await context.Response.WriteAsJsonAsync(RangeDocument.From(page), Json.Http.RangeDocument, cancellationToken: context.RequestAborted);
         return null;
     }
@@ -58,7 +59,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
         }
         context.Response.ContentType = "application/octet-stream";
         context.Response.ContentLength = item.Value.Length;
-        await context.Response.Body.WriteAsync(item.Value, context.RequestAborted);
+        await RequestMemory.Of(context).WriteAsync(context.Response.Body, item.Value, context.RequestAborted);
         return null;
     }
 

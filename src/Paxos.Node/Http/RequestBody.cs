@@ -1,4 +1,4 @@
-using System.Buffers;
+using Paxos.Actors.Exceptions;
 
 namespace Paxos.Node.Http;
 
@@ -6,6 +6,7 @@ internal static class RequestBody
 {
     /// <returns>Null: the body is longer than the limit.</returns>
     /// <exception cref="BadHttpRequestException">The body is invalid, or its sender has lost a permission.</exception>
+    /// <exception cref="NotAppliedException">The requests in progress hold too many bytes.</exception>
     public static async Task<byte[]?> ReadAsync(HttpContext context, int limit)
     {
         if (context.Request.ContentLength > limit)
@@ -28,24 +29,29 @@ internal static class RequestBody
     private static async Task<byte[]?> ReadWithinAsync(HttpContext context, int limit)
     {
         var request = context.Request;
+        var memory = RequestMemory.Of(context);
         if (request.ContentLength is { } length)
         {
+            memory.Reserve((int)length);
             // Kestrel makes sure that the body has exactly this length.
             var exact = GC.AllocateUninitializedArray<byte>((int)length);
             await request.Body.ReadExactlyAsync(exact, context.RequestAborted);
             return exact;
         }
-        // One more byte shows that the body is too long.
-        var rented = ArrayPool<byte>.Shared.Rent(limit + 1);
-        try
+        // The buffer grows with the body, so that a small body reserves nothing. One more byte than the limit shows that it is too long.
+        var buffer = new byte[Math.Min(RequestMemory.FreeBytes, limit + 1)];
+        var size = 0;
+        while (true)
         {
-            var size = await request.Body.ReadAtLeastAsync(
-                rented.AsMemory(0, limit + 1), limit + 1, throwOnEndOfStream: false, context.RequestAborted);
-            return size > limit ? null : rented.AsSpan(0, size).ToArray();
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(rented);
+            size += await request.Body.ReadAtLeastAsync(
+                buffer.AsMemory(size), buffer.Length - size, throwOnEndOfStream: false, context.RequestAborted);
+            if (size > limit)
+                return null;
+            if (size < buffer.Length)
+                return buffer.AsSpan(0, size).ToArray();
+            var larger = 2 * size < limit ? 2 * size : limit + 1;
+            memory.Reserve(larger);
+            Array.Resize(ref buffer, larger);
         }
     }
 }

@@ -40,6 +40,7 @@ internal sealed class ZooKeeperRoutes(ZooKeeperAdmin admin)
         var path = RequestTarget.Parameter(target, "path") ?? "/";
         if (await server.ReadAsync(path, context.RequestAborted) is not var (node, names))
             return Problem.NotFound($"ZooKeeper's tree has no node '{path}'.");
+        RequestMemory.Of(context).Reserve(node.Data?.Length ?? 0);
         var after = RequestTarget.Parameter(target, "after") ?? "";
         names.Sort(StringComparer.Ordinal);
         var children = names.SkipWhile(name => string.CompareOrdinal(name, after) <= 0).Take(MaxChildren + 1).ToList();
