@@ -42,6 +42,24 @@ public sealed class BackgroundWriterTests
     }
 
     [Fact]
+    public async Task While_the_output_blocks_long_lines_are_dropped_sooner()
+    {
+        using var disk = new Disk();
+        await using var writer = new BackgroundWriter(disk);
+        disk.Held.Reset();
+        writer.WriteLine("held");
+        await Eventually.HoldsAsync(() => Task.FromResult(disk.IsWriting), () => "nothing was written");
+
+        var half = new string('x', BackgroundWriter.MaxWaitingBytes / sizeof(char) / 2);
+        for (var i = 0; i < 5; i++)
+            writer.WriteLine(half);
+        disk.Held.Set();
+
+        await Eventually.HoldsAsync(() => Task.FromResult(disk.Lines.Count == 4), () => $"{disk.Lines.Count} lines");
+        Assert.Contains("(3 lines are missing here", disk.Lines.ElementAt(1));
+    }
+
+    [Fact]
     public async Task An_output_that_stays_blocked_does_not_hold_up_the_end()
     {
         using var disk = new Disk();

@@ -10,6 +10,7 @@ namespace Paxos.Node.Hosting;
 internal sealed class BackgroundWriter : TextWriter
 {
     public const int MaxWaitingLines = 1_000;
+    public const int MaxWaitingBytes = 4 * 1024 * 1024;
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
@@ -19,6 +20,7 @@ internal sealed class BackgroundWriter : TextWriter
     private readonly Thread thread;
     private readonly BlockingCollection<string> lines = new(MaxWaitingLines);
     private int dropped;
+    private long waitingBytes;
 
     /// <param name="format">Formats the lines of the writer itself.</param>
     public BackgroundWriter(TextWriter target, Func<string, string>? format = null)
@@ -39,11 +41,12 @@ internal sealed class BackgroundWriter : TextWriter
         {
             if (lines.IsAddingCompleted)
                 return;
-            while (!lines.TryAdd(value ?? ""))
-            {
-                if (lines.TryTake(out _))
-                    dropped++;
-            }
+            var line = value ?? "";
+            Interlocked.Add(ref waitingBytes, SizeOf(line));
+            while (Interlocked.Read(ref waitingBytes) > MaxWaitingBytes && lines.Count > 0)
+                DropOldest();
+            while (!lines.TryAdd(line))
+                DropOldest();
         }
     }
 
@@ -64,10 +67,21 @@ internal sealed class BackgroundWriter : TextWriter
         base.Dispose(disposing);
     }
 
+    private static long SizeOf(string line) => (long)line.Length * sizeof(char);
+
+    private void DropOldest()
+    {
+        if (!lines.TryTake(out var oldest))
+            return;
+        Interlocked.Add(ref waitingBytes, -SizeOf(oldest));
+        Interlocked.Increment(ref dropped);
+    }
+
     private void WriteAll()
     {
         foreach (var line in lines.GetConsumingEnumerable())
         {
+            Interlocked.Add(ref waitingBytes, -SizeOf(line));
             if (Interlocked.Exchange(ref dropped, 0) is > 0 and var missing)
                 Print(format($"({missing} lines are missing here: the output failed or was blocked)"));
             Print(line);
