@@ -66,6 +66,15 @@ public sealed record ZooKeeperOptions
     /// <summary>The maximum number of watches of one connection. 0: no limit.</summary>
     public int MaxWatchesPerConnection { get; init; } = 100_000;
 
+    /// <summary>The maximum size of the watches of all connections, in bytes. At most 1/8 of the process's memory is used.</summary>
+    public int MaxWatchBytes { get; init; } = 1024 * 1024 * 1024;
+
+    /// <summary>
+    /// The maximum size of the requests, replies and events that wait in all connections, in bytes. At most 1/16 of the process's memory is
+    /// used. At the limit, connections must wait. At twice the limit, connections with more than 64 KiB are closed.
+    /// </summary>
+    public int MaxBufferedBytes { get; init; } = 1024 * 1024 * 1024;
+
     /// <summary>How long a new connection may take to send its first request.</summary>
     public TimeSpan FirstRequestWithin { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -146,6 +155,8 @@ public sealed record ZooKeeperOptions
             MaxConnectionsPerAddress = section.Number("max-connections-per-address", 0, int.MaxValue),
             MaxSessions = section.Number("max-sessions", 0, int.MaxValue),
             MaxWatchesPerConnection = section.Number("max-watches-per-connection", 0, int.MaxValue),
+            MaxWatchBytes = section.AtLeastOne("max-watch-bytes"),
+            MaxBufferedBytes = section.AtLeastOne("max-buffered-bytes"),
             FirstRequestWithin = section.Duration("first-request-within"),
             MaxRequestBytes = section.Number("max-request-bytes", 1, MaxMaxRequestBytes),
             GroupCommitMinWrites = section.Number("group-commit.min-writes", 0, int.MaxValue),

@@ -167,7 +167,9 @@ internal sealed class ClientListener : IAsyncDisposable
     {
         await using (client.ConfigureAwait(false))
         {
-            var reader = new FrameReader(client.Stream, Server.Options.MaxRequestBytes);
+            var input = Server.Memory.Buffers.NewPart();
+            var reader = new FrameReader(
+                client.Stream, Server.Options.MaxRequestBytes, bytes => Server.Memory.TryHold(input, bytes, client.Address));
             try
             {
                 if (await ReadHelloAsync(client, reader).ConfigureAwait(false) is { } hello)
@@ -180,6 +182,10 @@ internal sealed class ClientListener : IAsyncDisposable
             catch (FormatException e)
             {
                 Server.Troubles.OnLimit("max-request-bytes", $"{client.Address.Address} has sent too much at once. {e.Message}");
+            }
+            finally
+            {
+                input.Close();
             }
         }
     }

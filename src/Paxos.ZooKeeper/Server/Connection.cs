@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Paxos.Actors.Limits;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Tree;
 
@@ -24,6 +25,9 @@ internal sealed class Connection
     // A client that reads no events while many nodes change is disconnected.
     private const int MaxUnsentEventBytes = 64 * 1024 * 1024;
 
+    // The approximate size of a waiting request without its body.
+    private const int RequestBytes = 64;
+
     // The log and the other connections wait while this connection is served.
     private const int MaxTurnMs = 10;
 
@@ -44,6 +48,7 @@ internal sealed class Connection
     private bool isBusy;
     private bool closesAfterReplies;
     private int waitingBytes;
+    private int sendingBytes;
 
     /// <param name="isReadOnly">True: there is no leader, so the client can only read.</param>
     public Connection(ZooKeeperServer server, LocalTree local, IClientLink link, SessionResult session, bool isReadOnly)
@@ -86,6 +91,15 @@ internal sealed class Connection
     /// </summary>
     public long LoggedAt { get; set; }
 
+    /// <summary>This connection's part of <see cref="ClientMemory.Buffers"/>. Null: only its own limits apply.</summary>
+    public SharedBuffer.Part? Buffers { get; init; }
+
+    /// <summary>This connection's part of <see cref="ClientMemory.WatchBytes"/>. Null: only the number of watches is limited.</summary>
+    public SharedBuffer.Part? WatchBytes { get; init; }
+
+    /// <summary>The most that may wait in all connections together.</summary>
+    public long MaxBufferedBytes => server.Memory.Buffers.MaxBytes;
+
     public RequestCounts Counts { get; } = new();
 
     public DateTimeOffset OpenedAt { get; } = DateTimeOffset.UtcNow;
@@ -100,7 +114,11 @@ internal sealed class Connection
     private bool IsAuthenticated =>
         !server.Options.EnforcesAuth || Array.Exists(Credentials, credential => server.Options.AuthSchemes.Contains(credential.Scheme));
 
-    private bool IsFull => Waiting > MaxWaiting || waitingBytes > MaxWaitingBytes || outgoing.Length > MaxUnsentBytes;
+    private bool IsFull =>
+        Waiting > MaxWaiting || waitingBytes > MaxWaitingBytes || outgoing.Length > MaxUnsentBytes || Buffers is { IsFull: true };
+
+    // A connection without unsent bytes is always served, because only that releases the bytes of its requests.
+    private bool MustSendFirst => outgoing.Length > MaxUnsentBytes || (outgoing.Length + sendingBytes > 0 && Buffers is { IsFull: true });
 
     /// <summary>
     /// Returns true if the session may have ended in the log, because this server could not report the client. Then the client must not be
@@ -126,12 +144,18 @@ internal sealed class Connection
             else
                 waiting.Enqueue(request);
         }
+        CountBytes();
         Continue();
     }
 
     /// <summary>Returns false if the client has too many watches.</summary>
     public bool MayWatch(int watches)
     {
+        if (WatchBytes is { IsFull: true })
+        {
+            server.Troubles.OnLimit("max-watch-bytes", $"{Address} has watches of {WatchBytes.Bytes} bytes, and gets no more");
+            return false;
+        }
         if (server.Options.MaxWatchesPerConnection is var max && (max == 0 || watches < max))
             return true;
         server.Troubles.OnLimit("max-watches-per-connection", $"{Address} has {watches} watches, and gets no more");
@@ -178,8 +202,8 @@ internal sealed class Connection
         // The Java client reads a token from every SASL reply, even after an error.
         if (error == ErrorCode.Ok || request.Type == RequestType.Sasl)
             outgoing.WriteRaw(record);
-        End(start, isReply: true);
         waitingBytes -= request.Body.Length;
+        End(start, isReply: true);
         Counts.OnReplied(request, zxid);
         server.Counts.OnReplied(request, zxid);
     }
@@ -200,6 +224,20 @@ internal sealed class Connection
         IsClosed = true;
         room?.TrySetResult();
         local.Remove(this);
+        Buffers?.Close();
+        WatchBytes?.Close();
+        link.Close();
+    }
+
+    private void CountBytes()
+    {
+        var bytes = (long)waitingBytes + (Waiting * RequestBytes) + outgoing.Length + sendingBytes;
+        if (Buffers is not { } part || server.Memory.TryHold(part, bytes, Address))
+            return;
+        closesAfterReplies = true;
+        waiting.Clear();
+        outgoing.Clear();
+        // Only the link, as in Send.
         link.Close();
     }
 
@@ -284,7 +322,7 @@ internal sealed class Connection
         if (waiting.Count == 0)
             return;
         var start = server.NowMs;
-        while (!isBusy && !IsClosed && !closesAfterReplies && outgoing.Length <= MaxUnsentBytes && waiting.TryPeek(out var next))
+        while (!isBusy && !IsClosed && !closesAfterReplies && !MustSendFirst && waiting.TryPeek(out var next))
         {
             if (IsReadOnly && (WriteProcessor.IsWrite(next.Type) || next.Type == RequestType.Sync))
             {
@@ -370,6 +408,7 @@ internal sealed class Connection
     private void End(int start, bool isReply)
     {
         outgoing.Patch(start, outgoing.Length - start - sizeof(int));
+        CountBytes();
         if (isSending || IsClosed)
             return;
         isSending = true;
@@ -391,12 +430,18 @@ internal sealed class Connection
                     return;
                 (ready, outgoing) = (outgoing, spare);
                 outgoing.Clear();
+                sendingBytes = ready.Length;
                 Continue();
             }
             await link.SendAsync(ready.Written).ConfigureAwait(false);
             lock (local.Gate)
             {
+                // Otherwise an idle connection would keep its largest reply.
+                ready.Clear();
                 spare = ready;
+                sendingBytes = 0;
+                CountBytes();
+                Continue();
                 isSending = outgoing.Length > 0;
                 // Not a loop, because a client that keeps reading would keep this thread from the log.
                 if (isSending)

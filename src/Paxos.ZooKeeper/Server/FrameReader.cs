@@ -5,7 +5,8 @@ using Paxos.ZooKeeper.Records;
 namespace Paxos.ZooKeeper.Server;
 
 /// <summary>Reads frames from a connection. A frame is a length and that many bytes.</summary>
-internal sealed class FrameReader(Stream stream, int maxBytes)
+/// <param name="tryHold">Counts the bytes of a large buffer. If it returns false, the read fails with an <see cref="IOException"/>.</param>
+internal sealed class FrameReader(Stream stream, int maxBytes, Func<int, bool>? tryHold = null)
 {
     private const int MinBufferBytes = 4096;
 
@@ -95,11 +96,16 @@ internal sealed class FrameReader(Stream stream, int maxBytes)
     {
         var used = end - start;
         if (used == 0 && buffer.Length > MaxKeptBytes)
-            (buffer, start, end) = (new byte[MinBufferBytes], 0, 0);
+            (buffer, start, end) = (Allocate(MinBufferBytes), 0, 0);
         if (end < buffer.Length && buffer.Length - start >= Math.Min(count, buffer.Length))
             return;
-        var next = used == buffer.Length ? new byte[Math.Min(Math.Max(count, MinBufferBytes), buffer.Length * 2)] : buffer;
+        var next = used == buffer.Length ? Allocate(Math.Min(Math.Max(count, MinBufferBytes), buffer.Length * 2)) : buffer;
         buffer.AsSpan(start, used).CopyTo(next);
         (buffer, start, end) = (next, 0, used);
     }
+
+    // A buffer that is kept between requests does not count, because no backpressure could release it.
+    private byte[] Allocate(int length) => tryHold is null || tryHold(length > MaxKeptBytes ? length : 0)
+        ? new byte[length]
+        : throw new IOException("There is no memory for the request.");
 }

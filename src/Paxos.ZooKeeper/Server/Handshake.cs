@@ -49,6 +49,8 @@ internal sealed class Handshake(ZooKeeperServer server, LocalTree local)
         {
             HeardAt = server.NowMs,
             LoggedAt = beganAt,
+            Buffers = server.Memory.Buffers.NewPart(),
+            WatchBytes = server.Memory.WatchBytes.NewPart(),
         };
         lock (local.Gate)
         {

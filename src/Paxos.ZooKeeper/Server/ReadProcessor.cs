@@ -33,6 +33,8 @@ internal sealed class ReadProcessor(Connection connection, LocalTree local)
             error = ErrorCode.MarshallingError;
         }
         connection.Reply(request, local.Zxid, error, result.Written.Span);
+        // Otherwise an idle connection would keep its largest reply.
+        result.Clear();
     }
 
     private void Serve(RequestType type, ref RecordReader reader)
@@ -155,7 +157,7 @@ internal sealed class ReadProcessor(Connection connection, LocalTree local)
                     GetData(new PathAndWatch(path, false));
                 else
                     GetChildren(new PathAndWatch(path, false), withStat: false);
-                if (result.Length > MaxReplyBytes)
+                if (result.Length > Math.Min(MaxReplyBytes, connection.MaxBufferedBytes))
                     throw new FormatException("The reply is too large.");
             }
             catch (RequestException e)

@@ -7,6 +7,9 @@ internal readonly record struct Watch(WatchSubject Subject, WatchMode Mode, stri
 /// <summary>The watches of all connections to this server.</summary>
 internal sealed class Watches
 {
+    // The approximate size of a watch without its path.
+    private const int EntryBytes = 256;
+
     private readonly Dictionary<Watch, HashSet<Connection>> byPath = [];
     private readonly Dictionary<Connection, HashSet<Watch>> byConnection = [];
     private readonly HashSet<Connection> told = [];
@@ -26,6 +29,9 @@ internal sealed class Watches
 
     public void Add(Connection connection, Watch watch)
     {
+        if (Has(connection, watch))
+            return;
+        connection.WatchBytes?.Add(SizeOf(watch));
         byPath.AddItem(watch, connection);
         byConnection.AddItem(connection, watch);
         if (watch.Mode == WatchMode.Recursive)
@@ -41,6 +47,7 @@ internal sealed class Watches
             return false;
         byPath.RemoveItem(watch, connection);
         byConnection.RemoveItem(connection, watch);
+        connection.WatchBytes?.Add(-SizeOf(watch));
         return true;
     }
 
@@ -63,6 +70,8 @@ internal sealed class Watches
         if (change.Type is TreeEventType.Deleted or TreeEventType.ChildrenChanged)
             Tell(WatchSubject.Children, change);
     }
+
+    private static int SizeOf(Watch watch) => EntryBytes + (watch.Path.Length * sizeof(char));
 
     private void Tell(WatchSubject subject, in TreeEvent change)
     {

@@ -29,6 +29,7 @@ internal sealed class ZooKeeperServer
     {
         (this.machine, Ensemble, Options, Address, Troubles, Time) = (machine, ensemble, options, address, troubles, time);
         AtomicBroadcast = machine;
+        Memory = new ClientMemory(options, troubles);
         GroupCommit = new GroupCommit(options.GroupCommitMinWrites, options.GroupCommitMaxDelay, local.Gate, time);
         tracker = new SessionTracker(this, local, ensemble, machine);
         handshake = new Handshake(this, local);
@@ -52,6 +53,8 @@ internal sealed class ZooKeeperServer
     public TimeProvider Time { get; }
 
     public GroupCommit GroupCommit { get; }
+
+    public ClientMemory Memory { get; }
 
     /// <summary>The log, which gives clients' writes to all nodes in one order. Its tasks may complete inside an actor.</summary>
     public IReplicatedMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> AtomicBroadcast { get; init; }
