@@ -48,7 +48,6 @@ public sealed class PaxosSettings
         foreach (var limit in (string[])["max-connections", "max-connections-per-address", "max-handshakes"])
             read.Number($"limits.nodes.{limit}", limit == "max-handshakes" ? 1 : 0, int.MaxValue);
         HttpLimits = new HttpLimits(read.Section("limits.http"));
-        Buffers = new BufferLimits(paxos);
         OperationTimeout = read.Duration("operation-timeout");
         HeartbeatInterval = read.Duration("heartbeat-interval");
         SilentAfter = read.Duration("silent-after");
@@ -68,6 +67,7 @@ public sealed class PaxosSettings
         FailureDetector = new FailureDetectorSettings(read.Section("hearing"));
         NewestLogRules = (ulong)read.Number("log.newest-rules", 0, (int)LogRules.Newest);
         Log = new LogSection(read.Section("log"), read.Section("election"));
+        Buffers = new BufferLimits(paxos);
     }
 
     public static Config Defaults() => ConfigurationFactory.FromResource<PaxosSettings>("Paxos.Actors.reference.conf");
