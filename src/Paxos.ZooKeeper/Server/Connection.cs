@@ -237,8 +237,14 @@ internal sealed class Connection
         closesAfterReplies = true;
         waiting.Clear();
         outgoing.Clear();
-        // Only the link, as in Send.
+        // The rest follows later, because the caller may be going through the watches.
         link.Close();
+        link.Start(() =>
+        {
+            lock (local.Gate)
+                Close();
+            return Task.CompletedTask;
+        });
     }
 
     private void AnswerAtOnce(in ClientRequest request)
