@@ -76,7 +76,7 @@ public sealed class PaxosSetup : Setup
             throw new ArgumentException($"The name '{name}' is reserved. Use another name for the machine.", nameof(name));
         if (Machines.Any(machine => machine.Name == name))
             throw new ArgumentException($"There are two machines with the name '{name}'. Each machine needs its own name.", nameof(name));
-        var machine = new MachineSetup<TCommand, TResult>(name, create, commands ?? Codecs.For<TCommand>(), results ?? Codecs.For<TResult>());
+        var machine = new MachineSetup<TCommand, TResult>(name, create, commands ?? Codecs.For<TCommand>(), Codecs.ForResults(results, name));
         return new PaxosSetup(this) { Machines = Machines.Add(machine) };
     }
 

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 
 namespace Paxos.Actors.Registers;
 
@@ -11,8 +10,24 @@ internal static class Codecs
         var type when type == typeof(string) => new Text(),
         var type when type == typeof(byte[]) => new Array(),
         var type when type == typeof(ReadOnlyMemory<byte>) => new Memory(),
-        _ => (object)new Json<T>(),
+        _ => (object)new JsonCodec<T>(),
     });
+
+    /// <summary>
+    /// Returns the codec for the results and notifications of a state machine. They arise when the command is written already, so their type
+    /// is checked now.
+    /// </summary>
+    /// <exception cref="ArgumentException">JSON would lose a part of such a value.</exception>
+    public static ICodec<T> ForResults<T>(ICodec<T>? results, string machine) => (results ?? For<T>()) switch
+    {
+        JsonCodec<T> { TypeProblem: { } problem } =>
+            throw new ArgumentException(
+                $"The results and notifications of machine '{machine}' would not arrive whole. {problem} If the machine has data already, read "
+                + "docs/upgrade.md first, because all nodes must encode results alike.",
+                nameof(results)),
+        JsonCodec<T> json => json.Unchecked(),
+        var other => other,
+    };
 
     private sealed class Text : ICodec<string>
     {
@@ -45,23 +60,5 @@ internal static class Codecs
         public ReadOnlyMemory<byte> Encode(ReadOnlyMemory<byte> value) => value;
 
         public ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> bytes) => bytes;
-    }
-
-    private sealed class Json<T> : ICodec<T>
-    {
-        public ReadOnlyMemory<byte> Encode(T value) => JsonSerializer.SerializeToUtf8Bytes(value);
-
-        public T Decode(ReadOnlyMemory<byte> bytes)
-        {
-            try
-            {
-                return JsonSerializer.Deserialize<T>(bytes.Span)!;
-            }
-            // JSON cannot create this type, for example an abstract type without declared derived types.
-            catch (Exception e) when (e is JsonException or NotSupportedException)
-            {
-                throw new FormatException($"The bytes are not a {typeof(T).Name} in JSON: {e.Message}", e);
-            }
-        }
     }
 }

@@ -1,0 +1,31 @@
+using System.Runtime.CompilerServices;
+
+namespace Paxos.Actors.Registers.Json;
+
+/// <summary>Tells a developer why JSON loses a member, and what to do.</summary>
+internal static class Remedy
+{
+    public const string OwnCodec = "Change the type, or pass a codec of your own (ICodec, or JsonCodec with other options).";
+
+    private const string OrIgnore = "If the member need not be stored, mark it with [JsonIgnore].";
+
+    public static string Of(StateMember member, string path) => member switch
+    {
+        _ when typeof(ITuple).IsAssignableFrom(member.Owner) =>
+            $"JSON loses {path}, because the items of a tuple are fields. Use a record, or a JsonCodec with IncludeFields.",
+        { IsField: true, IsPublic: true } =>
+            $"JSON loses {path}, because it is a field. Make it a property, or mark it with [JsonInclude] and do not make it readonly. {OrIgnore}",
+        { IsPublic: true } =>
+            $"JSON loses {path}, because it cannot set it. Give it a public init accessor or a constructor parameter of the same name, or mark its "
+            + $"private setter with [JsonInclude]. {OrIgnore}",
+        _ => $"JSON loses {path}, because it is not public. Make it a public property, or mark it with [JsonInclude]. {OrIgnore}",
+    };
+
+    public static string OfSubtype(Type declared, Type derived, string path) =>
+        $"JSON loses that {path} is a {NameOf(derived)}, because it is declared as {NameOf(declared)}. Mark {NameOf(declared)} with "
+        + $"[JsonDerivedType(typeof({NameOf(derived)}), \"{NameOf(derived)}\")].";
+
+    public static string OfChange(string path) => $"JSON changes {path}. {OwnCodec}";
+
+    public static string NameOf(Type type) => type.Name.Split('`')[0];
+}

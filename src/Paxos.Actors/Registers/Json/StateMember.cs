@@ -1,0 +1,65 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Paxos.Actors.Registers.Json;
+
+/// <summary>A field or a property that holds a part of a value, whether JSON writes it or not.</summary>
+/// <param name="IsStored">False: a property with a getter of its own, which may compute its value.</param>
+/// <param name="Json">How JSON treats the member. Null: JSON does not know it.</param>
+internal sealed record StateMember(MemberInfo Member, Type Type, bool IsPublic, bool IsStored, JsonPropertyInfo? Json)
+{
+    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+    private const string BackingField = ">k__BackingField";
+
+    private static readonly ConditionalWeakTable<JsonTypeInfo, StateMember[]> Known = [];
+
+    public string Name => Member.Name;
+
+    public Type Owner => Member.DeclaringType!;
+
+    public bool IsField => Member is FieldInfo;
+
+    /// <summary>True if JSON writes the member, and sets it again.</summary>
+    public bool IsRead => Json is { Get: not null } json
+        && (json.Set is not null || json.AssociatedParameter is not null || json.ObjectCreationHandling == JsonObjectCreationHandling.Populate);
+
+    public object? Read(object owner) => Member is FieldInfo field ? field.GetValue(owner) : ((PropertyInfo)Member).GetValue(owner);
+
+    /// <summary>Leaves out members with [JsonIgnore], and those that a collection of .NET has.</summary>
+    public static StateMember[] Of(JsonTypeInfo info) => Known.GetValue(info, static info => [.. Find(info)]);
+
+    public static bool IsScalar(Type type) => (Nullable.GetUnderlyingType(type) ?? type) is var plain && (plain.IsPrimitive || plain.IsEnum || plain == typeof(string) || plain == typeof(decimal));
+
+    private static IEnumerable<StateMember> Find(JsonTypeInfo info)
+    {
+        var isObject = info.Kind == JsonTypeInfoKind.Object;
+        for (var type = info.Type; type is not null && (isObject || !IsOfLibrary(type)); type = type.BaseType)
+        {
+            foreach (var property in type.GetProperties(Declared).Where(each => each.GetMethod is not null && each.GetIndexParameters().Length == 0))
+            {
+                var isStored = type.GetField($"<{property.Name}{BackingField}", Declared) is not null;
+                var json = JsonOf(property);
+                if (Counts(property, property.PropertyType) && (isStored || json is not null))
+                    yield return new StateMember(property, property.PropertyType, property.GetMethod!.IsPublic, isStored, json);
+            }
+            // Other private fields may be caches. A public property shows whether their values arrive.
+            foreach (var field in type.GetFields(Declared).Where(each => !each.Name.EndsWith(BackingField, StringComparison.Ordinal)))
+            {
+                var isOnlyState = isObject && !IsOfLibrary(type) && (info.Properties.Count == 0 || (field.IsInitOnly && IsScalar(field.FieldType)));
+                if (Counts(field, field.FieldType) && (field.IsPublic || isOnlyState || JsonOf(field) is not null))
+                    yield return new StateMember(field, field.FieldType, field.IsPublic, IsStored: true, JsonOf(field));
+            }
+        }
+
+        JsonPropertyInfo? JsonOf(MemberInfo member) =>
+            isObject ? info.Properties.FirstOrDefault(each => (each.AttributeProvider as MemberInfo)?.Name == member.Name && each.Get is not null) : null;
+    }
+
+    private static bool IsOfLibrary(Type type) => type.IsArray || type.Namespace?.Split('.')[0] is "System" or "Microsoft";
+
+    private static bool Counts(MemberInfo member, Type type) =>
+        member.GetCustomAttribute<JsonIgnoreAttribute>() is not { Condition: JsonIgnoreCondition.Always }
+        && !type.IsByRefLike && !type.IsPointer && !typeof(Delegate).IsAssignableFrom(type);
+}

@@ -1,0 +1,103 @@
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Paxos.Actors.Registers.Json;
+
+/// <summary>Finds a part of a type that JSON would lose, without having a value of it.</summary>
+internal sealed class TypeCheck(JsonSerializerOptions options)
+{
+    private readonly HashSet<Type> seen = [];
+
+    /// <summary>Returns the first loss with its remedy, or null.</summary>
+    public string? Problem(Type type) => Problem(type, Remedy.NameOf(type));
+
+    private string? Problem(Type declared, string path)
+    {
+        var type = Nullable.GetUnderlyingType(declared) ?? declared;
+        if (!seen.Add(type))
+            return null;
+        JsonTypeInfo info;
+        try
+        {
+            info = options.GetTypeInfo(type);
+        }
+        catch (Exception e) when (e is NotSupportedException or InvalidOperationException or ArgumentException)
+        {
+            return $"JSON cannot write {path}: {e.Message} {Remedy.OwnCodec}";
+        }
+        return info.Kind switch
+        {
+            JsonTypeInfoKind.None => null,
+            JsonTypeInfoKind.Object => OfSubtypes(info, path) ?? OfObject(info, path),
+            _ when type.Name.Contains("Stack", StringComparison.Ordinal) => $"JSON reverses {path}, because it is a stack. Use a list.",
+            _ => Problem(info.ElementType!, $"{path}[…]") ?? OfMembers(info, path),
+        };
+    }
+
+    private string? OfSubtypes(JsonTypeInfo info, string path)
+    {
+        var named = info.PolymorphismOptions?.DerivedTypes.Where(each => each.TypeDiscriminator is not null).Select(each => each.DerivedType).ToList() ?? [];
+        if (!info.Type.IsSealed && SubtypesOf(info.Type).FirstOrDefault(derived => !named.Contains(derived)) is { } lost)
+            return Remedy.OfSubtype(info.Type, lost, path);
+        return named.Where(derived => derived != info.Type).Select(derived => Problem(derived, Remedy.NameOf(derived))).FirstOrDefault(problem => problem is not null);
+    }
+
+    private string? OfObject(JsonTypeInfo info, string path)
+    {
+        if (info.Type.IsAbstract && info.PolymorphismOptions is not null)
+            return null;
+        return info is { CreateObject: null, ConstructorAttributeProvider: null }
+            ? $"JSON cannot create {path}. Give {Remedy.NameOf(info.Type)} one public constructor, or mark one with [JsonConstructor]. {Remedy.OwnCodec}"
+            : OfMembers(info, path);
+    }
+
+    private string? OfMembers(JsonTypeInfo info, string path)
+    {
+        foreach (var member in StateMember.Of(info))
+        {
+            var problem = member.IsRead ? (member.Json!.CustomConverter is null ? Problem(member.Type, $"{path}.{member.Name}") : null)
+                : IsLost(member, info) ? Remedy.Of(member, $"{path}.{member.Name}")
+                : null;
+            if (problem is not null)
+                return problem;
+        }
+        return null;
+    }
+
+    // A member without a setter is a constant, or follows from the constructor's arguments, if JSON calls the only constructor. A
+    // collection can change all the same.
+    private static bool IsLost(StateMember member, JsonTypeInfo info)
+    {
+        if (!member.IsStored)
+            return member.Member is PropertyInfo { SetMethod: not null } || ShowsField(member, info);
+        if (!member.IsPublic && member.IsField)
+            return info.Properties.Count == 0;
+        var isFixed = member.Member is PropertyInfo { SetMethod: null } or FieldInfo { IsInitOnly: true };
+        var constructors = info.Type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            .Where(each => each.GetParameters() is not [var only] || only.ParameterType != info.Type);
+        return !isFixed
+            || (typeof(System.Collections.IEnumerable).IsAssignableFrom(member.Type) && member.Type != typeof(string))
+            || constructors.Any(each => !each.Equals(info.ConstructorAttributeProvider) && each.GetParameters().Length > 0);
+    }
+
+    // A getter shows state if the type has nothing else, or if a field has its name. A field that may be null is taken for a cache.
+    private static bool ShowsField(StateMember getter, JsonTypeInfo info) => getter.Owner.GetFields(BindingFlags.Instance | BindingFlags.NonPublic).Any(field =>
+        field.FieldType.IsValueType && Nullable.GetUnderlyingType(field.FieldType) is null && !field.Name.EndsWith("__BackingField", StringComparison.Ordinal)
+        && (!StateMember.Of(info).Any(member => member.IsRead)
+            || (!field.IsInitOnly && field.Name.TrimStart('_').Equals(getter.Name, StringComparison.OrdinalIgnoreCase))));
+
+    private static IEnumerable<Type> SubtypesOf(Type type)
+    {
+        IEnumerable<Type?> all;
+        try
+        {
+            all = type.Assembly.GetTypes();
+        }
+        catch (ReflectionTypeLoadException e)
+        {
+            all = e.Types;
+        }
+        return all.OfType<Type>().Where(each => each != type && !each.IsAbstract && type.IsAssignableFrom(each));
+    }
+}

@@ -1,0 +1,121 @@
+using System.Collections;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Paxos.Actors.Registers.Json;
+
+/// <summary>Compares a value with the copy that JSON has made of it. Types with a converter are trusted, except strings.</summary>
+internal sealed class ValueCheck(JsonSerializerOptions options)
+{
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> WithFields = [];
+
+    // Values may refer to themselves if the options allow it.
+    private readonly HashSet<object> open = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>Returns the first loss with its remedy, or null.</summary>
+    public string? Problem(object? value, object? copy, Type declared) => Compare(value, copy, declared)?.Invoke(Remedy.NameOf(declared));
+
+    // Returns a function of the path, so that a value without a loss builds no text.
+    private Func<string, string>? Compare(object? value, object? copy, Type declared)
+    {
+        if (value is null || copy is null)
+            return value == copy || value is JsonElement ? null : Remedy.OfChange;
+        var type = value.GetType();
+        if (StateMember.IsScalar(type))
+            return value.Equals(copy) || copy is JsonElement ? null : Remedy.OfChange;
+        // JSON writes such a member by its actual type, and the app reads it from a JsonElement.
+        if (declared == typeof(object) && copy is JsonElement)
+            return value is JsonElement ? null : CompareAlone(value, type, isLenient: true);
+        var info = options.GetTypeInfo(Nullable.GetUnderlyingType(declared) ?? declared);
+        if (info.Kind == JsonTypeInfoKind.None || !open.Add(value))
+            return null;
+        var loss = info.Kind != JsonTypeInfoKind.Object ? CompareItems(value, copy, info) ?? CompareMembers(value, copy, info)
+            : type != copy.GetType() ? path => Remedy.OfSubtype(declared, type, path)
+            : CompareMembers(value, copy, options.GetTypeInfo(type));
+        open.Remove(value);
+        return loss;
+    }
+
+    private Func<string, string>? CompareMembers(object value, object copy, JsonTypeInfo info)
+    {
+        foreach (var member in StateMember.Of(info))
+        {
+            var own = member.Read(value);
+            var other = member.Read(copy);
+            if (member.IsRead)
+            {
+                if (member.Json!.CustomConverter is null && Compare(own, other, member.Type) is { } loss)
+                    return path => loss($"{path}.{member.Name}");
+            }
+            // A getter whose value changes by itself, for example with the clock, stores nothing.
+            else if (!AreSame(own, other) && (member.IsStored || AreSame(own, member.Read(value))))
+            {
+                return path => Remedy.Of(member, $"{path}.{member.Name}");
+            }
+        }
+        return null;
+    }
+
+    private Func<string, string>? CompareItems(object value, object copy, JsonTypeInfo info)
+    {
+        if (value is not IEnumerable items || copy is not IEnumerable others)
+            return null;
+        // The order of a set or a dictionary may change. So each item is compared with a copy of its own.
+        if (info.Kind == JsonTypeInfoKind.Dictionary || !IsOrdered(value))
+        {
+            if (items.Cast<object?>().Count() != others.Cast<object?>().Count())
+                return Remedy.OfChange;
+            var values = value is IDictionary dictionary ? dictionary.Values : info.Kind == JsonTypeInfoKind.Dictionary ? Array.Empty<object>() : items;
+            var first = values.Cast<object?>().Select(item => CompareAlone(item, info.ElementType!, isLenient: false)).FirstOrDefault(loss => loss is not null);
+            return first is null ? null : path => first($"{path}[…]");
+        }
+        if (info.ElementType!.IsPrimitive && value is IList)
+            return null;
+        var (index, copies) = (0, others.Cast<object?>().ToList());
+        foreach (var item in items)
+        {
+            if (index == copies.Count)
+                return Remedy.OfChange;
+            if (Compare(item, copies[index], info.ElementType) is { } loss)
+                return path => loss($"{path}[{index}]");
+            index++;
+        }
+        return null;
+    }
+
+    private Func<string, string>? CompareAlone(object? value, Type declared, bool isLenient)
+    {
+        try
+        {
+            return Compare(value, JsonSerializer.Deserialize(JsonSerializer.SerializeToUtf8Bytes(value, declared, options), declared, options), declared);
+        }
+        // The app does not ask JSON to create this type.
+        catch (Exception e) when (isLenient && e is NotSupportedException or InvalidOperationException or JsonException)
+        {
+            return null;
+        }
+    }
+
+    // A stack is read back in reverse. Other sequences may be sets, or may compute their items.
+    private static bool IsOrdered(object items) => items is IList || items.GetType().Name.Contains("Stack", StringComparison.Ordinal);
+
+    // For members that JSON does not set.
+    private bool AreSame(object? value, object? copy)
+    {
+        if (Equals(value, copy))
+            return true;
+        if (value is null || copy is null || value.GetType() != copy.GetType())
+            return false;
+        try
+        {
+            var all = WithFields.GetValue(options, static own => new JsonSerializerOptions(own) { IncludeFields = true });
+            return JsonSerializer.Serialize(value, all) == JsonSerializer.Serialize(copy, all);
+        }
+        // Such an object, like a lock, is no data.
+        catch (Exception e) when (e is NotSupportedException or InvalidOperationException or JsonException)
+        {
+            return true;
+        }
+    }
+}
