@@ -100,6 +100,24 @@ groups:
           summary: "The disk of node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} is almost full"
           description: "There is less than 1 GiB left, or the disk will be full within four hours. A node with a full disk does not vote."
 
+      - alert: PaxosQuotaAlmostReached
+        expr: |
+          max by (paxos_cluster) (
+            sum by (paxos_cluster, paxos_node) (paxos_state_size_bytes) / on (paxos_cluster, paxos_node) paxos_state_quota_bytes
+          ) > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The state of cluster {{ $labels.paxos_cluster }} uses {{ $value | humanizePercentage }} of its quota"
+          description: "At the quota, writes that grow the state fail. Delete data, or give all voters more memory or a higher quota."
+
+      - alert: PaxosIdempotencyKeysForgotten
+        expr: max by (paxos_cluster, paxos_group) (increase(paxos_log_idempotency_evictions_total[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Group {{ $labels.paxos_group }} of cluster {{ $labels.paxos_cluster }} forgets idempotency keys early"
+          description: "A write that a caller repeats may be applied twice. Raise paxos.log.idempotency-max-bytes on all nodes."
+
       - alert: PaxosSnapshotFails
         expr: increase(paxos_snapshot_failures_total[1h]) > 0
         labels: { severity: warning }

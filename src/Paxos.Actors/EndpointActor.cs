@@ -32,14 +32,22 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     private uint latestEpoch;
     private IActorRef formation = ActorRefs.Nobody;
     private IActorRef decisions = ActorRefs.Nobody;
-    private readonly Dictionary<GroupId, OpenLog> open = [];
-    private readonly List<SnapshotFiles> snapshots = [];
+    private readonly HostedLogs hosted = new(node, directory, logs, Context);
+    private IActorRef rosterKeeper = ActorRefs.Nobody;
+    private RosterIs? roster;
+
+    // The logs open when both the genesis and the roster are known.
+    private Formed? waitsForRoster;
+    private Configuration? opened;
     private IActorRef balancer = ActorRefs.Nobody;
+    private int balancers;
     private Connectivity connectivity = Connectivity.Nobody;
     private IActorRef roles = ActorRefs.Nobody;
     private IActorRef detector = ActorRefs.Nobody;
     private IActorRef members = ActorRefs.Nobody;
     private GroupContext? group;
+
+    private IReadOnlyDictionary<GroupId, OpenLog> Open => hosted.Open;
 
     protected override void PreStart()
     {
@@ -51,18 +59,18 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         members = Context.ActorOf(MembersActor.Props(node, logs), "members");
         Context.ActorOf(PeersActor.Props(node), "peers");
         foreach (var log in logs.All)
-            log.Open(Context.ActorOf(LogClientActor.Props(node), $"client-{log.Group}"));
-        formation = Context.ActorOf(
-            BackoffSupervisor.Props(Backoff.OnStop(
-                    FormationActor.Props(node, directory), "formation", node.Settings.BackoffMin, node.Settings.BackoffMax, randomFactor: 0.2, maxNrOfRetries: -1)
-                .WithSupervisorStrategy(new OneForOneStrategy(_ => Directive.Stop))),
-            "forming");
+            log.Open(Context.ActorOf(LogClientActor.Props(node, log.Board), $"client-{log.Group}"));
+        formation = Context.ActorOf(Restarting(FormationActor.Props(node, directory), "formation"), "forming");
+            rosterKeeper = Context.ActorOf(Restarting(RosterActor.Props(node, directory, logs), "roster"), "rostering");
     }
 
-    // Snapshots that are still being written must not reach the disk after the node has stopped.
+    private Props Restarting(Props child, string name) => BackoffSupervisor.Props(
+        Backoff.OnStop(child, name, node.Settings.BackoffMin, node.Settings.BackoffMax, randomFactor: 0.2, maxNrOfRetries: -1)
+            .WithSupervisorStrategy(new OneForOneStrategy(_ => Directive.Stop)));
+
     protected override void PostStop()
     {
-        snapshots.ForEach(files => files.Dispose());
+        hosted.Dispose();
         foreach (var log in logs.All)
             log.Dispose();
     }
@@ -99,8 +107,18 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case CollectNames:
                 roles.Tell(message);
                 break;
+            case Formed { Genesis: not null } formed when roster is null:
+                waitsForRoster = formed;
+                break;
             case Formed formed:
                 OnFormed(formed);
+                break;
+            case RosterIs now:
+                OnRoster(now);
+                break;
+            case Terminated ended:
+                hosted.OnStopped(ended.ActorRef);
+                FollowRoster();
                 break;
             case HeartbeatRound or ProcessEnded:
                 detector.Tell(message);
@@ -108,7 +126,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case ConnectivityChanged changed:
                 connectivity = changed.View;
                 node.Board.Hearing = changed.View;
-                foreach (var log in open.Values)
+                foreach (var log in Open.Values)
                     log.Supervisor.Tell(changed);
                 balancer.Tell(changed);
                 Context.Child(LeaderHandoverActor.Name).Tell(changed);
@@ -117,7 +135,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
                 Context.Stop(balancer);
                 balancer = ActorRefs.Nobody;
                 Context.ActorOf(
-                    LeaderHandoverActor.Props(node.Self.Id, open.ToImmutableDictionary(), connectivity, ending.Done), LeaderHandoverActor.Name);
+                    LeaderHandoverActor.Props(node.Self.Id, Open.ToImmutableDictionary(), connectivity, ending.Done), LeaderHandoverActor.Name);
                 break;
             case ConfigurationInForce next:
                 roles.Tell(next);
@@ -166,13 +184,13 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     // The epochs may differ, because each proposer of a log knows the configuration whose votes it counts.
     private string? ProblemOfLog(NodeEnvelope envelope)
     {
-        if (!open.TryGetValue(envelope.Group, out var log))
-            return $"they are for group '{envelope.Group}', which this node does not host";
+        if (!Open.TryGetValue(envelope.Group, out var log))
+            return directory.Protocols.ContainsKey(envelope.Group.ToString()) ? null : $"they are for group '{envelope.Group}', which this node does not host";
         var named = log.Log.Group;
         return named.Names(envelope.From.Id) && !named.Knows(envelope.From) ? "the configuration names another incarnation of that node" : null;
     }
 
-    private bool IsAdmitted(Member peer) => open.Count > 0 && (peer == node.Self || membership?.Admitted.Contains(peer) == true);
+    private bool IsAdmitted(Member peer) => Open.Count > 0 && (peer == node.Self || membership?.Admitted.Contains(peer) == true);
 
     // A former member may hold decisions that the new voters must take over.
     private bool IsHeard(NodeEnvelope envelope) =>
@@ -200,7 +218,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         else if (envelope.Message is Ping or Pong)
             detector.Tell(delivery);
         else if (IsOfLog(envelope.Message))
-            open[envelope.Group].Supervisor.Tell(delivery);
+            Open.GetValueOrDefault(envelope.Group)?.Supervisor.Tell(delivery);
         else
             roles.Tell(delivery);
     }
@@ -211,7 +229,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         {
             StopTakingPart(NodeState.Refused, formed.Reason!);
         }
-        else if (formed.Genesis is { } genesis && open.Count == 0 && node.Board.State is not (NodeState.Refused or NodeState.Failed))
+        else if (formed.Genesis is { } genesis && Open.Count == 0 && node.Board.State is not (NodeState.Refused or NodeState.Failed))
         {
             group = new GroupContext(node, GroupId.Default, genesis);
             roles = Context.ActorOf(RoleSupervisor.Props(group), "roles");
@@ -223,7 +241,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             if (voters % 2 == 0)
                 log.Warning("There are {0} voters. If the network splits them into halves, both halves stop. Use an odd number of voters.", voters);
         }
-        else if (open.Count == 0)
+        else if (Open.Count == 0)
         {
             node.Board.Set(formed.State, formed.Reason);
         }
@@ -237,8 +255,9 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     private void OnMembership(Membership now)
     {
         membership = now;
+        hosted.Current = now.Current;
         detector.Tell(now);
-        foreach (var log in open.Values)
+        foreach (var log in Open.Values)
             log.Log.Group.Hear(now.Current);
         // If a change removes this node, the log of its membership group may never contain the change.
         if (configurations?.Learn(now.Newest) == true)
@@ -260,13 +279,14 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         if (applied.Configuration.Epoch > latestEpoch)
             log.Info("The members are {0}, since slot {1}.", applied.Configuration, applied.Slot);
         latestEpoch = Math.Max(latestEpoch, applied.Configuration.Epoch);
+        AskForRoster();
         if (isNew)
             Follow();
     }
 
     private void Follow()
     {
-        foreach (var (group, (_, supervisor)) in open)
+        foreach (var (group, (_, supervisor)) in Open)
         {
             if (group != logs.Membership.Group)
                 supervisor.Tell(new Follow(configurations!.ToFollow));
@@ -275,31 +295,66 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
 
     private void OpenLogs(Configuration genesis)
     {
-        SnapshotFiles.Prepare(directory.SnapshotDirectory);
+        opened = genesis;
         configurations = new GroupConfigurations(genesis, logs.All.Select(log => log.Group));
-        var known = membership!;
-        var voter = genesis.IndexOfVoter(node.Self.Id);
-        foreach (var (index, log) in logs.All.Index())
+        configurations.Learn(membership!.Newest);
+        StartLogs();
+        var (first, supervisor) = Open[logs.Membership.Group];
+        members.Tell(new LogOpened(first, supervisor));
+        detector = Context.ActorOf(FailureDetectorActor.Props(node, membership, logs.Membership.Group, logs.All.Count), "hearing");
+    }
+
+    private void OnRoster(RosterIs now)
+    {
+        roster = now;
+        if (waitsForRoster is { } formed)
         {
-            var files = new SnapshotFiles(directory.SnapshotDirectory, node.Settings.Cluster, log.Group, node.Self.Id, node.Time);
-            snapshots.Add(files);
-            var context = new LogContext(new GroupContext(node, log.Group, genesis), genesis, log, files, isPreferred: index % genesis.Voters.Length == voter);
-            context.Group.Hear(known.Current);
-            log.Board.Adopt(new InForce(genesis, 0));
-            var client = log.Client.Result;
-            var supervisor = Context.ActorOf(LogSupervisor.Props(context, client), $"log-{log.Group}");
-            var opened = new LogOpened(context, supervisor);
-            client.Tell(opened);
-            if (log == logs.Membership)
-                members.Tell(opened);
-            open.Add(log.Group, new OpenLog(context, supervisor));
+            waitsForRoster = null;
+            OnFormed(formed);
         }
-        if (configurations.Learn(known.Newest))
-            Follow();
-        detector = Context.ActorOf(FailureDetectorActor.Props(node, known, logs.Membership.Group, open.Count), "hearing");
-        var balanced = logs.All.Where(log => !log.IsOptional).Select(log => open[log.Group]).ToList();
-        if (balanced.Count > 1 && node.Settings.Log.SpreadLeaders)
-            balancer = Context.ActorOf(LeaderBalancerActor.Props(node, balanced), "balancer");
+        FollowRoster();
+        AskForRoster();
+    }
+
+    private void AskForRoster()
+    {
+        if (latestEpoch > Configuration.FirstEpoch && Open.TryGetValue(logs.Membership.Group, out var log))
+            rosterKeeper.Tell(new RosterNeeded(log));
+    }
+
+    private void FollowRoster()
+    {
+        if (Open.Count == 0)
+            return;
+        StartLogs();
+        if (roster!.HeldBack.Count > 0 && !hosted.IsClosing)
+            rosterKeeper.Tell(new GroupsClosed());
+    }
+
+    private void StartLogs()
+    {
+        var before = Open.Count;
+        var started = hosted.Follow(roster!.Roster, roster.HeldBack, opened!);
+        foreach (var (context, supervisor) in started)
+        {
+            if (configurations!.Move(context.Group.Group, context.First))
+                formation.Tell(new GroupsMoved(configurations.InForce));
+            if (context.Group.Group != logs.Membership.Group)
+                supervisor.Tell(new Follow(configurations.ToFollow));
+            if (before > 0)
+                supervisor.Tell(new ConnectivityChanged(connectivity));
+        }
+        if (started.Count > 0 || Open.Count != before)
+            Balance();
+    }
+
+    private void Balance()
+    {
+        Context.Stop(balancer);
+        var balanced = logs.Open.Where(log => !log.IsOptional).Select(log => Open[log.Group]).ToList();
+        var isWanted = balanced.Count > 1 && node.Settings.Log.SpreadLeaders && Context.Child(LeaderHandoverActor.Name).IsNobody();
+        balancer = isWanted ? Context.ActorOf(LeaderBalancerActor.Props(node, balanced), $"balancer-{++balancers}") : ActorRefs.Nobody;
+        balancer.Tell(new ConnectivityChanged(connectivity));
     }
 
     // This is final, because a node that voted without its full memory could break its promises.
@@ -312,9 +367,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         Context.Stop(roles);
         Context.Stop(detector);
         Context.Stop(balancer);
-        foreach (var log in open.Values)
-            Context.Stop(log.Supervisor);
-        open.Clear();
+        Context.Stop(rosterKeeper);
+        hosted.StopAll();
         // A refused node still sends heartbeats, because the other nodes may need its genesis. The journal of a failed node may be damaged.
         if (state == NodeState.Failed)
             Context.Stop(formation);

@@ -4,6 +4,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Actors;
 
@@ -29,7 +30,9 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
     {
         this.node = node;
         this.group = group;
-        detector = new FailureDetector(node.Self.Id, (ulong)Random.Shared.NextInt64(1, long.MaxValue), node.Settings.FailureDetector.PatienceOf(groups), node.Settings.NewestLogRules);
+        // A restored or recovered cluster uses these rules from its first entry on, whatever the settings say.
+        var rules = Math.Max(node.Settings.NewestLogRules, membership.Current.Succession.IsNone ? 0 : LogRules.ClustersHaveSuccessors);
+        detector = new FailureDetector(node.Self.Id, (ulong)Random.Shared.NextInt64(1, long.MaxValue), node.Settings.FailureDetector.PatienceOf(groups), rules);
         Follow(membership);
     }
 

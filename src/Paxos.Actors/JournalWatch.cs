@@ -16,6 +16,7 @@ internal sealed class JournalWatch(NodeContext node, PostgresSchema schema) : Un
 
     private readonly ILoggingAdapter log = Context.GetLogger();
     private bool isDown;
+    private bool isCommitOff;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -36,12 +37,24 @@ internal sealed class JournalWatch(NodeContext node, PostgresSchema schema) : Un
                 else if (problem is null && isDown)
                     log.Info("The journal {0} answers again.", schema.Name);
                 isDown = problem is not null;
+                LogCommitSetting();
                 CheckLater();
                 break;
             case Damaged:
                 Context.Parent.Tell(message);
                 break;
         }
+    }
+
+    private void LogCommitSetting()
+    {
+        if (isCommitOff == schema.SynchronousCommit is "off")
+            return;
+        isCommitOff = !isCommitOff;
+        if (isCommitOff)
+            log.Warning("The server of the journal {0} has the setting synchronous_commit = off. This node keeps it on for its own writes.", schema.Name);
+        else
+            log.Info("The server of the journal {0} has the setting synchronous_commit = {1}.", schema.Name, schema.SynchronousCommit);
     }
 
     private void CheckLater() => Timers.StartSingleTimer(Check.Instance, Check.Instance, Interval);

@@ -2,12 +2,17 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
+using Paxos.Actors.Members;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 
 namespace Paxos.Actors;
+
+/// <param name="Node">The first node.</param>
+/// <param name="Old">The last configuration of the old cluster. Null: its members never changed.</param>
+internal sealed record ClusterStart(string Cluster, NodeId Node, string Protocol, int RegisterGroups, Succession Succession, Configuration? Old);
 
 /// <summary>Makes the data directory of a new cluster's first node, with the data of an old cluster.</summary>
 internal static class NewCluster
@@ -34,18 +39,21 @@ internal static class NewCluster
         // A process that was killed has left it behind.
         if (Directory.Exists(unfinished))
             Directory.Delete(unfinished, recursive: true);
+        var made = unfinished;
         try
         {
+            new DurableFile().CreateDirectory(unfinished);
             await fill(unfinished).ConfigureAwait(false);
             if (Directory.Exists(target))
                 Directory.Delete(target);
             Directory.Move(unfinished, target);
+            made = target;
             new DurableFile().SyncDirectory(Path.GetDirectoryName(target)!);
         }
         catch
         {
-            if (Directory.Exists(unfinished))
-                Directory.Delete(unfinished, recursive: true);
+            if (Directory.Exists(made))
+                Directory.Delete(made, recursive: true);
             throw;
         }
     }
@@ -54,15 +62,9 @@ internal static class NewCluster
     /// Runs the node alone, so that it forms the new cluster and decides everything again. It hosts only the registers. The other groups
     /// begin when the node starts with its own settings.
     /// </summary>
-    public static async Task FormAsync(
-        string directory,
-        string cluster,
-        NodeId node,
-        string protocol,
-        int registerGroups,
-        IEnumerable<(string Name, string Value)> decisions,
-        CancellationToken ct)
+    public static async Task FormAsync(string directory, ClusterStart start, IEnumerable<(string Name, string Value)> decisions, CancellationToken ct)
     {
+        var (cluster, node, protocol, registerGroups, succession, old) = start;
         var settings = ConfigurationFactory.ParseString(string.Create(CultureInfo.InvariantCulture, $$"""
             akka { loglevel = WARNING, stdout-loglevel = WARNING }
             paxos {
@@ -76,18 +78,22 @@ internal static class NewCluster
             """));
         settings = ConfigurationFactory.ParseString(
             $"""
-            paxos.cluster = {Quoted(cluster)}
-            paxos.node = {Quoted(node.ToString())}
-            paxos.members.{Quoted(node.ToString())}.address = "127.0.0.1:1"
-            paxos.data-dir = {Quoted(directory)}
-            paxos.protocol = {Quoted(protocol)}
+            paxos.cluster = {JournalSetup.Quoted(cluster)}
+            paxos.node = {JournalSetup.Quoted(node.ToString())}
+            paxos.members.{JournalSetup.Quoted(node.ToString())}.address = "127.0.0.1:1"
+            paxos.data-dir = {JournalSetup.Quoted(directory)}
+            paxos.protocol = {JournalSetup.Quoted(protocol)}
             """).WithFallback(settings);
-        var setup = PaxosSetup.Empty.WithTransport(new Loopback());
+        var setup = new PaxosSetup(new Loopback()) { Succession = succession };
         var system = ActorSystem.Create("paxos-restore", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(settings), setup));
         try
         {
             var paxos = PaxosExtension.For(system);
             await paxos.ReadyAsync(ct).ConfigureAwait(false);
+            // After a read, the node has applied a recovered log, which has the new epoch already.
+            await paxos.Registers.RangeAsync("", limit: 1, ct: ct).ConfigureAwait(false);
+            if (paxos.Status.Groups[0].Epoch == Configuration.FirstEpoch)
+                await ((MemberCalls)paxos.Members).ChangeAsync(new MemberChange.Succeed(node, old), ct).ConfigureAwait(false);
             foreach (var chunk in decisions.Chunk(DecisionsAtOnce))
             {
                 await Task.WhenAll(chunk.Select(decision => paxos.DecideAsync(decision.Name, decision.Value, ct))).ConfigureAwait(false);
@@ -98,9 +104,6 @@ internal static class NewCluster
             await system.Terminate().ConfigureAwait(false);
         }
     }
-
-    private static string Quoted(string text) =>
-        $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 
     /// <summary>For a node that is the only member.</summary>
     private sealed class Loopback : ITransport

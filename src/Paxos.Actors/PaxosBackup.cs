@@ -1,18 +1,13 @@
 using Paxos.Actors.Backups;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Actors;
 
 /// <summary>Checks the backups that <see cref="PaxosExtension.BackupAsync"/> has written, and starts new clusters from them.</summary>
 public static class PaxosBackup
 {
-    /// <summary>
-    /// The new cluster leaves out this many versions, because the old one may have used them after the backup. At 50,000 writes per second,
-    /// they last for 250 days.
-    /// </summary>
-    internal const ulong SkippedVersions = 1UL << 40;
-
     /// <summary>Reads the whole backup.</summary>
     /// <exception cref="InvalidDataException">The file is damaged, incomplete, or of a newer version.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
@@ -22,7 +17,7 @@ public static class PaxosBackup
         {
             using var backup = BackupFile.Open(file);
             backup.Check();
-            return Summary(backup.Contents);
+            return Summary(backup);
         }
         catch (InvalidDataException e)
         {
@@ -39,21 +34,29 @@ public static class PaxosBackup
     /// <param name="protocol">paxos or raft. Null: the protocol of the old cluster.</param>
     /// <exception cref="InvalidDataException">The backup is damaged, incomplete, or of a newer version.</exception>
     /// <exception cref="IOException">A file cannot be read or written, or the directory is not empty.</exception>
+    public static Task<BackupSummary> RestoreAsync(
+        string file, string directory, NodeId node, string? cluster = null, string? protocol = null, CancellationToken ct = default) =>
+        RestoreAsync(file, directory, new RestoreOptions(), node, cluster, protocol, ct);
+
+    /// <inheritdoc cref="RestoreAsync(string, string, NodeId, string, string, CancellationToken)"/>
+    /// <exception cref="ArgumentOutOfRangeException">An option is out of range.</exception>
     public static async Task<BackupSummary> RestoreAsync(
-        string file, string directory, NodeId node, string? cluster = null, string? protocol = null, CancellationToken ct = default)
+        string file, string directory, RestoreOptions options, NodeId node, string? cluster = null, string? protocol = null, CancellationToken ct = default)
     {
         NewCluster.Require(directory);
         var summary = Check(file);
         using var backup = BackupFile.Open(file);
         var contents = backup.Contents;
         var name = cluster ?? contents.Cluster;
+        var old = StateOf(backup, file);
+        var start = new ClusterStart(
+            name, node, protocol ?? contents.Protocol, contents.RegisterGroups, options.After(old.Succession), old.Configurations.LastOrDefault()?.Configuration);
         await NewCluster.MakeAsync(
             directory,
             async unfinished =>
             {
                 await Task.Run(() => WriteGroups(backup, unfinished, name, ct), ct).ConfigureAwait(false);
-                await NewCluster.FormAsync(
-                    unfinished, name, node, protocol ?? contents.Protocol, contents.RegisterGroups, backup.ReadDecisions(), ct).ConfigureAwait(false);
+                await NewCluster.FormAsync(unfinished, start, backup.ReadDecisions(), ct).ConfigureAwait(false);
             }).ConfigureAwait(false);
         return summary;
     }
@@ -61,17 +64,31 @@ public static class PaxosBackup
     private static void WriteGroups(BackupFile backup, string directory, string cluster, CancellationToken ct)
     {
         var snapshots = Path.Combine(directory, DataDirectory.Snapshots);
-        Directory.CreateDirectory(snapshots);
+        new DurableFile().CreateDirectory(snapshots);
         foreach (var group in backup.Contents.Groups)
         {
             ct.ThrowIfCancellationRequested();
             using var snapshot = backup.OpenGroup(group);
             using var files = new SnapshotFiles(snapshots, cluster, new GroupId(group), SnapshotFiles.FromBackup, TimeProvider.System);
-            files.Write(snapshot.Header.Slot, new RenewedSnapshot(snapshot, SnapshotFiles.BallotOfBackup, SkippedVersions));
+            files.Write(snapshot.Header.Slot, new RenewedSnapshot(snapshot, SnapshotFiles.BallotOfBackup));
         }
     }
 
-    private static BackupSummary Summary(BackupContents contents) => new(contents.Cluster, contents.Groups.Count, contents.Decisions);
+    private static ReplicaState StateOf(BackupFile backup, string file)
+    {
+        try
+        {
+            using var snapshot = backup.OpenGroup(GroupId.Default.ToString());
+            return ReplicaSnapshot.ReadState(snapshot);
+        }
+        catch (InvalidDataException e)
+        {
+            throw Unusable(file, e);
+        }
+    }
+
+    private static BackupSummary Summary(BackupFile backup) =>
+        new(backup.Contents.Cluster, backup.Contents.Groups.Count, backup.Contents.Decisions) { OmittedGroups = new([.. backup.Omitted]) };
 
     private static InvalidDataException Unusable(string file, InvalidDataException e) =>
         new($"The backup {file} cannot be used: {e.Message.TrimEnd('.')}. Nothing was changed.", e);
@@ -80,4 +97,8 @@ public static class PaxosBackup
 /// <param name="Cluster">The name of the cluster that was copied.</param>
 /// <param name="Groups">The number of replicated logs, with one for the registers and one for each state machine.</param>
 /// <param name="Decisions">The number of decisions.</param>
-public sealed record BackupSummary(string Cluster, int Groups, int Decisions);
+public sealed record BackupSummary(string Cluster, int Groups, int Decisions)
+{
+    /// <summary>The groups of the cluster that are missing, because the node that made the backup did not host them.</summary>
+    public EquatableArray<string> OmittedGroups { get; init; }
+}

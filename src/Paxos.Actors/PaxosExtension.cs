@@ -41,6 +41,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     internal const string EndpointName = AkkaTransport.EndpointName;
 
     private readonly NodeContext node;
+    private readonly DataDirectory directory;
     private readonly PaxosSetup setup;
     private readonly Dictionary<string, HostedMachine> machines;
     private readonly IMachineCalls? leases;
@@ -56,7 +57,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         if (setup.Transport is null)
             AkkaTransport.Check(system, Settings);
-        var directory = DataDirectory.Open(
+        directory = DataDirectory.Open(
             Settings.DataDirectory,
             Settings.Cluster,
             Settings.Node,
@@ -81,7 +82,10 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 board,
                 meter,
                 setup.Random ?? Random.Shared,
-                setup.Clock ?? TimeProvider.System);
+                setup.Clock ?? TimeProvider.System)
+            {
+                Succession = setup.Succession,
+            };
         }
         catch
         {
@@ -97,7 +101,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason
                     ? "Akka.Cluster has removed this node, and its actor system has ended. Start a new one."
                     : "Its actor system has ended. Start a new one.");
-            node.Journal.Schema?.Dispose();
+            node.Journal.Dispose();
             directory.Dispose();
         });
         var registers = RegisterGroups.Create(Settings.RegisterGroups);
@@ -238,10 +242,20 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// <exception cref="NotAppliedException">The node cannot reach a quorum.</exception>
     public async Task BackupAsync(Stream destination, CancellationToken ct = default)
     {
+        var members = node.Board.Logs.Membership.Board.InForce?.Configuration;
+        var elsewhere = node.Board.GroupsOfPeers.Where(peer => members?.Names(peer.Key) == true).SelectMany(peer => peer.Value);
+        List<LogGroup> open = [.. node.Board.Logs.Open];
+        List<string> omitted = [.. elsewhere.Union(directory.KnownGroups()).Except(open.Select(log => log.Group.ToString())).Order(StringComparer.Ordinal)];
+        await new BackupWriter(Settings, open, omitted).WriteAsync(CollectNamesAsync, ReadDecisionAsync, destination, ct).ConfigureAwait(false);
+        if (omitted.Count > 0)
+            Logger.Warning("The backup lacks these groups, because this node does not host them, or they have not begun: {0}.", string.Join(", ", omitted));
+    }
+
+    private Task<IReadOnlyCollection<string>> CollectNamesAsync(CancellationToken ct)
+    {
         var names = new TaskCompletionSource<IReadOnlyCollection<string>>(TaskCreationOptions.RunContinuationsAsynchronously);
         Decisions.Tell(new CollectNames(names));
-        await new BackupWriter(Settings, node.Board.Logs)
-            .WriteAsync(await names.Task.WaitAsync(ct).ConfigureAwait(false), ReadDecisionAsync, destination, ct).ConfigureAwait(false);
+        return names.Task.WaitAsync(ct);
     }
 
     /// <summary>Completes when all listeners have started, and throws the exception of one that cannot start.</summary>
@@ -336,6 +350,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     {
         if (request.Problem is { } problem)
             throw new ArgumentException(problem);
+        ct.ThrowIfCancellationRequested();
         try
         {
             // This timeout matters only if the actor system stops.

@@ -5,6 +5,7 @@ using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Users;
+using Paxos.Protocol;
 
 namespace Paxos.Actors;
 
@@ -33,6 +34,7 @@ public sealed class PaxosSetup : Setup
         Machines = other.Machines;
         Listeners = other.Listeners;
         Users = other.Users;
+        Succession = other.Succession;
     }
 
     public ITransport? Transport { get; private init; }
@@ -48,6 +50,9 @@ public sealed class PaxosSetup : Setup
 
     /// <summary>Null: all apps that are not members may do everything.</summary>
     internal UserDirectory? Users { get; private init; }
+
+    /// <inheritdoc cref="Roles.NodeContext.Succession"/>
+    internal Succession Succession { get; init; }
 
     public PaxosSetup WithTransport(ITransport transport) => new(this) { Transport = transport };
 
@@ -67,7 +72,7 @@ public sealed class PaxosSetup : Setup
     /// <param name="create">Creates a machine in its initial state, at the start and before a snapshot is restored.</param>
     /// <param name="commands">Null: UTF-8 for strings, bytes as they are, and JSON for all other types.</param>
     /// <param name="results">Like <paramref name="commands"/>.</param>
-    /// <exception cref="ArgumentException">The name is invalid or in use.</exception>
+    /// <exception cref="ArgumentException">The name is invalid or in use, or JSON would lose a part of a result.</exception>
     public PaxosSetup WithMachine<TCommand, TResult>(
         string name, Func<StateMachine<TCommand, TResult>> create, ICodec<TCommand>? commands = null, ICodec<TResult>? results = null)
     {

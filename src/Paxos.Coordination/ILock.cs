@@ -14,7 +14,7 @@ public interface ILock
     Task<IHeldLock> AcquireAsync(CancellationToken ct = default);
 
     /// <summary>Takes the lock if it is free now.</summary>
-    /// <returns>Null: it is not free.</returns>
+    /// <returns>Null: it is not free, or the cluster answered so late that another process may hold it by now.</returns>
     /// <exception cref="OperationCanceledException">The wait for the answer was cancelled. The lock is not held.</exception>
     Task<IHeldLock?> TryAcquireAsync(CancellationToken ct = default);
 }

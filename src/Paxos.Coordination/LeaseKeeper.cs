@@ -42,14 +42,14 @@ internal sealed class LeaseKeeper
     /// </summary>
     /// <param name="owner">The lease belongs to this name. If the same owner asks again, it takes over its own earlier lease.</param>
     /// <param name="waits">True: if the lease is taken, the result is a place in the queue. Await <see cref="KeptLease.Won"/>.</param>
-    /// <param name="withdraws">
-    /// True: if the caller stops waiting for the answer, the request is withdrawn in the background. The owner's name must then be unique to
-    /// this call, because the withdrawal could otherwise end that owner's next lease.
+    /// <param name="onWithdrawal">
+    /// If the caller stops waiting for the answer, the request is withdrawn in the background, and this action gets that task. The same owner
+    /// must await it before it asks again, because the withdrawal could otherwise end its next lease.
     /// </param>
     /// <returns>Null: another owner holds the lease.</returns>
     /// <exception cref="OperationCanceledException">There was no answer. The message has the last error.</exception>
     public async Task<KeptLease?> AcquireAsync(
-        string name, string owner, LeaseTimes times, bool waits, string note, bool withdraws, CancellationToken ct)
+        string name, string owner, LeaseTimes times, bool waits, string note, Action<Task>? onWithdrawal, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
         var attempt = Incarnations.Draw().Number;
@@ -65,9 +65,10 @@ internal sealed class LeaseKeeper
             answer = LeaseAnswer.Decode(await CallAsync(command, LeaseMachine.TopicOf(attempt), ct).ConfigureAwait(false));
             outcome = answer.Ticket == 0 ? "refused" : answer.Token == 0 ? "queued" : "acquired";
         }
-        catch (OperationCanceledException) when (withdraws)
+        catch (OperationCanceledException)
         {
-            _ = WithdrawAsync(command, times.Timeout);
+            var withdrawal = WithdrawAsync(command, times.Timeout);
+            onWithdrawal?.Invoke(withdrawal);
             throw;
         }
         finally
@@ -111,6 +112,32 @@ internal sealed class LeaseKeeper
         await CallAsync(new LeaseCommand.Release(lease.Ticket), null, ct).ConfigureAwait(false);
     }
 
+    /// <summary>Ends the lease, and releases it until the cluster answers or ends it by its timeout. The task never fails.</summary>
+    public async Task GiveUpAsync(KeptLease lease)
+    {
+        using var limit = new CancellationTokenSource(lease.Times.Timeout, clock.Time);
+        try
+        {
+            await ReleaseAsync(lease, limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is PaxosException or OperationCanceledException)
+        {
+            // The cluster ends the lease after its timeout.
+        }
+    }
+
+    /// <summary>
+    /// The time of a lease counts from the first request. If the answer came late, a renewal gives the owner its whole time.
+    /// </summary>
+    /// <returns>False: the lease has ended, or nearly.</returns>
+    /// <exception cref="OperationCanceledException">There was no answer.</exception>
+    public async Task<bool> EnsureTimeAsync(KeptLease lease, CancellationToken ct)
+    {
+        if (lease.Remaining < lease.Times.Interval)
+            await RenewAsync(lease, ct).ConfigureAwait(false);
+        return lease.IsValid && lease.Remaining >= lease.Times.Interval;
+    }
+
     /// <summary>Releases the lease if it belongs to this owner, for example to an earlier process of it.</summary>
     /// <inheritdoc cref="ReleaseAsync(KeptLease, CancellationToken)"/>
     public async Task ReleaseAsync(string name, string owner, CancellationToken ct)
@@ -121,24 +148,24 @@ internal sealed class LeaseKeeper
 
     /// <exception cref="OperationCanceledException">There was no answer.</exception>
     public async Task<LeaseState> GetAsync(string name, CancellationToken ct) =>
-        LeaseState.Decode(await RetryAsync(() => calls.QueryAsync(LeaseMachine.Question(name), isLocal: false, ct), ct).ConfigureAwait(false));
+        LeaseState.Decode(await QueryAsync(name, ct).ConfigureAwait(false));
 
     /// <summary>Returns the current state of the lease, and then each change.</summary>
     public async IAsyncEnumerable<LeaseState> WatchAsync(string name, [EnumeratorCancellation] CancellationToken ct)
     {
-        LeaseState? last = null;
+        // A query may be newer than the notifications that follow it. Each token is the index of its grant.
+        var (revision, lastToken) = (0UL, (ulong?)null);
         await foreach (var @event in calls.WatchAsync(LeaseMachine.TopicOf(name), isPrefix: false, after: null, ct).ConfigureAwait(false))
         {
-            var state = @event.Kind switch
-            {
-                TopicEventKind.Notification => LeaseState.Decode(@event.Notification),
-                TopicEventKind.Reset => await GetAsync(name, ct).ConfigureAwait(false),
-                _ => last,
-            };
-            // After a reset, the watch may repeat a change that the query has already shown.
-            if (state is null || (last is not null && (state.Token == last.Token || (state.Token != 0 && state.Token < last.Token))))
+            if (@event.Kind == TopicEventKind.Progress || (@event.Kind == TopicEventKind.Notification && @event.Index <= revision))
                 continue;
-            yield return last = state;
+            var answer = @event.Kind == TopicEventKind.Reset ? await QueryAsync(name, ct).ConfigureAwait(false) : @event.Notification;
+            var state = LeaseState.Decode(answer);
+            revision = Math.Max(Math.Max(@event.Index, state.Token), LeaseState.RevisionOf(answer));
+            if (state.Token == lastToken)
+                continue;
+            lastToken = state.Token;
+            yield return state;
         }
     }
 
@@ -163,6 +190,9 @@ internal sealed class LeaseKeeper
         }
     }
 
+    private Task<Value> QueryAsync(string name, CancellationToken ct) =>
+        RetryAsync(() => calls.QueryAsync(LeaseMachine.Question(name), isLocal: false, ct), ct);
+
     private Task<Value> CallAsync(LeaseCommand command, string? key, CancellationToken ct)
     {
         var encoded = command.Encode();
@@ -178,7 +208,7 @@ internal sealed class LeaseKeeper
             {
                 return await call().WaitAsync(ct).ConfigureAwait(false);
             }
-            catch (PaxosException e) when (e is NotAppliedException { Reason: not (NotAppliedReason.NotMember or NotAppliedReason.Forbidden) } or OutcomeUnknownException or SessionExpiredException)
+            catch (PaxosException e) when (MayPass(e) && !calls.Sessions.Stopped.IsCancellationRequested)
             {
                 failure = e;
             }
@@ -189,6 +219,11 @@ internal sealed class LeaseKeeper
             await Task.Delay(RetryAfter, clock.Time, CancellationToken.None).ConfigureAwait(false);
         }
     }
+
+    private static bool MayPass(PaxosException failure) => failure
+        is NotAppliedException { Reason: not (NotAppliedReason.NotMember or NotAppliedReason.Forbidden or NotAppliedReason.QuotaExceeded) }
+        or OutcomeUnknownException
+        or SessionExpiredException;
 
     // One loop renews all leases of the process. It ends when there are none.
     private async Task RenewAlwaysAsync()

@@ -24,7 +24,7 @@ public static class PaxosCoordination
     {
         while (true)
         {
-            var lease = (await keeper.AcquireAsync(name, NewOwner(), times, waits: true, note, withdraws: true, ct).ConfigureAwait(false))!;
+            var lease = (await keeper.AcquireAsync(name, NewOwner(), times, waits: true, note, onWithdrawal: null, ct).ConfigureAwait(false))!;
             try
             {
                 await lease.Won.WaitAsync(ct).ConfigureAwait(false);
@@ -37,6 +37,7 @@ public static class PaxosCoordination
             // If this process was cut off for too long, its place in the queue is lost, and it asks again.
             if (lease.IsValid)
                 return new HeldLock(keeper, lease);
+            _ = keeper.GiveUpAsync(lease);
         }
     }
 
@@ -50,8 +51,26 @@ public static class PaxosCoordination
 
         public async Task<IHeldLock?> TryAcquireAsync(CancellationToken ct)
         {
-            var won = await keeper.AcquireAsync(lease, NewOwner(), times, waits: false, "", withdraws: true, ct).ConfigureAwait(false);
-            return won is null ? null : new HeldLock(keeper, won);
+            if (await keeper.AcquireAsync(lease, NewOwner(), times, waits: false, "", onWithdrawal: null, ct).ConfigureAwait(false) is not { } won)
+                return null;
+            // After a late answer, another process may hold the lock by now. Only a renewal can tell.
+            using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
+            patience.CancelAfter(times.Timeout);
+            var isHeld = false;
+            try
+            {
+                isHeld = await keeper.EnsureTimeAsync(won, patience.Token).ConfigureAwait(false);
+                return isHeld ? new HeldLock(keeper, won) : null;
+            }
+            catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+            {
+                return null;
+            }
+            finally
+            {
+                if (!isHeld)
+                    _ = keeper.GiveUpAsync(won);
+            }
         }
     }
 
@@ -78,6 +97,8 @@ public static class PaxosCoordination
     {
         private static readonly TimeSpan ReleaseWithin = TimeSpan.FromSeconds(5);
 
+        private bool isDisposed;
+
         public ulong Token => lease.Token;
 
         public CancellationToken Lost => lease.Lost;
@@ -88,17 +109,11 @@ public static class PaxosCoordination
 
         public async ValueTask DisposeAsync()
         {
-            if (lease.Ended.IsCompleted)
+            if (Interlocked.Exchange(ref isDisposed, true))
                 return;
-            using var limit = new CancellationTokenSource(ReleaseWithin);
-            try
-            {
-                await keeper.ReleaseAsync(lease, limit.Token).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException)
-            {
-                // The cluster ends the lease after its timeout.
-            }
+            // A lost lock is released too, because a late renewal may have kept it. Its holder is probably cut off, and does not wait.
+            var patience = lease.Ended.IsCompleted ? TimeSpan.Zero : ReleaseWithin;
+            await keeper.GiveUpAsync(lease).WaitAsync(patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

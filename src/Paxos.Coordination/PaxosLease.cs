@@ -25,6 +25,9 @@ public sealed class PaxosLease : Lease
     private readonly Lazy<LeaseKeeper> keeper;
     private readonly Lock gate = new();
     private Task last = Task.CompletedTask;
+
+    // Takes back a request that has failed. Only the current call uses this field.
+    private Task withdrawal = Task.CompletedTask;
     private volatile KeptLease? held;
     private volatile Action<Exception?>? onLost;
 
@@ -105,7 +108,7 @@ public sealed class PaxosLease : Lease
         if (held is not { Ended.IsCompleted: false } lease || !await keeper.Value.RenewAsync(lease, ct).ConfigureAwait(false))
         {
             held?.End(null);
-            lease = await keeper.Value.AcquireAsync(name, Settings.OwnerName, times, waits: false, note: "", withdraws: false, ct).ConfigureAwait(false);
+            lease = await keeper.Value.AcquireAsync(name, Settings.OwnerName, times, waits: false, note: "", task => withdrawal = task, ct).ConfigureAwait(false);
             if (lease is null)
                 return false;
             await EnsureTimeAsync(lease, ct).ConfigureAwait(false);
@@ -115,23 +118,17 @@ public sealed class PaxosLease : Lease
         return true;
     }
 
-    // The time of a lease counts from the first request. If the answer came late, a renewal gives the owner its whole time.
     private async Task EnsureTimeAsync(KeptLease lease, CancellationToken ct)
     {
         try
         {
-            if (lease.Remaining < times.Interval)
-                await keeper.Value.RenewAsync(lease, ct).ConfigureAwait(false);
-            if (lease.Remaining < times.Interval)
-            {
-                throw new LeaseTimeoutException(
-                    $"Lease {Settings.LeaseName}: the Paxos cluster answered so late that the lease had nearly ended.");
-            }
+            if (!await keeper.Value.EnsureTimeAsync(lease, ct).ConfigureAwait(false))
+                throw new LeaseTimeoutException($"Lease {Settings.LeaseName}: the Paxos cluster answered so late that the lease had nearly ended.");
         }
         catch
         {
             // Otherwise it would be renewed for ever, although its owner does not use it.
-            lease.End(null);
+            withdrawal = keeper.Value.GiveUpAsync(lease);
             throw;
         }
     }
@@ -184,6 +181,7 @@ public sealed class PaxosLease : Lease
             try
             {
                 await before.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await withdrawal.WaitAsync(limit.Token).ConfigureAwait(false);
                 return await call(limit.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException e)

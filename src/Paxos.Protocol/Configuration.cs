@@ -61,12 +61,15 @@ public sealed class Configuration : IEquatable<Configuration>
     /// <summary>HOST:PORT of each member. Empty until the members change for the first time.</summary>
     public ImmutableSortedDictionary<NodeId, string> Addresses { get; private init; } = ImmutableSortedDictionary<NodeId, string>.Empty;
 
+    /// <summary>The same in all configurations of a cluster.</summary>
+    internal Succession Succession { get; init; }
+
     /// <summary>Returns true if the old cluster was lost, and this configuration belongs to one that began with its data.</summary>
     internal bool IsOfClusterAfter(Configuration old) => Epoch / EpochsPerCluster > old.Epoch / EpochsPerCluster;
 
     /// <summary>Returns a copy with an epoch for which <see cref="IsOfClusterAfter"/> is true. The decisions begin with this copy.</summary>
     internal Configuration After(Configuration? old) =>
-        new(((old?.Epoch ?? 0) / EpochsPerCluster + 1) * EpochsPerCluster, Voters, Learners, Rule) { VoterEpoch = VoterEpoch };
+        new(((old?.Epoch ?? 0) / EpochsPerCluster + 1) * EpochsPerCluster, Voters, Learners, Rule) { VoterEpoch = VoterEpoch, Succession = Succession };
 
     public bool Names(Member member) => Voters.Contains(member) || Learners.Contains(member);
 
@@ -166,6 +169,7 @@ public sealed class Configuration : IEquatable<Configuration>
         return new Configuration(next)
         {
             VoterEpoch = hasSameVoters && !isNewEpoch ? VoterEpoch : VoterEpoch + 1,
+            Succession = Succession,
             Joining = joining,
             Addresses = addresses,
         };
@@ -223,6 +227,9 @@ public sealed class Configuration : IEquatable<Configuration>
             writer.Text(address);
         }
         writer.Number(VoterEpoch);
+        // Optional, so that a cluster that began empty writes the same bytes in all versions.
+        if (!Succession.IsNone)
+            Succession.Write(writer);
         return new Value(writer.Written.ToArray());
     }
 
@@ -258,6 +265,7 @@ public sealed class Configuration : IEquatable<Configuration>
             Joining = joining.ToImmutable(),
             Addresses = addresses.ToImmutable(),
             VoterEpoch = (uint)reader.Number(),
+            Succession = reader.Remaining > 0 ? Succession.Read(ref reader) : default,
         };
     }
 
@@ -265,6 +273,7 @@ public sealed class Configuration : IEquatable<Configuration>
         : this(other.Epoch, other.Voters, other.Learners, other.Rule)
     {
         VoterEpoch = other.VoterEpoch;
+        Succession = other.Succession;
     }
 
     private static void WriteMembers(CanonicalWriter writer, ImmutableArray<Member> members)
@@ -295,6 +304,7 @@ public sealed class Configuration : IEquatable<Configuration>
         other is not null
         && Epoch == other.Epoch
         && VoterEpoch == other.VoterEpoch
+        && Succession == other.Succession
         && Rule == other.Rule
         && Voters.SequenceEqual(other.Voters)
         && Learners.SequenceEqual(other.Learners)

@@ -42,6 +42,8 @@ internal sealed class Formation
     private readonly bool joins;
     private readonly ulong process;
     private readonly ulong began;
+    private readonly Func<ulong, ulong>? beganAsCountedBy;
+    private readonly Succession succession;
 
     // The members that the settings name. Their incarnations are unknown.
     private readonly Configuration settings;
@@ -78,6 +80,8 @@ internal sealed class Formation
     /// <param name="joins">True if an existing cluster is to add this node.</param>
     /// <param name="process">Identifies the process. Each start has another number.</param>
     /// <param name="began">The number of events in the journal when the process started, or 0 if they are not counted.</param>
+    /// <param name="beganAsCountedBy">Returns <paramref name="began"/> as an earlier process, of another version, would count it.</param>
+    /// <param name="succession">For the genesis of a cluster that begins with the data of another one.</param>
     public Formation(
         Identity self,
         bool isFormed,
@@ -86,10 +90,14 @@ internal sealed class Formation
         QuorumRule? rule = null,
         bool joins = false,
         ulong process = 0,
-        ulong began = 0)
+        ulong began = 0,
+        Func<ulong, ulong>? beganAsCountedBy = null,
+        Succession succession = default)
     {
         this.process = process;
         this.began = began;
+        this.beganAsCountedBy = beganAsCountedBy;
+        this.succession = succession;
         this.self = self;
         this.isFormed = isFormed;
         text = new RefusalText(self);
@@ -240,10 +248,36 @@ internal sealed class Formation
     public uint OpenEpochFor(NodeId peer, uint openEpoch) =>
         Current is null || Current.Find(peer) is not null ? openEpoch : Math.Min(openEpoch, InForce[0].VoterEpoch);
 
+    /// <summary>
+    /// Returns true if the sender belongs to an earlier cluster of the same name, which a restore or a recovery has replaced. Nothing that it
+    /// says applies to this cluster.
+    /// </summary>
+    public bool IsOfEarlierCluster(Hello hello)
+    {
+        if ((hello.Current ?? hello.Genesis) is not { } theirs || (Current ?? shown) is not { } own)
+            return false;
+        if (theirs.Succession != own.Succession)
+            return theirs.Succession.Floor < own.Succession.Floor;
+        // Earlier versions restored a cluster without a succession. Its only founder tells another cluster by its genesis.
+        return isOpen && hello.IsOpen && !theirs.IsOfClusterAfter(own) && !own.IsOfClusterAfter(theirs)
+            && Genesis is { Epoch: Configuration.FirstEpoch, Everyone.Length: 1 }
+            && hello.Genesis is { Epoch: Configuration.FirstEpoch } other && !other.Equals(Genesis);
+    }
+
+    /// <summary>Returns true if the sender belongs to a cluster that has replaced this node's cluster.</summary>
+    public bool IsOfLaterCluster(Hello hello) => hello.IsOpen && Current is { } own && hello.Succession.Floor > own.Succession.Floor;
+
     /// <summary>Handles a Hello. Returns null, or the reason why this node ignores the sender.</summary>
     /// <param name="openEpoch">What <see cref="OpenEpochFor"/> returned at the sender.</param>
     public string? On(Member from, Hello hello, ulong journal, uint openEpoch = uint.MaxValue)
     {
+        if (IsOfEarlierCluster(hello))
+            return text.OfEarlierCluster(from);
+        if (IsOfLaterCluster(hello))
+        {
+            Refuse(text.LeftBehind((hello.Current ?? hello.Genesis)!));
+            return null;
+        }
         // The node ignores its own removal while the sender still needs its decisions or its vote.
         if ((hello.Current ?? hello.Genesis) is { } newer && newer.VoterEpoch > Math.Max(openEpoch, 1) && !newer.Names(self.Member))
         {
@@ -266,7 +300,7 @@ internal sealed class Formation
             // The cluster has added this node.
             if (hello.IsOpen && current.Names(from) && current.Names(self.Member) && current.Epoch > (offered?.Epoch ?? 0))
                 offered = current;
-            if (hello.IsOpen && current.Names(from) && current.Epoch > (shown?.Epoch ?? 0))
+            if (hello.IsOpen && current.Names(from) && (current.Epoch > (shown?.Epoch ?? 0) || current.Succession != shown?.Succession))
                 shown = current;
             Note(from, hello, journal);
             return null;
@@ -385,7 +419,7 @@ internal sealed class Formation
         if (hello.Heard is not { } mine || mine.Incarnation != self.Incarnation)
             return;
         // If the peer heard the number from an earlier process, this process must have begun with at least that many events.
-        var has = mine.Process == process ? journal : began;
+        var has = mine.Process == process ? journal : beganAsCountedBy?.Invoke(mine.Process) ?? began;
         if (mine.Journal > has)
             Refuse(text.RestoredCopy(mine.Journal, has, from));
     }
@@ -395,7 +429,10 @@ internal sealed class Formation
     {
         if (joins || settings.Voters[0].Id != self.Node || !Others(settings).All(heard.ContainsKey))
             return null;
-        return new Configuration(Configuration.FirstEpoch, settings.Voters.Select(Alive), settings.Learners.Select(Alive), settings.Rule);
+        return new Configuration(Configuration.FirstEpoch, settings.Voters.Select(Alive), settings.Learners.Select(Alive), settings.Rule)
+        {
+            Succession = succession,
+        };
 
         Member Alive(Member member) => member.Id == self.Node ? self.Member : new Member(member.Id, heard[member.Id].Incarnation);
     }

@@ -13,7 +13,10 @@ internal readonly record struct Heard(Incarnation Incarnation, ulong Journal, ul
 /// <param name="Current">The newest configuration that the sender knows, if it is not the genesis.</param>
 /// <param name="Began">The number of events in the journal when the process started.</param>
 internal sealed record Hello(
-    Configuration? Genesis, bool IsOpen, ulong Journal, Heard? Heard, Configuration? Current = null, ulong Process = 0, ulong Began = 0) : Message;
+    Configuration? Genesis, bool IsOpen, ulong Journal, Heard? Heard, Configuration? Current = null, ulong Process = 0, ulong Began = 0) : Message
+{
+    public Succession Succession => (Current ?? Genesis)?.Succession ?? default;
+}
 
 /// <summary>The first event of a new node. From then on, a journal without this event does not belong to the data directory.</summary>
 internal sealed record Born(Identity Identity) : Event;

@@ -50,8 +50,12 @@ internal sealed class RefusalText(Identity self)
 
     public string LeftBehind(Configuration current) =>
         $"This node ({Name(self.Member)}) belongs to a cluster that was lost. A new cluster with the members {Describe(current)} has begun with "
-        + "the data of one node ('paxos recover'). This node takes no part any more. Keep its data directory until you know that nothing is "
+        + "its data ('paxos restore' or 'paxos recover'). This node takes no part any more. Keep its data directory until you know that nothing is "
         + "missing in the new cluster. To add the node, start it with a new, empty directory and --join, and run 'paxos members add'.";
+
+    public string OfEarlierCluster(Member from) =>
+        $"Node {Name(from)} belongs to an earlier cluster '{self.Cluster}', from before a restore or a recovery, and is ignored. To add it, "
+        + "start it with a new, empty directory and --join, and run 'paxos members add'.";
 
     public string SettingsDiffer(Configuration settings, Configuration theirs, Member from) =>
         $"Node {from.Id} was started with the members {Describe(theirs)}, but this node ({self.Node}) with {Describe(settings)}. No node "

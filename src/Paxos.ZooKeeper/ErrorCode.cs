@@ -5,6 +5,7 @@ internal enum ErrorCode
 {
     Ok = 0,
     RuntimeInconsistency = -2,
+    ConnectionLoss = -4,
     MarshallingError = -5,
     Unimplemented = -6,
     BadArguments = -8,

@@ -73,14 +73,16 @@ public sealed class PostgresSpec
         await using var cluster = await Cluster.LedAsync(Cluster.OnPostgres);
         var schema = cluster.SchemaOf("c");
         PostgresSchemas.Run($"CREATE TABLE {schema}.copied AS SELECT max(ordering) AS last FROM {schema}.journal");
-        // Many records must be lost, because the node can miss a small loss (docs/testing.md).
-        for (var i = 0; i < 20; i++)
+        // The sequence skips numbers, as it does after a crash of the server. Its last value must not hide the loss.
+        PostgresSchemas.Run($"SELECT setval(pg_get_serial_sequence('{schema}.journal', 'ordering'), 1000000)");
+        for (var i = 0; i < 5; i++)
             await cluster["c"].DecideAsync($"number/{i}", $"{i}");
         // The node may still be writing. Without the lock, a new record could keep its high number, which no older copy has.
         PostgresSchemas.Run($"""
             BEGIN;
             LOCK TABLE {schema}.journal;
-            DELETE FROM {schema}.journal WHERE ordering > (SELECT last FROM {schema}.copied);
+            DELETE FROM {schema}.journal WHERE ordering > (SELECT last FROM {schema}.copied) AND ordering < (SELECT max(ordering) FROM {schema}.journal);
+            UPDATE {schema}.journal SET persistence_id = 'of-the-app' WHERE ordering > (SELECT last FROM {schema}.copied);
             SELECT setval(pg_get_serial_sequence('{schema}.journal', 'ordering'), (SELECT max(ordering) FROM {schema}.journal));
             COMMIT;
             SELECT pg_terminate_backend(pid) FROM pg_locks WHERE locktype = 'advisory' AND objid = '{schema}'::regnamespace::oid
@@ -143,7 +145,6 @@ public sealed class PostgresSpec
     }
 
     [PostgresTheory]
-    [InlineData("Options=-c synchronous_commit=off", "synchronous_commit = off")]
     [InlineData("Port=1", "Check that PostgreSQL runs")]
     [InlineData("Search Path=missing", "does not have the schema of the journal")]
     public async Task A_database_that_cannot_be_used_stops_the_node_at_its_start(string option, string says)
@@ -151,6 +152,21 @@ public sealed class PostgresSpec
         await using var cluster = new Cluster(Cluster.OnPostgres);
         var settings = PostgresSchemas.Settings(cluster.SchemaOf("a"));
         IsRefused(cluster, "a", settings.Replace("Maximum Pool Size", $"{option};Maximum Pool Size", StringComparison.Ordinal), says, "127.0.0.1");
+    }
+
+    [PostgresFact]
+    public async Task The_journal_commits_synchronously_whatever_the_server_says()
+    {
+        await using var cluster = new Cluster(Cluster.OnPostgres, "a");
+        var schema = cluster.SchemaOf("a");
+        var heard = new System.Collections.Concurrent.ConcurrentBag<Akka.Event.LogEvent>();
+        var settings = PostgresSchemas.Settings(schema).Replace("Maximum Pool Size", "Options=-c synchronous_commit=off;Maximum Pool Size", StringComparison.Ordinal);
+        await cluster.Start("a", settings, system => Listener.Begin(system, heard)).ReadyAsync();
+        // A record that is committed asynchronously breaks this constraint.
+        PostgresSchemas.Run($"ALTER TABLE {schema}.journal ADD CHECK (current_setting('synchronous_commit') = 'on') NOT VALID");
+        await cluster["a"].Register<string>("lamp").WriteAsync("on");
+        await Eventually.HoldsAsync(
+            () => heard.Any(line => $"{line.Message}".Contains("synchronous_commit = off", StringComparison.Ordinal)), () => "the setting is not logged");
     }
 
     private static void IsRefused(Cluster cluster, string node, string settings, params string[] says)

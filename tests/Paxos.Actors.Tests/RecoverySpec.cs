@@ -59,7 +59,7 @@ public sealed class RecoverySpec
         var after = await recovered[survivor].Registers.RangeAsync("");
         Assert.Equal(before.Items.Select(Describe), after.Items.Select(Describe));
         var written = await recovered[survivor].Register<int>("number/0").WriteAsync(0);
-        Assert.True(written.Version > PaxosBackup.SkippedVersions);
+        Assert.True(written.Version > Succession.Gap);
         Assert.Equal(51, await recovered[survivor].StateMachine<int, int>("sum").ApplyAsync(1));
         for (var i = 0; i < 5; i++)
             Assert.Equal($"{i}", await recovered[survivor].DecideAsync($"decision/{i}", "other"));

@@ -55,6 +55,8 @@ internal sealed class LoggedTree
     public void Delete(SessionResult session, string path) => Send(session, RequestType.Delete, new PathAndVersion(path, -1));
 
     /// <summary>Lets time pass, and everything happen that is due.</summary>
+    public void RestoreCluster(int graceMs) => Replica.OnClusterRestored(TimeSpan.FromMilliseconds(graceMs), Next);
+
     public void Wait(int ms)
     {
         var end = timeMs + (ulong)ms;

@@ -20,6 +20,8 @@ internal sealed class Requests
 
     public Credential[] Credentials { get; set; } = [new(AccessRules.Ip, "10.0.0.9")];
 
+    public void LimitTo(long bytes) => writer.LimitBytes = bytes;
+
     public RequestOptions Options { get; set; }
 
     /// <summary>The events of the last request.</summary>

@@ -22,7 +22,7 @@ public sealed class SessionTests
     {
         tree.Open();
         var before = tree.Replica.Zxid;
-        tree.Skipped = PaxosBackup.SkippedVersions;
+        tree.Skipped = 1UL << 40;
         tree.TouchAll();
         var after = tree.Replica.Zxid;
         Assert.True(after > before + (1L << 40));

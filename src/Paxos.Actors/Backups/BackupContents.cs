@@ -16,6 +16,9 @@ internal sealed record BackupContents(string Cluster, string Protocol, int Regis
 
     public const string DecisionsEntry = "decisions";
 
+    /// <summary>Names the groups that the node did not host, if there are any. It is an entry of its own, which earlier versions ignore.</summary>
+    public const string OmittedEntry = "omitted.txt";
+
     public static string EntryOf(string group) => $"groups/{group}";
 
     private const string FirstLine = "paxos backup, format 1";
@@ -49,6 +52,16 @@ internal sealed record BackupContents(string Cluster, string Protocol, int Regis
         // The last two are the checksum and the empty text after it.
         var contents = new BackupContents(Word(lines[1]), Word(lines[2]), registerGroups, [.. lines[5..^2].Select(Word)], decisions);
         return bytes.SequenceEqual(contents.Encode()) ? contents : throw Damaged();
+    }
+
+    public static byte[] EncodeOmitted(IEnumerable<string> groups) => ChecksummedText.Encode(string.Concat(groups.Select(group => $"{group}\n")));
+
+    /// <exception cref="InvalidDataException">The text is damaged.</exception>
+    public static IReadOnlyList<string> DecodeOmitted(ReadOnlySpan<byte> bytes)
+    {
+        // The last two are the checksum and the empty text after it.
+        List<string> groups = [.. Encoding.UTF8.GetString(bytes).Split('\n').SkipLast(2)];
+        return groups.TrueForAll(NodeId.IsValid) && bytes.SequenceEqual(EncodeOmitted(groups)) ? groups : throw new InvalidDataException($"{OmittedEntry} is damaged");
     }
 
     private static InvalidDataException Damaged() => new($"{Entry} is damaged");

@@ -14,13 +14,14 @@ internal sealed class BackupFile : IDisposable
     private BackupFile(ZipArchive archive)
     {
         this.archive = archive;
-        using var entry = Read(BackupContents.Entry);
-        using var text = new MemoryStream();
-        entry.CopyTo(text);
-        Contents = BackupContents.Decode(text.ToArray());
+        Contents = BackupContents.Decode(ReadAll(BackupContents.Entry));
+        Omitted = archive.GetEntry(BackupContents.OmittedEntry) is null ? [] : BackupContents.DecodeOmitted(ReadAll(BackupContents.OmittedEntry));
     }
 
     public BackupContents Contents { get; }
+
+    /// <summary>The groups that the node did not host.</summary>
+    public IReadOnlyList<string> Omitted { get; }
 
     public static BackupFile Open(string path)
     {
@@ -80,6 +81,14 @@ internal sealed class BackupFile : IDisposable
         {
             throw new InvalidDataException("it does not have all decisions", e);
         }
+    }
+
+    private byte[] ReadAll(string entry)
+    {
+        using var stream = Read(entry);
+        using var text = new MemoryStream();
+        stream.CopyTo(text);
+        return text.ToArray();
     }
 
     private Stream Read(string entry) =>

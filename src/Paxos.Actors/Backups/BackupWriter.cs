@@ -10,20 +10,26 @@ namespace Paxos.Actors.Backups;
 
 /// <summary>
 /// Writes the state of all groups and all decisions into one ZIP archive, while the cluster goes on. Each group is copied as it is at one
-/// moment after the call, so the copy has everything that was acknowledged before the call.
+/// moment after the call, so the copy has everything that was acknowledged before the call. The decisions come last, so the copy also has
+/// each decision that was acknowledged before one of its writes began.
 /// </summary>
-internal sealed class BackupWriter(PaxosSettings settings, LogGroups groups)
+/// <param name="omitted">The groups of the cluster that this node does not host.</param>
+internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGroup> groups, IReadOnlyList<string> omitted)
 {
     // How many decisions are read at the same time.
     private const int Reads = 64;
 
-    /// <param name="names">The names of all decisions. Names without a decision are skipped.</param>
+    /// <param name="collect">Returns the names of all decisions. Names without a decision are skipped.</param>
     /// <param name="read">Reads a decision.</param>
     /// <param name="destination">Gets nothing if the cluster cannot be read.</param>
     public async Task WriteAsync(
-        IReadOnlyCollection<string> names, Func<string, CancellationToken, Task<string?>> read, Stream destination, CancellationToken ct)
+        Func<CancellationToken, Task<IReadOnlyCollection<string>>> collect,
+        Func<string, CancellationToken, Task<string?>> read,
+        Stream destination,
+        CancellationToken ct)
     {
-        var copies = await Task.WhenAll(groups.All.Select(group => FreezeAsync(group, ct))).ConfigureAwait(false);
+        var copies = await Task.WhenAll(groups.Select(group => FreezeAsync(group, ct))).ConfigureAwait(false);
+        var names = await collect(ct).ConfigureAwait(false);
         // State machines write synchronously.
         await Task.Run(
             async () =>
@@ -37,6 +43,11 @@ internal sealed class BackupWriter(PaxosSettings settings, LogGroups groups)
                     settings.RegisterGroups,
                     [.. copies.Select(copy => copy.Group.ToString())],
                     await WriteAsync(archive, names, read, ct).ConfigureAwait(false));
+                if (omitted.Count > 0)
+                {
+                    using var list = archive.CreateEntry(BackupContents.OmittedEntry, CompressionLevel.NoCompression).Open();
+                    list.Write(BackupContents.EncodeOmitted(omitted));
+                }
                 using var entry = archive.CreateEntry(BackupContents.Entry, CompressionLevel.NoCompression).Open();
                 entry.Write(contents.Encode());
             },

@@ -93,6 +93,7 @@ internal sealed class ClientCalls
     /// <param name="mayRepeat">True if the call may run twice, so that it can be sent to another member.</param>
     public async Task<Proto.Reply> CallAsync(Proto.Call call, bool mayRepeat, CancellationToken ct, bool isLimited = true)
     {
+        ct.ThrowIfCancellationRequested();
         var pending = new PendingCall(call, mayRepeat, isLimited);
         actor.Tell(pending, ActorRefs.NoSender);
         await using var whenCanceled = ct.UnsafeRegister(static (pending, ct) => ((PendingCall)pending!).Cancel(ct), pending).ConfigureAwait(false);

@@ -138,7 +138,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
                     continue;
                 call.WasRepeated |= call.SentTo is not null;
                 call.SentTo = current.Address;
-                message.Items.Add(call.Call);
+                message.Items.Add(call.WasRepeated ? Repeated(call.Call) : call.Call);
             }
             if (message.Items.Count == 0)
                 continue;
@@ -151,6 +151,10 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
             receptionist.Tell(new Calls(message), Self);
         }
     }
+
+    // The member must know that the log may have applied the call, and forgotten its idempotency key since. The time covers this client's
+    // deadline and the member's.
+    private Proto.Call Repeated(Proto.Call call) => new(call) { RepeatedWithinMs = 2 * (ulong)settings.OperationTimeout.TotalMilliseconds };
 
     private void OnReplies(Proto.Replies replies, IActorRef receptionist)
     {

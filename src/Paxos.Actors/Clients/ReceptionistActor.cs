@@ -286,7 +286,7 @@ internal sealed class ReceptionistActor(
         if (key is not null && user is not null)
             key = user.OwnKey(key);
         var span = call.TraceParent is "" ? null : Spans.Begin(Spans.Apply, call.TraceParent, node.Settings, group.Group);
-        return new LogCommand(command, key, new CommandCall(call.Id, box) { Span = span }, rules);
+        return new LogCommand(command, key, new CommandCall(call.Id, box) { Span = span }, rules) { RepeatedWithinMs = call.RepeatedWithinMs };
     }
 
     /// <remarks>The caller checks the permissions for leases.</remarks>

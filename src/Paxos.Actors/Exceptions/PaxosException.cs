@@ -20,6 +20,9 @@ public enum NotAppliedReason
 
     /// <summary>The cluster serves only its users, and this app is none of them or has no permission. The message says what to do.</summary>
     Forbidden,
+
+    /// <summary>The command would grow the state beyond <c>paxos.quota-bytes</c>. Reads and deletions go on.</summary>
+    QuotaExceeded,
 }
 
 /// <summary>The operation was not applied, and never will be. A retry is safe.</summary>

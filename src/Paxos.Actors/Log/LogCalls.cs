@@ -29,6 +29,7 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     public async Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct)
     {
         CheckKey(idempotencyKey);
+        ct.ThrowIfCancellationRequested();
         var client = await group.Client.WaitAsync(ct).ConfigureAwait(false);
         return await (Spans.AreWanted
             ? TraceAsync(client, command, idempotencyKey, ct)
@@ -100,6 +101,7 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
 
     public async Task<Value> SendAsync(Command command, CancellationToken ct)
     {
+        ct.ThrowIfCancellationRequested();
         var client = await group.Client.WaitAsync(ct).ConfigureAwait(false);
         return await AskAsync(done => client.Tell(new SessionCommand(command, LogRules.SessionsHaveTimeouts, done)), null, ct)
             .ConfigureAwait(false);

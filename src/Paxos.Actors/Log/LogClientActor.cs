@@ -15,6 +15,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly NodeContext node;
+    private readonly LogBoard board;
     private readonly LogClient client;
     private readonly Effects effects = new();
     private readonly Outbox outbox = new();
@@ -30,9 +31,13 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     private ulong lastCall;
     private bool isFlushing;
 
-    public LogClientActor(NodeContext node)
+    // This group's part of the node's pending bytes.
+    private long countedBytes;
+
+    public LogClientActor(NodeContext node, LogBoard board)
     {
         this.node = node;
+        this.board = board;
         client = new LogClient(Incarnations.Draw().Number, node.Settings.Log.Clients, node.Settings.Log.Sessions);
     }
 
@@ -87,6 +92,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         }
         outbox.Add(effects, this);
         effects.Clear();
+        CountBytes();
         if (open is not null)
             open.Log.Board.Counts.PendingCalls = commands.Count + reads.Count;
     }
@@ -103,25 +109,45 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     private void OnCommand(LogCommand command)
     {
-        if (!TryBegin(command.Done, command.Rules, "This needs"))
+        if (!HasRoom(command.Done, command.Payload) || !TryBegin(command.Done, command.Rules, "This needs"))
             return;
         if (command.Key is { } key)
-            client.SubmitKeyed(lastCall, key, command.Payload, now, effects);
+            client.SubmitKeyed(lastCall, key, command.Payload, now, effects, command.RepeatedWithinMs);
         else
             client.Submit(lastCall, command.Payload, now, effects);
     }
 
     private void OnCommand(SessionCommand command)
     {
+        if (command.Command is Command.Apply apply && !HasRoom(command.Done, apply.Payload))
+            return;
         if (TryBegin(command.Done, command.Command is Command.Open ? command.Rules : 0, "Sessions need"))
             client.Relay(lastCall, command.Command, now, effects);
+    }
+
+    private void CountBytes()
+    {
+        if (client.PendingBytes != countedBytes)
+            node.PendingBytes.Add(client.PendingBytes - countedBytes);
+        countedBytes = client.PendingBytes;
+    }
+
+    // The client limits its own group. This refuses a command if the other groups have used the rest.
+    private bool HasRoom(Completion done, Value payload)
+    {
+        var others = node.PendingBytes.Value - countedBytes;
+        if (others == 0 || others + client.PendingBytes + payload.Bytes.Length <= node.Settings.Log.Clients.MaxPendingBytes)
+            return true;
+        open?.Log.Board.Counts.Ended(new CallNotApplied(0, CallRejection.Overloaded));
+        done.Fail(NotApplied(CallRejection.Overloaded));
+        return false;
     }
 
     /// <summary>Begins a call, or refuses it and returns false.</summary>
     /// <param name="rules">The call is refused until the log uses these <see cref="LogRules"/>.</param>
     private bool TryBegin(Completion done, ulong rules, string whatNeeds)
     {
-        var refusal = Refusal();
+        var refusal = Refusal() ?? (board.Alone is { } alone ? new NotAppliedException(NotAppliedReason.NoQuorum, alone) : null);
         if (refusal is null && open!.Log.Board.Rules < rules)
         {
             refusal = new NotAppliedException(
@@ -172,6 +198,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     private NotAppliedException? Refusal() => node.Board.Refusal is var (reason, message)
         ? new NotAppliedException(reason, message)
         : open?.Log.Board.Fault is { } fault ? new NotAppliedException(NotAppliedReason.NotMember, fault)
+        : board.Closed is { } closed ? new NotAppliedException(NotAppliedReason.Forming, closed)
         : open is null ? new NotAppliedException(NotAppliedReason.Forming, "This node is still starting. Try again in a moment.") : null;
 
     private void OnApplied(AppliedHere applied)
@@ -179,7 +206,10 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         foreach (var completed in applied.Completed)
             client.OnCompleted(completed, now, effects);
         if (applied.IsRestored)
+        {
             client.OnSkipped(applied.Slot, effects);
+            client.Flush(now, effects);
+        }
         client.OnApplied(applied.Slot, effects);
     }
 
@@ -260,7 +290,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         }
     }
 
-    private static void Complete(Completion command, Result result)
+    private void Complete(Completion command, Result result)
     {
         switch (result.Kind)
         {
@@ -276,6 +306,9 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
             case ResultKind.KeyConflict:
                 command.Fail(new KeyConflictException("The idempotency key was used for another command. This command was not applied."));
                 break;
+            case ResultKind.OverQuota:
+                command.Fail(new NotAppliedException(NotAppliedReason.QuotaExceeded, node.Board.Quota.Refusal));
+                break;
             case ResultKind.TooFarAhead:
                 command.Fail(NotApplied(CallRejection.Overloaded));
                 break;
@@ -286,7 +319,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     }
 
     private static NotAppliedException NotApplied(CallRejection reason) => reason == CallRejection.Overloaded
-        ? new NotAppliedException(NotAppliedReason.Overloaded, "Too many calls are in progress (paxos.log.max-in-flight, queue-bytes). Try again later.")
+        ? new NotAppliedException(NotAppliedReason.Overloaded, "Too many calls are in progress (paxos.log.max-in-flight, max-in-flight-bytes, queue-bytes). Try again later.")
         : new NotAppliedException(NotAppliedReason.NoQuorum, "There is no leader, or the leader is unreachable. Nothing was proposed. Check that enough nodes are up.");
 
     private sealed record Flush : INoSerializationVerificationNeeded
@@ -299,5 +332,5 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         public static readonly Sweep Instance = new();
     }
 
-    public static Props Props(NodeContext node) => Akka.Actor.Props.Create(() => new LogClientActor(node));
+    public static Props Props(NodeContext node, LogBoard board) => Akka.Actor.Props.Create(() => new LogClientActor(node, board));
 }

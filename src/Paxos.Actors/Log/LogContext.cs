@@ -18,6 +18,9 @@ internal sealed class LogContext(GroupContext group, Configuration first, LogGro
         || first.IndexOfVoter(group.Node.Self.Id) >= 0
         || group.Configuration.IndexOfVoter(group.Node.Self.Id) >= 0;
 
+    private volatile bool isStartKnown = true;
+    private volatile bool servesSnapshot;
+
     public GroupContext Group { get; } = group;
 
     public Configuration First { get; } = first;
@@ -37,7 +40,21 @@ internal sealed class LogContext(GroupContext group, Configuration first, LogGro
     /// <summary>True if this node has a vote in the group, or may get one.</summary>
     public bool Votes { get => votes; set => votes = value; }
 
-    public LogOptions Options => log == Group.Node.Board.Logs.Membership ? Settings.Options : Settings.Options with { Promotes = false };
+    /// <inheritdoc cref="LogOptions.FirstEpoch"/>
+    public uint FirstEpoch { get; init; } = Configuration.FirstEpoch;
+
+    /// <summary>False while <see cref="First"/> is only a guess, because the <see cref="GroupRoster"/> does not name the group yet.</summary>
+    public bool IsStartKnown { get => isStartKnown; set => isStartKnown = value; }
+
+    /// <summary>False if this node would begin the group with a smaller quorum than the cluster has by now.</summary>
+    public bool MayStand => IsStartKnown || Board.HasEntries || First.Rule.Phase2 >= Group.Configuration.Rule.Phase2;
+
+    /// <summary>True while the log is kept for a node that gets a snapshot from this one.</summary>
+    public bool ServesSnapshot { get => servesSnapshot; set => servesSnapshot = value; }
+
+    public LogOptions Options => log == Group.Node.Board.Logs.Membership
+        ? Settings.Options
+        : Settings.Options with { Promotes = false, FirstEpoch = FirstEpoch };
 
     public IStateMachine NewMachine() => log.NewMachine();
 

@@ -29,6 +29,8 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     private readonly RetryThrottle.Retrier retrier;
     private readonly SnapshotStore store;
     private readonly SnapshotKeeper snapshots;
+    private readonly CatchUpRetention retention;
+    private readonly LimitsReport limits;
 
     public LogLearnerActor(LogContext log, IActorRef client, IActorRef watches)
     {
@@ -41,7 +43,9 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         digests = new DigestComparison(node.Self.Id);
         learner = log.Protocol.CreateLearner(node.Self.Id, log.First, replica, log.Options, log.Votes);
         store = new SnapshotStore(log, Self, logger);
-        snapshots = new SnapshotKeeper(learner, replica, store, (to, chunk) => log.Group.Send(to, "", chunk));
+        snapshots = new SnapshotKeeper(learner, replica, store, Serve);
+        retention = new CatchUpRetention(log.Settings.CatchUpBytes);
+        limits = new LimitsReport(log, logger);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -90,6 +94,10 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             case Delivery delivery:
                 learner.On(delivery.From, delivery.Message, node.Now, effects);
                 break;
+            case PeerReached reached:
+                retention.OnReached(reached.Node, reached.Slot, learner.AppliedThrough, node.Now);
+                log.ServesSnapshot = retention.IsActive;
+                return;
             case ConnectivityChanged changed:
                 learner.Connectivity = changed.View;
                 return;
@@ -120,6 +128,8 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
 
     private void CarryOut(bool isRestored = false)
     {
+        // Before the callers get their results, so that their next commands meet the quota with this size.
+        limits.Show(replica);
         digests.OnApplied(replica, Voters, effects);
         outbox.Add(effects, this);
         effects.Clear();
@@ -140,6 +150,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         completed.Clear();
         notified.Clear();
         log.Board.Applied = learner.AppliedThrough;
+        log.Board.CatchUp!.OnApplied(applied, Environment.TickCount64);
         log.Board.Chosen = learner.ChosenThrough;
         log.Board.Index = replica.Index;
         // After a restart, the node applies old entries again, so the first number is no news.
@@ -192,10 +203,21 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             case Diverged m:
                 Context.Parent.Tell(new DivergedHere(m));
                 break;
+            case SnapshotWanted:
+                retention.OnSnapshot(learner.AppliedThrough, learner.AppliedBytes);
+                snapshots.On(told);
+                break;
             default:
                 snapshots.On(told);
                 break;
         }
+    }
+
+    private void Serve(NodeId to, SnapshotChunk chunk)
+    {
+        retention.OnServed(to, chunk.Slot, node.Now);
+        log.ServesSnapshot = true;
+        log.Group.Send(to, "", chunk);
     }
 
     private void OnWritten(SnapshotWritten written)
@@ -204,6 +226,8 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         {
             log.Board.Counts.Snapshots.Add();
             log.Board.Counts.SnapshotBytes.Add(written.Bytes);
+            learner.KeepAfter = retention.KeepAfter(learner.AppliedThrough, learner.AppliedBytes, node.Now);
+            log.ServesSnapshot = retention.IsActive;
             snapshots.OnWritten(written.Slot, written.Bytes, effects);
             return;
         }

@@ -7,7 +7,11 @@ namespace Paxos.Actors.Log;
 // Messages between the actors of one log on one node.
 
 /// <param name="Rules">The command is refused until the log uses these <see cref="LogRules"/>.</param>
-internal sealed record LogCommand(Value Payload, string? Key, Completion Done, ulong Rules = 0) : INoSerializationVerificationNeeded;
+internal sealed record LogCommand(Value Payload, string? Key, Completion Done, ulong Rules = 0) : INoSerializationVerificationNeeded
+{
+    /// <summary>The app may have sent the same call through another node within this time. 0: it has not.</summary>
+    public ulong RepeatedWithinMs { get; init; }
+}
 
 /// <summary>Passes on a command of a <see cref="LogSession"/>. <c>Done</c> gets the outcome by the deadline.</summary>
 /// <param name="Rules">A session opens only if the log uses these <see cref="LogRules"/>.</param>
@@ -48,5 +52,8 @@ internal sealed record AcceptorNeeded : INoSerializationVerificationNeeded
 
 /// <summary>Tells a group to adopt these configurations, in order.</summary>
 internal sealed record Follow(IReadOnlyList<Configuration> Configurations) : INoSerializationVerificationNeeded;
+
+/// <summary>Another node has the log up to this slot.</summary>
+internal sealed record PeerReached(NodeId Node, ulong Slot) : INoSerializationVerificationNeeded;
 
 internal sealed record DivergedHere(Diverged Told) : INoSerializationVerificationNeeded;

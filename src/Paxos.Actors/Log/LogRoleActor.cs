@@ -57,6 +57,13 @@ internal sealed class LogRoleActor : RoleActor, IHost
     {
         role.Recover(@event);
         trimming.Add((ulong)LastSequenceNr, @event);
+        NoteEntry(@event);
+    }
+
+    private void NoteEntry(Event @event)
+    {
+        if (!log.Board.HasEntries && log.Protocol.HasEntry(@event))
+            log.Board.HasEntries = true;
     }
 
     protected override void Recovered()
@@ -108,6 +115,9 @@ internal sealed class LogRoleActor : RoleActor, IHost
                     return;
                 message = Protocol.Timer.Stand;
                 break;
+            case Protocol.Timer.Stand when !log.MayStand:
+                Timers.StartSingleTimer(message, message, Node.Draw(log.Options.ElectionTimeout, log.Options.ElectionTimeout * 2));
+                return;
             case Protocol.Timer.Stand when !Permit.TakeOrWait():
                 return;
             // The sender repeats the message.
@@ -122,6 +132,8 @@ internal sealed class LogRoleActor : RoleActor, IHost
     private void Step(object message)
     {
         Activity? accept = null;
+        leading?.Limit(new BatchLimits(
+            Node.Board.Quota.LimitOf(log.Board.StateBytes), log.Settings.Sessions.IdempotencyMaxBytes, log.Settings.Sessions.SessionResultsBytes));
         switch (message)
         {
             case ConnectivityChanged changed:
@@ -192,6 +204,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
             return;
         }
         accepting.Written();
+        NoteEntry(@event);
         trimming.Add((ulong)LastSequenceNr, @event);
         if (log.Protocol.TrimmedThrough(@event) is not { } through)
             return;

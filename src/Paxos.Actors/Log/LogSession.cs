@@ -58,6 +58,7 @@ internal sealed class LogSession
     /// <exception cref="OutcomeUnknownException">The session may open later. It then ends after its timeout.</exception>
     public static async Task<LogSession> OpenAsync(IMachineCalls calls, TimeSpan timeout, CancellationToken ct)
     {
+        ct.ThrowIfCancellationRequested();
         var open = new Command.Open(Incarnations.Draw().Number, (ulong)timeout.TotalMilliseconds);
         for (var since = Stopwatch.GetTimestamp(); ;)
         {
@@ -65,7 +66,14 @@ internal sealed class LogSession
             var opening = calls.SendAsync(open, CancellationToken.None);
             try
             {
-                return new LogSession(calls, timeout, NumberIn(await opening.WaitAsync(ct).ConfigureAwait(false)), sentAt);
+                var number = NumberIn(await opening.WaitAsync(ct).ConfigureAwait(false));
+                if (!MayHaveEnded(calls.Sessions.Clock.GetElapsedTime(sentAt), timeout))
+                    return new LogSession(calls, timeout, number, sentAt);
+                // The answer is too late to rely on the session.
+                _ = CloseAsync(calls, number);
+                if (Stopwatch.GetElapsedTime(since) >= calls.Sessions.OperationTimeout)
+                    throw new OutcomeUnknownException("The cluster answered so late that the session may have ended already. Use a longer timeout.");
+                open = open with { Token = Incarnations.Draw().Number };
             }
             // A new cluster has sessions as soon as its leader has heard all members.
             catch (NotAppliedException e)
@@ -93,6 +101,9 @@ internal sealed class LogSession
         {
             var result = await calls.SendAsync(command, ct).ConfigureAwait(false);
             Renew(sentAt);
+            // The result may grant a lock, and the timer may not have fired since this process was paused.
+            if (MayHaveEnded(Silence, timeout) && !Ended.IsCancellationRequested)
+                _ = CloseAsync();
             return result;
         }
         catch (SessionExpiredException)
@@ -109,8 +120,9 @@ internal sealed class LogSession
     /// <summary>Ends the session. If the log cannot be reached, the log ends the session after its timeout.</summary>
     public async Task CloseAsync()
     {
-        await CloseAsync(calls, Number).ConfigureAwait(false);
+        // First, because a lock of this session can belong to another session as soon as the log has the command.
         End();
+        await CloseAsync(calls, Number).ConfigureAwait(false);
     }
 
     private static async Task CloseAsync(IMachineCalls calls, ulong number)
@@ -132,6 +144,12 @@ internal sealed class LogSession
         if (opening.IsCompletedSuccessfully)
             await CloseAsync(calls, NumberIn(await opening.ConfigureAwait(false))).ConfigureAwait(false);
     }
+
+    // A lost sign of life is repeated several times before the session ends.
+    private static TimeSpan IntervalOf(TimeSpan timeout) => TimeSpan.FromTicks(Math.Min(TimeSpan.TicksPerSecond, timeout.Ticks / 6));
+
+    // A lock of the session may soon belong to another session. The app must stop using the lock before that.
+    private static bool MayHaveEnded(TimeSpan silence, TimeSpan timeout) => silence + (IntervalOf(timeout) * 2) >= timeout;
 
     private static ulong NumberIn(Value result) => new CanonicalReader(result.Bytes.Span).Number();
 
@@ -170,9 +188,7 @@ internal sealed class LogSession
 
     private async Task KeepAliveAsync()
     {
-        // A lost sign of life is repeated several times before the session ends.
-        var interval = TimeSpan.FromTicks(Math.Min(TimeSpan.TicksPerSecond, timeout.Ticks / 6));
-        using var timer = new PeriodicTimer(interval);
+        using var timer = new PeriodicTimer(IntervalOf(timeout));
         await using var whenStopped = context.Stopped.UnsafeRegister(static session => ((LogSession)session!).End(), this)
             .ConfigureAwait(false);
         try
@@ -180,11 +196,9 @@ internal sealed class LogSession
             for (var nonce = 1UL; await timer.WaitForNextTickAsync(Ended).ConfigureAwait(false); nonce++)
             {
                 var silence = Silence;
-                // A lock of this session may soon belong to another session. The app must stop using the lock before that.
-                if (silence + interval * 2 >= timeout)
+                if (MayHaveEnded(silence, timeout))
                 {
-                    End();
-                    await CloseAsync(calls, Number).ConfigureAwait(false);
+                    await CloseAsync().ConfigureAwait(false);
                 }
                 else if (silence >= timeout / 3)
                 {

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
@@ -25,6 +26,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers
     private readonly IActorRef watches;
     private ConnectivityChanged connectivity = new(Connectivity.Nobody);
     private readonly FollowedConfigurations followed;
+    private readonly CatchUp catchUp;
     private int conflictAnswers;
     private NodeId lastLeader;
     private ulong started;
@@ -35,6 +37,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers
         this.client = client;
         self = log.Group.Node.Self.Id;
         followed = new FollowedConfigurations(self);
+        catchUp = log.Board.CatchUp!;
         watches = Context.ActorOf(WatchesActor.Props(log.Settings), "watches");
     }
 
@@ -99,6 +102,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers
             case Follow follow:
                 followed.Follow(follow.Configurations);
                 log.Group.Hear(follow.Configurations[^1]);
+                CheckAlone();
                 FollowMembers();
                 break;
             case FollowAgain:
@@ -136,6 +140,10 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers
                 log.Board.IsRead = true;
                 break;
         }
+        if (log.Protocol.ChosenIn(delivery.Message) is { } chosen)
+            catchUp.OnChosen(chosen, isFromPeer: delivery.From != self, Environment.TickCount64);
+        if (log.ServesSnapshot && (delivery.Message is Fetch fetch ? fetch.From - 1 : log.Protocol.HeldThrough(delivery.Message)) is { } reached)
+            Learner.Tell(new PeerReached(delivery.From, reached));
         if (log.Protocol.ReceiverOf(delivery.Message, isOwn: delivery.From == self, log.Votes) is { } role)
             children.GetValueOrDefault(role)?.Actor.Tell(delivery);
         else
@@ -184,12 +192,19 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers
     {
         log.Group.Adopt(applied.Configuration);
         log.Board.Adopt(new InForce(applied.Configuration, applied.Slot));
+        CheckAlone();
         if (applied.Configuration.IndexOfVoter(self) >= 0)
             Vote();
         Context.Parent.Tell(applied);
         AskWhetherSettled();
         FollowMembers();
     }
+
+    // Earlier versions began a late group with the founders, so its only founder may have entries that no other voter has.
+    private void CheckAlone() =>
+        log.Board.Alone = log.Board.InForce?.Configuration.Voters is [var only] && log.Group.Configuration.Voters.Length > 2
+            ? $"Group {log.Group.Group} takes no writes until the other voters have copied it from node {only.Id}. Start them, with this group."
+            : null;
 
     // This node has never voted in the group, so the new acceptor has no promise to keep. With Raft, every node has all roles.
     private void Vote()
@@ -275,6 +290,8 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers
         if (children.Values.FirstOrDefault(one => actor.Equals(one.Actor)) is not { } child)
             return;
         child.Actor = ActorRefs.Nobody;
+        if (child.Role == Role.Learner)
+            catchUp.OnLearnerStopped();
         // Without this role, the node does not know who leads.
         if (child.Role == log.Protocol.Leading)
             OnDelivery(new Delivery(self, "", new LeaderIs(default, log.Board.Ballot)));

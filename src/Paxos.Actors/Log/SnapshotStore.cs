@@ -102,5 +102,5 @@ internal sealed class SnapshotStore(LogContext log, IActorRef learner, ILoggingA
 
     // The other nodes may have the snapshot intact.
     private void OnReceivedDamaged(string file, Exception mistake) =>
-        logger.Warning("The snapshot from another node arrived damaged, and is requested again from the next node. {0}", mistake.Message);
+        logger.Warning("The snapshot from another node arrived damaged or could not be stored, and is requested again from the next node. {0}", mistake.Message);
 }

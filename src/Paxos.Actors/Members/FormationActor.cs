@@ -36,7 +36,9 @@ internal sealed class FormationActor : JournaledActor
             members.Where(member => !member.Roles.HasFlag(NodeRoles.Acceptor)).Select(member => member.Id),
             joins: node.Settings.Join,
             process: node.Process,
-            began: node.Journal.Began);
+            began: node.Journal.Began,
+            beganAsCountedBy: node.Journal.BeganAsCountedBy,
+            succession: node.Succession);
     }
 
     protected override void Recover(Event @event)
@@ -81,7 +83,13 @@ internal sealed class FormationActor : JournaledActor
         // This node now has the old address of another node, and has received its own heartbeat.
         if (heartbeat.Hello.Process == Node.Process)
             return;
-        if (HasOtherSettings(from, heartbeat))
+        if (formation.IsOfEarlierCluster(heartbeat.Hello))
+        {
+            AnswerEarlierCluster(from, heartbeat);
+            return;
+        }
+        // The cluster that has replaced this one may have other settings.
+        if (!formation.IsOfLaterCluster(heartbeat.Hello) && HasOtherSettings(from, heartbeat))
             return;
         if (formation.On(from, heartbeat.Hello, Node.Journal.Current, heartbeat.OpenEpoch) is { } ignored)
         {
@@ -91,6 +99,8 @@ internal sealed class FormationActor : JournaledActor
         {
             Node.Board.Hear(from, heartbeat.Http, heartbeat.Address, heartbeat.OpenEpoch);
             whereabouts.HearOf(heartbeat.Addresses);
+            Node.Board.Quota.Hear(from, heartbeat.QuotaBytes);
+            Node.Board.GroupsOfPeers[from] = heartbeat.Protocols?.Keys ?? [];
         }
         if (formation.Stranger(from.Id) == from)
             Node.Board.Meet(from, heartbeat.Address);
@@ -102,6 +112,18 @@ internal sealed class FormationActor : JournaledActor
         // A node that has just started accepts no messages before a heartbeat, so it gets one at once.
         if (heartbeat.Hello.Heard is null && formation.HelloTo(from.Id, Node.Journal.Current) is { Heard: not null } answer)
             Say(from.Id, answer);
+    }
+
+    // The sender stops when it hears this cluster. It must not take the address of a node of this cluster, nor be offered as a member.
+    private void AnswerEarlierCluster(Member from, Heartbeat heartbeat)
+    {
+        if (formation.On(from, heartbeat.Hello, Node.Journal.Current) is { } ignored)
+            Warn(ignored);
+        if (formation.State != FormationState.Open || from.Id == Node.Self.Id || !heartbeat.Hello.IsOpen)
+            return;
+        if (formation.Current!.Find(from.Id) is null && Node.Board.Stranger(from.Id) is null)
+            whereabouts.Hear(from.Id, heartbeat);
+        Say(from.Id, formation.HelloTo(from.Id, Node.Journal.Current)!);
     }
 
     private bool HasOtherSettings(Member from, Heartbeat heartbeat)
@@ -154,6 +176,7 @@ internal sealed class FormationActor : JournaledActor
     {
         if (formation.Current is not { } current)
             return;
+        Node.Board.Quota.Follow(current, Node.Self);
         var listened = formation.Listened.ToList();
         var now = new Membership(current, formation.Newest!, [.. listened], [.. listened.Where(formation.TakesPartWith)]);
         if (membership is { } old
@@ -249,7 +272,8 @@ internal sealed class FormationActor : JournaledActor
                 formation.OpenEpochFor(peer, Node.Board.OpenEpoch),
                 whereabouts.AddressOf(peer),
                 whereabouts.ReachedBy(peer),
-                directory.Protocols)));
+                directory.Protocols,
+                Node.Settings.QuotaBytes)));
     }
 
     private sealed record Beat : INoSerializationVerificationNeeded

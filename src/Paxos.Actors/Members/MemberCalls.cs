@@ -27,13 +27,15 @@ internal sealed class MemberCalls(ActorSystem system, IActorRef endpoint, PaxosS
 
     public async Task TransferLeadershipAsync(NodeId node, CancellationToken ct = default)
     {
+        ct.ThrowIfCancellationRequested();
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         endpoint.Tell(new TransferCall(Checked(node), done));
         await InTimeAsync(done.Task, ct).ConfigureAwait(false);
     }
 
-    private async Task<ConfigurationStatus> ChangeAsync(MemberChange change, CancellationToken ct)
+    public async Task<ConfigurationStatus> ChangeAsync(MemberChange change, CancellationToken ct)
     {
+        ct.ThrowIfCancellationRequested();
         var done = new TaskCompletionSource<ConfigurationStatus>(TaskCreationOptions.RunContinuationsAsynchronously);
         endpoint.Tell(new ChangeCall(change, done));
         await InTimeAsync(done.Task, ct).ConfigureAwait(false);

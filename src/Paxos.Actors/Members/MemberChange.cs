@@ -39,6 +39,13 @@ internal abstract record MemberChange(NodeId Node)
         }
     }
 
+    /// <summary>Keeps the members, and moves to an epoch at which nodes of earlier versions see that their cluster was replaced.</summary>
+    /// <param name="Old">The last configuration of the old cluster. Null: its members never changed.</param>
+    public sealed record Succeed(NodeId Node, Configuration? Old) : MemberChange(Node)
+    {
+        protected override Configuration Change(Configuration current, StatusBoard board) => current.After(Old);
+    }
+
     public sealed record Remove(NodeId Node) : MemberChange(Node)
     {
         protected override Configuration Change(Configuration current, StatusBoard board) => current.Remove(Node);

@@ -115,7 +115,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
 
     private string WhatIsMissing(uint epoch)
     {
-        var behind = logs.All.Count(log => log.Board.InForce is not { } now || now.Configuration.Epoch < epoch);
+        var behind = logs.Open.Count(log => log.Board.InForce is not { } now || now.Configuration.Epoch < epoch);
         if (behind > 0)
             return $"{behind} of {logs.All.Count} groups have yet to follow, which they do without another call";
         var lacking = logs.All.SelectMany(log => log.Board.Lacking).Distinct().Order().ToList();
@@ -150,11 +150,11 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
 
         public bool WasRemoved => node.Board.State == NodeState.Refused;
 
-        public GroupId? BlockedBy(Configuration newest, NodeId changed) => logs.All.FirstOrDefault(log => !Allows(log, newest, changed))?.Group;
+        public GroupId? BlockedBy(Configuration newest, NodeId changed) => logs.Open.FirstOrDefault(log => !Allows(log, newest, changed))?.Group;
 
         public bool HaveDecisionsMoved(Configuration configuration) => node.Board.DecisionsHaveMoved(configuration, node.Self);
 
-        public bool IsSettled(uint epoch) => logs.All.All(log => log.Board.HasSettled(epoch));
+        public bool IsSettled(uint epoch) => logs.Open.All(log => log.Board.HasSettled(epoch));
 
         private static bool Allows(LogGroup log, Configuration newest, NodeId changed) =>
             log.Board.InForce is { } inForce && GroupConfigurations.AllowsChange(inForce.Configuration, newest, changed);

@@ -12,10 +12,15 @@ internal sealed class LogBoard
     private ulong trimmed;
     private ulong index;
     private ulong rules;
+    private long stateBytes;
+    private long keyBytes;
     private volatile InForce? inForce;
     private volatile string? fault;
     private volatile string? trouble;
     private volatile bool isRead;
+    private volatile bool hasEntries;
+    private volatile string? closed;
+    private volatile string? alone;
     private volatile Led led = new(default, Ballot.None);
     private volatile Settling settling = new(Configuration.FirstEpoch, []);
     private volatile ImmutableDictionary<NodeId, ulong> learned = ImmutableDictionary<NodeId, ulong>.Empty;
@@ -27,7 +32,24 @@ internal sealed class LogBoard
 
     public bool IsRead { get => isRead; set => isRead = value; }
 
-    public string? Reason => Problem ?? (isRead ? null : "This node is reading its log of the group.");
+    /// <summary>True if this node has ever stored an entry of the log, as far as it has read its journal.</summary>
+    public bool HasEntries { get => hasEntries; set => hasEntries = value; }
+
+    /// <summary>Why this node runs no role of the group yet, or null. See <see cref="GroupRoster"/>.</summary>
+    public string? Closed { get => closed; set => closed = value; }
+
+    /// <summary>Set while the group has one voter, in a cluster of three voters or more. This node then takes no commands for it.</summary>
+    public string? Alone { get => alone; set => alone = value; }
+
+    /// <summary>Null: the log was never opened.</summary>
+    public CatchUp? CatchUp { get; set; }
+
+    public string? Reason => Problem ?? closed ?? (isRead ? alone : "This node is reading its log of the group.");
+
+    public long StateBytes { get => Volatile.Read(ref stateBytes); set => Volatile.Write(ref stateBytes, value); }
+
+    /// <summary>The memory of the idempotency keys.</summary>
+    public long KeyBytes { get => Volatile.Read(ref keyBytes); set => Volatile.Write(ref keyBytes, value); }
 
     /// <summary>A problem that does not go away by itself, or null.</summary>
     public string? Problem => fault ?? trouble;

@@ -27,6 +27,10 @@ internal sealed class LogCounts
 
     public Count SnapshotBytes { get; } = new();
 
+    public Count KeyEvictions { get; } = new();
+
+    public Count QuotaRefusals { get; } = new();
+
     public TimeSpan LongestSnapshotHold => TimeSpan.FromTicks(Volatile.Read(ref snapshotHoldTicks));
 
     public long PendingCalls { get => Volatile.Read(ref pendingCalls); set => Volatile.Write(ref pendingCalls, value); }
@@ -46,6 +50,9 @@ internal sealed class LogCounts
                 break;
             case CallCompleted { Result.Kind: ResultKind.Failed }:
                 Commands[1].Count.Add();
+                break;
+            case CallCompleted { Result.Kind: ResultKind.OverQuota }:
+                QuotaRefusals.Add();
                 break;
             case CallCompleted { Result.Kind: ResultKind.SessionExpired }:
                 Commands[2].Count.Add();

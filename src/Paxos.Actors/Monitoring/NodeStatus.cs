@@ -34,7 +34,8 @@ public sealed record NodeStatus(
     IReadOnlyList<PeerStatus> Peers)
 {
     /// <summary>
-    /// True if the node is running, and in every group has a leader, a quorum and no problem. An optional group needs no leader.
+    /// True if the node is running, and in every group has a leader, a quorum and no problem, and has caught up with the log. An
+    /// optional group needs no leader.
     /// </summary>
     public bool IsReady => State == NodeState.Running
         && Groups.All(group => group is { QuorumConnected: true, Reason: null } && (group.IsOptional || group.Leader is not null));

@@ -60,6 +60,15 @@ internal sealed class PaxosMeter : IDisposable
             log => (long)log.Board.Trimmed);
         Gauge("paxos.log.pending_calls", "{call}", "Calls on this node that have not ended.", log => log.Board.Counts.PendingCalls);
         Gauge("paxos.log.queue.size", "By", "Bytes of commands that wait at the leader for a slot.", log => log.Board.Counts.QueuedBytes);
+        Gauge("paxos.state.size", "By", "The size of the group's state, as the quota counts it.", log => log.Board.StateBytes);
+        meter.CreateObservableGauge("paxos.state.quota", () => OfNode(board.Quota.Bytes), "By", "The quota for the state of all groups together.");
+        Counter(
+            "paxos.state.quota_refusals", "{command}", "Commands that came to this node and were refused at the quota.",
+            log => log.Board.Counts.QuotaRefusals.Value);
+        Gauge("paxos.log.idempotency.size", "By", "The memory of the idempotency keys and their results.", log => log.Board.KeyBytes);
+        Counter(
+            "paxos.log.idempotency.evictions", "{key}", "Idempotency keys that were forgotten early, because their limit was reached.",
+            log => log.Board.Counts.KeyEvictions.Value);
         Counter(
             "paxos.log.applied_commands", "{command}", "Commands that the group's state machine has applied since the cluster was formed.",
             log => (long)log.Board.Index);

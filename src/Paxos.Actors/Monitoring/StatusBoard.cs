@@ -21,6 +21,11 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     public CallTimes Calls { get; } = new();
 
+    public StateQuota Quota { get; } = new(settings.QuotaBytes);
+
+    /// <summary>The groups that each other member hosted when it was last heard.</summary>
+    public ConcurrentDictionary<Member, IEnumerable<string>> GroupsOfPeers { get; } = new();
+
     /// <summary>The view of the failure detector.</summary>
     public Connectivity Hearing { set => hearing = value; }
 
@@ -141,7 +146,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
             self.Incarnation,
             now.State,
             now.Reason,
-            logs.All.Count == 0 ? [Read(GroupId.Default, new LogBoard())] : [.. logs.All.Select(log => Read(log.Group, log.Board) with { IsOptional = log.IsOptional })],
+            logs.All.Count == 0 ? [Read(GroupId.Default, new LogBoard())] : [.. logs.All.Select(OfGroup)],
             [.. Others().Select(Peer)])
         {
             HasSettled = HasSettled(self),
@@ -152,6 +157,21 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
             .Distinct()
             .Order()
             .Where(id => id != settings.Node);
+
+        // A group that is closed will begin with the current members.
+        GroupStatus OfGroup(LogGroup log) => log.Board.Closed is { } why
+            ? Read(log.Group, logs.Membership.Board) with
+            {
+                IsOptional = log.IsOptional,
+                Reason = log.IsOptional ? null : why,
+                Leader = null,
+                Ballot = Ballot.None,
+                Chosen = 0,
+                Applied = 0,
+                Trimmed = 0,
+                Lags = ImmutableDictionary<NodeId, ulong>.Empty,
+            }
+            : Read(log.Group, log.Board) with { IsOptional = log.IsOptional };
 
         GroupStatus Read(GroupId group, LogBoard log)
         {
@@ -166,7 +186,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
     private bool HasSettled(Member self) =>
         logs.All.Count > 0
         && logs.Membership.Board.InForce is { Configuration: { Joining.IsEmpty: true } newest }
-        && logs.All.All(log => log.Board.HasSettled(newest.Epoch))
+        && logs.Open.All(log => log.Board.HasSettled(newest.Epoch))
         && DecisionsHaveMoved(newest, self);
 
     private GroupStatus Status(
@@ -177,7 +197,9 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
         {
             Epoch = members.Epoch,
             ConfigurationSlot = members.Slot,
-            Reason = now.State == NodeState.Running ? log.Reason : null,
+            Reason = now.State == NodeState.Running
+                ? log.Reason ?? log.CatchUp?.Reason(group.ToString(), log.Leader != default && log.Leader != self.Id, Environment.TickCount64)
+                : null,
             // A node that hears no quorum cannot lead, even if it has not noticed yet.
             Leader = log.Leader == default || (log.Leader == self.Id && !isConnected) ? null : log.Leader,
             Ballot = log.Ballot,

@@ -30,7 +30,13 @@ internal static class ClusterRecovery
     /// <exception cref="InvalidDataException">A part of the old node's data is damaged.</exception>
     /// <exception cref="IOException">A file cannot be read or written, or the new directory is not empty.</exception>
     public static async Task<OfflineNode> RunAsync(
-        string survivor, string directory, NodeId? node = null, string? cluster = null, bool isPartial = false, CancellationToken ct = default)
+        string survivor,
+        string directory,
+        NodeId? node = null,
+        string? cluster = null,
+        bool isPartial = false,
+        RestoreOptions? options = null,
+        CancellationToken ct = default)
     {
         if (IsInside(directory, survivor))
             throw new IOException($"{directory} is inside the directory of the old node, which must stay as it is. Choose another directory.");
@@ -44,16 +50,17 @@ internal static class ClusterRecovery
                 throw new InvalidDataException(TextOfDamage(old));
             recovered = old;
             var (name, first) = (cluster ?? old.Identity.Cluster, node ?? old.Identity.Node);
-            await Task.Run(() => Write(old, unfinished, name, first, ct), ct).ConfigureAwait(false);
+            var succession = (options ?? new RestoreOptions()).After(old.Succession);
+            await Task.Run(() => Write(old, unfinished, name, first, succession, ct), ct).ConfigureAwait(false);
             Directory.Delete(scratch, recursive: true);
             var decisions = old.Decisions?.Values.Select(decision => (decision.Key, decision.Value)) ?? [];
-            await NewCluster.FormAsync(unfinished, name, first, ProtocolsOf(old)[GroupId.Default.ToString()], old.RegisterGroups, decisions, ct)
-                .ConfigureAwait(false);
+            var start = new ClusterStart(name, first, ProtocolsOf(old)[GroupId.Default.ToString()], old.RegisterGroups, succession, old.Members);
+            await NewCluster.FormAsync(unfinished, start, decisions, ct).ConfigureAwait(false);
         }).ConfigureAwait(false);
         return recovered!;
     }
 
-    private static void Write(OfflineNode old, string directory, string cluster, NodeId node, CancellationToken ct)
+    private static void Write(OfflineNode old, string directory, string cluster, NodeId node, Succession succession, CancellationToken ct)
     {
         Identity identity;
         string journal;
@@ -70,7 +77,7 @@ internal static class ClusterRecovery
             ct.ThrowIfCancellationRequested();
             if (log.Snapshot is { } snapshot)
                 Copy(snapshot, Path.Combine(directory, DataDirectory.Snapshots), cluster);
-            var first = new Configuration(Configuration.FirstEpoch, [identity.Member], []);
+            var first = new Configuration(Configuration.FirstEpoch, [identity.Member], []) { Succession = succession };
             var protocol = log.Protocol;
             var events = protocol.Begin(log.Snapshot?.Slot ?? 0, log.Snapshot?.State!.Ballot ?? Ballot.None, first, Entries(log, old.Members, first));
             Write(table, PersistenceId.Of(cluster, log.Group.ToString(), identity.Member, RoleNames.OfLog(protocol.Storing)), events);
@@ -81,7 +88,7 @@ internal static class ClusterRecovery
     {
         using var old = new SnapshotReader(SnapshotFiles.Open(snapshot.Path));
         using var files = new SnapshotFiles(directory, cluster, snapshot.Group, SnapshotFiles.FromBackup, TimeProvider.System);
-        files.Write(snapshot.Slot, new RenewedSnapshot(old, at: null, skipped: 0));
+        files.Write(snapshot.Slot, new RenewedSnapshot(old, at: null));
     }
 
     // The new cluster has its own members, so it gets none of the old configurations. Its ballots are higher than all of these.
@@ -95,10 +102,7 @@ internal static class ClusterRecovery
                 ballot = Max(ballot, Batch.Decode(entry.Value).Ballot);
             yield return new StoredEntry(slot, ballot, entry.Kind == EntryKind.Configuration ? Entry.NoOp : entry);
         }
-        // The lost nodes may have used later versions.
-        EquatableArray<Value> skip = new([new Command.UseRules(LogRules.NumbersCanBeSkipped).Encode(), new Command.Skip(PaxosBackup.SkippedVersions).Encode()]);
-        yield return new StoredEntry(log.Through + 1, ballot, Entry.Of(new Batch(ballot, TimeMs: 0, WallMs: 0, skip)));
-        yield return new StoredEntry(log.Through + 2, ballot, Entry.Of(first.After(members)));
+        yield return new StoredEntry(log.Through + 1, ballot, Entry.Of(first.After(members)));
     }
 
     private static void Write(JournalTable table, string persistenceId, IEnumerable<Event> events)

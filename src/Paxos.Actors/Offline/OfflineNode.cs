@@ -50,6 +50,9 @@ internal sealed class OfflineNode : IDisposable
     /// <summary>The newest configuration that the node knows, or null.</summary>
     public Configuration? Members => Logs.Select(log => log.Newest).Append(known).MaxBy(configuration => configuration?.Epoch ?? 0);
 
+    /// <summary>The newest succession that the node knows. Its snapshots may know it although its journal is lost.</summary>
+    public Succession Succession => Logs.Select(log => log.Snapshot?.State!.Succession ?? default).Append(Members?.Succession ?? default).MaxBy(each => each.Floor);
+
     /// <summary>False: the node has not taken over all earlier decisions, because it has no vote, or has got it only recently.</summary>
     public bool HasAllDecisions => Members is { } members && members.Voters.Contains(Identity.Member) && opened?.VoterEpoch == members.VoterEpoch;
 

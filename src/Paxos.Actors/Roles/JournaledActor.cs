@@ -18,12 +18,15 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     private readonly RecordSequence records = new();
     private readonly TagList role;
 
+    // The number of the last record that the journal has confirmed.
+    private long durable;
+
     protected JournaledActor(NodeContext node, string persistenceId)
     {
         Node = node;
         PersistenceId = persistenceId;
         role = RoleOf(node.Meter, persistenceId);
-        JournalPluginId = node.Settings.JournalPlugin;
+        JournalPluginId = node.Journal.Plugin;
         // Roles that need snapshots have their own files.
         SnapshotPluginId = "akka.persistence.no-snapshot-store";
     }
@@ -57,6 +60,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         {
             Node.Meter.Persisted(since, role);
             Node.Journal.Increment();
+            durable++;
             Written(@event);
         });
     }
@@ -76,6 +80,12 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
                 if (records.Add(LastSequenceNr) is { } gap)
                     throw gap;
                 Recover(stored);
+                break;
+            case RecoveryCompleted when Node.Journal.HasLost(PersistenceId, durable = LastSequenceNr):
+                Context.Parent.Tell(new Damaged(
+                    $"The journal {Node.Journal.Name} has lost the last records of {PersistenceId}, although it had confirmed them. The node does not "
+                    + $"know what it promised. {StorageFault.WayBack("the journal")}"));
+                Context.Stop(Self);
                 break;
             case RecoveryCompleted when !ReadsBack:
                 Recovered();
@@ -118,9 +128,13 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         Context.Stop(Self);
     }
 
-    protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr) => Log.Warning(
-        "{0} could not write record {1} to the journal {2}; it starts again from what is there. {3}",
-        PersistenceId, sequenceNr, Node.Journal.Name, StorageFault.IsDiskFull(cause) ? "The disk is full. Free some space." : cause.Message);
+    protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
+    {
+        Node.Journal.OnWriteFailed(PersistenceId, durable);
+        Log.Warning(
+            "{0} could not write record {1} to the journal {2}; it starts again from what is there. {3}",
+            PersistenceId, sequenceNr, Node.Journal.Name, StorageFault.IsDiskFull(cause) ? "The disk is full. Free some space." : cause.Message);
+    }
 
     // Akka would let the actor go on, with a state that contains the rejected event.
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)

@@ -14,7 +14,10 @@ internal sealed class NodeContext(
 
     public Member Self { get; } = self;
 
-    public ulong Process { get; } = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+    public ulong Process { get; } = (ulong)Random.Shared.NextInt64(1, long.MaxValue) | JournalNumber.ExactProcess;
+
+    /// <summary>Set only while this node forms a cluster that begins with the data of another one.</summary>
+    public Succession Succession { get; init; }
 
     public ITransport Transport { get; } = new CountingTransport(transport, self.Id, meter.Sent);
 
@@ -31,6 +34,9 @@ internal sealed class NodeContext(
     public ElectionPermits ElectionPermits { get; } = new(settings.Log.MaxStanding);
 
     public RetryThrottle Retries { get; } = new(settings.Log.RetriesPerSecond);
+
+    /// <summary>The size of the commands that wait on this node, in all groups together.</summary>
+    public Count PendingBytes { get; } = new();
 
     // A test may replace the clock. Akka's timers do not follow that clock, so actors check it at this interval.
     private static readonly TimeSpan LookAtClockEvery = TimeSpan.FromMilliseconds(20);

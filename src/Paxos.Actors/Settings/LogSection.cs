@@ -19,14 +19,14 @@ public sealed class LogSection
             EagerSlots = read.AtLeastOne("eager-slots"),
             BatchBytes = read.AtLeastOne("batch-bytes"),
             BatchCommands = read.AtLeastOne("batch-commands"),
-            QueueBytes = read.AtLeastOne("queue-bytes"),
+            QueueBytes = read.Bytes("queue-bytes", LogOptions.Default.QueueBytes, divisor: 16),
             QueueWithin = read.Duration("queue-within"),
             PageBytes = read.AtLeastOne("page-bytes"),
             SnapshotEverySlots = read.AtLeastOne("snapshot-every-slots"),
-            SnapshotEveryBytes = read.AtLeastOne("snapshot-every-bytes"),
+            SnapshotEveryBytes = read.Bytes("snapshot-every-bytes", LogOptions.Default.SnapshotEveryBytes, divisor: 16),
             SnapshotSoonestSlots = read.AtLeastOne("snapshot-soonest-slots"),
             RetainSlots = read.AtLeastOne("retain-slots"),
-            RetainBytes = read.AtLeastOne("retain-bytes"),
+            RetainBytes = read.Bytes("retain-bytes", LogOptions.Default.RetainBytes, divisor: 32),
             Retry = new RetryDelays(read.Duration("retry-base"), read.Duration("retry-max")),
             StandWithin = elections.Duration("stand-within"),
             ElectionTimeout = elections.Duration("timeout"),
@@ -37,14 +37,18 @@ public sealed class LogSection
             SessionMaxInFlight = read.AtLeastOne("session-max-in-flight"),
             IdempotencyKeep = read.Duration("idempotency-keep"),
             IdempotencyMax = read.AtLeastOne("idempotency-max"),
+            IdempotencyMaxBytes = read.AtLeastOne("idempotency-max-bytes"),
+            SessionResultsBytes = read.AtLeastOne("session-results-bytes"),
             DigestInterval = read.AtLeastOne("digest-interval"),
         };
         Clients = new LogClientOptions
         {
             MaxPending = read.AtLeastOne("max-in-flight"),
+            MaxPendingBytes = read.Bytes("max-in-flight-bytes", LogClientOptions.Default.MaxPendingBytes, divisor: 16),
             SubmitCommands = Options.BatchCommands,
             SubmitBytes = Options.BatchBytes,
         };
+        CatchUpBytes = read.Bytes("catch-up-bytes", DefaultCatchUpBytes, divisor: 8);
         RetriesPerSecond = read.AtLeastOne("retries-per-second");
         MaxStanding = elections.AtLeastOne("max-standing");
         Turn = elections.Duration("turn");
@@ -61,11 +65,15 @@ public sealed class LogSection
     /// <summary>The maximum of <c>snapshot-chunk-bytes</c>. Heartbeats would wait too long behind larger pieces.</summary>
     public const int MaxChunkBytes = 256 * 1024;
 
+    private const int DefaultCatchUpBytes = 256 * 1024 * 1024;
+
     public LogOptions Options { get; }
 
     public LogSettings Sessions { get; }
 
     public LogClientOptions Clients { get; }
+
+    internal int CatchUpBytes { get; }
 
     public int RetriesPerSecond { get; }
 

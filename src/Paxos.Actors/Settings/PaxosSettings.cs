@@ -62,6 +62,7 @@ public sealed class PaxosSettings
         JournalPlugin = read.Text("journal-plugin");
         RegisterGroups = read.Number("registers.groups", 1, MaxRegisterGroups);
         KeepsLeases = read.Flag("leases");
+        QuotaBytes = read.BytesOrAuto("quota-bytes") ?? MemoryBudget.Share(long.MaxValue, divisor: 8);
         Protocol = CheckProtocol("protocol", read.Text("protocol"));
         protocols = ReadProtocols(read.Section("protocols"));
         FailureDetector = new FailureDetectorSettings(read.Section("hearing"));
@@ -107,6 +108,9 @@ public sealed class PaxosSettings
     internal HttpLimits HttpLimits { get; }
 
     internal BufferLimits Buffers { get; }
+
+    /// <summary>The size of the state that this node can hold, in bytes. The lowest value among the voters is the quota of the cluster.</summary>
+    public long QuotaBytes { get; }
 
     public TimeSpan OperationTimeout { get; }
 

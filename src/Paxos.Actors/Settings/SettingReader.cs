@@ -73,6 +73,18 @@ internal sealed class SettingReader(Config section, string path)
 
     public int AtLeastOne(string setting) => Number(setting, 1, int.MaxValue);
 
+    /// <summary>Reads a size. If it has its default value, it is at most a share of the memory.</summary>
+    public int Bytes(string setting, long byDefault, int divisor) =>
+        AtLeastOne(setting) is var bytes && bytes == byDefault ? (int)MemoryBudget.Share(bytes, divisor) : bytes;
+
+    /// <summary>Reads a size that may exceed 2 GiB. Returns null for the word "auto".</summary>
+    public long? BytesOrAuto(string setting) => Text(setting) switch
+    {
+        "auto" => null,
+        var text when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) && bytes > 0 => bytes,
+        var text => throw Wrong(setting, $"is '{text}'. Use auto, or a number of bytes, 1 or more, without a unit"),
+    };
+
     public int Number(string setting, int min, int max)
     {
         int number;

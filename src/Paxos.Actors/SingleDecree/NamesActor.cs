@@ -49,7 +49,7 @@ internal sealed class NamesReader(NodeContext node, string persistenceId, ReadNa
     private readonly List<(ulong Number, string Name)> names = [];
     private ulong last = read.After;
 
-    protected override void PreStart() => Persistence.Instance.Apply(Context.System).JournalFor(node.Settings.JournalPlugin).Tell(
+    protected override void PreStart() => Persistence.Instance.Apply(Context.System).JournalFor(node.Journal.Plugin).Tell(
         new ReplayMessages((long)read.After + 1, long.MaxValue, read.Max, persistenceId, Self));
 
     protected override void OnReceive(object message)

@@ -28,6 +28,14 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
 
     public ulong DueMs => Machine.DueMs;
 
+    public long SizeBytes => (Machine as IMeasuredMachine<TCommand>)?.SizeBytes ?? 0;
+
+    public bool MayGrow(Value command)
+    {
+        using var call = new MachineCall(this, null);
+        return Machine is IMeasuredMachine<TCommand> measured && measured.MayGrow(commands.Decode(command.Bytes));
+    }
+
     /// <summary>Returns why the command makes no sense, or null. Any thread may call it on a machine that applies no commands.</summary>
     public string? Refuse(Value command)
     {
@@ -46,6 +54,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
     public void Apply(in Context context, Value command, IOutput output)
     {
         using var call = new MachineCall(this, output);
+        Machine.LimitBytes = context.LimitBytes;
         output.Result(new Value(results.Encode(Machine.Apply(commands.Decode(command.Bytes), context))));
     }
 
@@ -59,6 +68,12 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
     {
         using var call = new MachineCall(this, output);
         Machine.OnSessionClosed(session, context);
+    }
+
+    public void OnSuccession(ulong graceMs, in Context context, IOutput output)
+    {
+        using var call = new MachineCall(this, output);
+        Machine.OnClusterRestored(TimeSpan.FromMilliseconds(graceMs), context);
     }
 
     public void OnTime(in Context context, IOutput output)

@@ -18,6 +18,9 @@ public abstract class StateMachine<TCommand, TResult>
     /// <summary>Takes the notifications. Null: nobody watches, for example in a unit test.</summary>
     internal Action<string, TResult>? Notified { get; set; }
 
+    /// <summary>The size to which the current command may grow the state, in bytes. 0: there is no limit.</summary>
+    internal long LimitBytes { get; set; }
+
     /// <summary>
     /// Returns why the command makes no sense, or null. It is called before the command is proposed, by any thread, on a machine that
     /// applies no commands: so it can look only at the command itself.
@@ -49,6 +52,12 @@ public abstract class StateMachine<TCommand, TResult>
     /// sessions that nodes open for their other commands, after <c>paxos.log.session-timeout</c>.
     /// </summary>
     public virtual void OnSessionClosed(ulong session, in Context context) { }
+
+    /// <summary>
+    /// A restore or a recovery has begun this cluster with the state of another one, whose later commands are lost. All sessions have ended.
+    /// </summary>
+    /// <param name="grace">A machine that grants locks should grant none for this much log time. Their last holders may still be running.</param>
+    public virtual void OnClusterRestored(TimeSpan grace, in Context context) { }
 
     /// <summary>
     /// The log time at which <see cref="OnTime"/> is to be called next, in milliseconds like <see cref="Context.TimeMs"/>.

@@ -45,6 +45,9 @@ internal sealed class DataDirectory : IDisposable
 
     public string SnapshotDirectory => Path.Combine(path, Snapshots);
 
+    /// <summary>Returns all groups that the node has ever hosted.</summary>
+    public IEnumerable<string> KnownGroups() => ProtocolsFile.Read(path)?.Keys ?? [];
+
     /// <summary>Opens the directory, and locks it until <see cref="Dispose"/>.</summary>
     /// <param name="bootstrap">True if an empty directory may become the directory of a new node.</param>
     /// <param name="protocols">The protocol of each group that the node hosts. Null: none is checked.</param>
@@ -99,7 +102,7 @@ internal sealed class DataDirectory : IDisposable
         {
             if (!bootstrap)
                 throw NoIdentity(node);
-            Create(path);
+            files.CreateDirectory(path);
         }
         held = DirectoryLock.Take(path);
         if (File.Exists(identityFile))
@@ -126,6 +129,8 @@ internal sealed class DataDirectory : IDisposable
             throw OfAnother($"node '{identity.Node}', not to '{node}'");
         new RegisterGroupsFile(path, files).Check(registerGroups);
         new ProtocolsFile(path, files).Check(Protocols);
+        // The last process may have renamed a file, and then failed to sync the directory.
+        files.SyncDirectory(path);
         (Identity, IsFormed) = (identity, isFormed);
     }
 
@@ -140,17 +145,6 @@ internal sealed class DataDirectory : IDisposable
         new ProtocolsFile(path, files).Write(Protocols);
         Identity = new Identity(cluster, node, Incarnations.Draw());
         files.Replace(identityFile, IdentityFile.Encode(Identity, isFormed: false));
-    }
-
-    // A new directory is durable only after its parent directory was synced.
-    private void Create(string directory)
-    {
-        var above = Path.GetDirectoryName(directory);
-        if (above is not null && !Directory.Exists(above))
-            Create(above);
-        Directory.CreateDirectory(directory);
-        if (above is not null)
-            files.SyncDirectory(above);
     }
 
     private PaxosConfigurationException NoIdentity(NodeId node) => new(

@@ -12,7 +12,7 @@ internal sealed class DurableFile(DiskSync? sync = null)
 {
     private const int OpenReadOnly = 0;
 
-    private readonly DiskSync sync = sync ?? ((handle, _) => RandomAccess.FlushToDisk(handle));
+    private readonly DiskSync sync = sync ?? FileSync.Sync;
 
     public void Replace(string path, ReadOnlySpan<byte> bytes)
     {
@@ -27,6 +27,25 @@ internal sealed class DurableFile(DiskSync? sync = null)
     }
 
     public void Sync(SafeFileHandle handle, string path) => sync(handle, path);
+
+    /// <summary>Makes a new file durable, with its name.</summary>
+    public void SyncNew(FileStream file)
+    {
+        file.Flush();
+        sync(file.SafeFileHandle, file.Name);
+        SyncDirectory(Path.GetDirectoryName(file.Name)!);
+    }
+
+    /// <summary>Creates a directory and its parents. Each is durable only after its parent was synced.</summary>
+    public void CreateDirectory(string directory)
+    {
+        var above = Path.GetDirectoryName(directory);
+        if (above is not null && !Directory.Exists(above))
+            CreateDirectory(above);
+        Directory.CreateDirectory(directory);
+        if (above is not null)
+            SyncDirectory(above);
+    }
 
     public void Publish(SafeFileHandle handle, string next, string path)
     {

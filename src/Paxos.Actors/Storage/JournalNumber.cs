@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Paxos.Actors.Storage;
 
 /// <summary>
@@ -5,21 +7,56 @@ namespace Paxos.Actors.Storage;
 /// </summary>
 /// <param name="start">The number of events when the node started. Null: it is unknown, and the peers hear 0.</param>
 /// <param name="schema">Null: the journal is not in PostgreSQL.</param>
-internal sealed class JournalNumber(string name, ulong? start, PostgresSchema? schema = null)
+internal sealed class JournalNumber(string name, ulong? start, PostgresSchema? schema = null) : IDisposable
 {
+    /// <summary>
+    /// Set in the number of each process that counts the records in PostgreSQL without gaps. Earlier versions told their peers the last
+    /// value of a sequence, which may be higher.
+    /// </summary>
+    public const ulong ExactProcess = 1UL << 63;
+
+    // The last durable record of each actor that has stopped after a failed write.
+    private readonly ConcurrentDictionary<string, long> failed = new(StringComparer.Ordinal);
     private ulong written = start ?? 0;
 
     public string Name { get; } = name;
 
+    /// <summary>The path of the plugin's section.</summary>
+    public required string Plugin { get; init; }
+
     public PostgresSchema? Schema { get; } = schema;
+
+    /// <summary>Null: the journal does not use the connection pool of SQLite.</summary>
+    public PooledSqlite? Pool { get; init; }
 
     public ulong Began => start ?? 0;
 
     public ulong Current => Interlocked.Read(ref written);
 
+    /// <summary>Returns <see cref="Began"/> as an earlier process of this node would count it.</summary>
+    public ulong BeganAsCountedBy(ulong process) => Schema is null || (process & ExactProcess) != 0 ? Began : Math.Max(Began, Schema.HighestOrdering);
+
     public void Increment()
     {
         if (start is not null)
             Interlocked.Increment(ref written);
+    }
+
+    /// <param name="durable">The number of the actor's last record that the journal has confirmed.</param>
+    public void OnWriteFailed(string persistenceId, long durable) => failed[persistenceId] = durable;
+
+    /// <summary>Returns true if the actor has read fewer records than it had written, because the database has lost them in a crash.</summary>
+    public bool HasLost(string persistenceId, long last)
+    {
+        if (failed.TryGetValue(persistenceId, out var durable) && last < durable)
+            return true;
+        failed.TryRemove(persistenceId, out _);
+        return false;
+    }
+
+    public void Dispose()
+    {
+        Schema?.Dispose();
+        Pool?.Dispose();
     }
 }

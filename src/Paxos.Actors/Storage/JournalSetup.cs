@@ -12,6 +12,8 @@ namespace Paxos.Actors.Storage;
 /// <summary>Checks the journal before the plugin opens it. By default, the plugin gets a file in the data directory.</summary>
 internal static class JournalSetup
 {
+    private const string DurablePostgres = "paxos-postgres-journal";
+
     public static JournalNumber Prepare(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
     {
         // This loads the defaults of Akka.Persistence, which may contain the plugin's section.
@@ -28,12 +30,25 @@ internal static class JournalSetup
         {
             var schema = PostgresSchema.Take(
                 new JournalConfig(plugin.WithFallback(SqlPersistence.DefaultJournalConfiguration)), directory.Identity, directory.IsFormed);
-            return new JournalNumber(schema.Name, schema.HighestOrdering, schema);
+            // A new section, because no fallback can change the connection string that the app has set.
+            system.Settings.InjectTopLevelFallback(ConfigurationFactory.ParseString(
+                $"""
+                {DurablePostgres}.connection-string = {Quoted(schema.DurableConnectionString)}
+                {DurablePostgres}.plugin-id = {DurablePostgres}
+                """).WithFallback(plugin.Root.AtKey(DurablePostgres)));
+            return new JournalNumber(schema.Name, schema.Records, schema) { Plugin = DurablePostgres };
         }
         var isOurFile = (isOurPlugin || plugin.GetString("provider-name", "").StartsWith("SQLite", StringComparison.Ordinal))
             && string.IsNullOrEmpty(plugin.GetString("connection-string", ""));
+        var isPooled = !isOurPlugin && plugin.GetString("provider-name", "") == ProviderName.SQLiteMS;
         if (!isOurFile)
-            return new JournalNumber(settings.JournalPlugin, start: null);
+        {
+            return new JournalNumber(settings.JournalPlugin, start: null)
+            {
+                Plugin = settings.JournalPlugin,
+                Pool = isPooled ? new PooledSqlite(plugin.GetString("connection-string"), file: null) : null,
+            };
+        }
         var file = directory.JournalFile;
         SqliteFiles.Prepare(file, mayCreate: !directory.IsFormed);
         // Events in a table with another name are not counted.
@@ -44,10 +59,18 @@ internal static class JournalSetup
             SqliteFiles.MakeJournal(file);
         var section = ConfigurationFactory.ParseString(
             $"""
-            {settings.JournalPlugin}.connection-string = "{SqliteFiles.ConnectionString(file).Replace("\\", "\\\\", StringComparison.Ordinal)}"
+            {settings.JournalPlugin}.connection-string = {Quoted(SqliteFiles.ConnectionString(file))}
             {settings.JournalPlugin}.auto-initialize = {(isDefaultTable ? "off" : "on")}
             """);
         system.Settings.InjectTopLevelFallback(section);
-        return new JournalNumber(file, isDefaultTable ? SqliteFiles.HighestOrdering(file) : null);
+        return new JournalNumber(file, isDefaultTable ? SqliteFiles.HighestOrdering(file) : null)
+        {
+            Plugin = settings.JournalPlugin,
+            Pool = isPooled ? new PooledSqlite(SqliteFiles.ConnectionString(file), file) : null,
+        };
     }
+
+    /// <summary>Returns the text as a string of HOCON.</summary>
+    public static string Quoted(string text) =>
+        $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 }

@@ -103,9 +103,11 @@ internal sealed class JournalTable : IDisposable
             connection.Open();
             // Syncs each commit, because the safety of Paxos depends on it.
             SqliteFiles.Ask(connection, "PRAGMA synchronous = FULL");
+            SqliteFiles.Ask(connection, FullSync.Pragma);
             SqliteFiles.Ask(connection, $"PRAGMA wal_autocheckpoint = {Random.Shared.Next(MinCheckpointPages, MaxCheckpointPages)}");
             SqliteFiles.Ask(connection, $"PRAGMA cache_size = -{CacheKiB}");
             SqliteFiles.SyncLog(connection);
+            SqliteFiles.SyncName(connection);
             if (mayInitialize)
                 Make(connection);
             // A custom connection string could have options that the buffer does not work with, such as a shared cache.

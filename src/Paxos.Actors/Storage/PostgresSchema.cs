@@ -31,6 +31,11 @@ internal sealed class PostgresSchema : IDisposable
     private const string NoticeFailedMachines = "SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives_count = 3";
 
     private const int TimeoutSeconds = 5;
+    private const int CountTimeoutSeconds = 300;
+    private const string CommitSetting = "synchronous_commit";
+
+    // A connection pooler such as PgBouncer refuses startup options with this error.
+    private const string ProtocolViolation = "08P01";
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(200);
 
@@ -43,10 +48,12 @@ internal sealed class PostgresSchema : IDisposable
     private string database = "";
     private string? schema;
     private volatile bool isDisposed;
+    private bool? isCommitPinned;
 
     private PostgresSchema(JournalConfig settings, Identity identity, bool isFormed)
     {
         (this.settings, this.identity, this.isFormed) = (settings, identity, isFormed);
+        DurableConnectionString = settings.ConnectionString;
         // A pool would keep the connection open, and the lock with it.
         connectionString = new DbConnectionStringBuilder
         {
@@ -60,8 +67,20 @@ internal sealed class PostgresSchema : IDisposable
     /// <summary>Names the server, the database and the schema.</summary>
     public string Name => schema is null ? database : $"{database}/{schema}";
 
-    /// <summary>The number of the last record when the lock was taken. It never falls, because the last record of each actor is never deleted.</summary>
+    /// <summary>
+    /// The number of records that this node had ever written when the lock was taken. It is exact, because each actor numbers its records
+    /// without gaps, and its last record is never deleted.
+    /// </summary>
+    public ulong Records { get; private set; }
+
+    /// <summary>The last value of the table's sequence when the node started. The sequence has gaps.</summary>
     public ulong HighestOrdering { get; private set; }
+
+    /// <summary>For the journal's connections. It fixes their synchronous_commit, so that a reload of the server cannot turn it off.</summary>
+    public string DurableConnectionString { get; private set; }
+
+    /// <summary>The server's synchronous_commit at the last check.</summary>
+    public string? SynchronousCommit { get; private set; }
 
     /// <param name="isFormed">True if the journal must have records of this node.</param>
     /// <exception cref="PaxosConfigurationException">
@@ -86,7 +105,7 @@ internal sealed class PostgresSchema : IDisposable
 
     /// <summary>Checks the connection with the lock. If it is broken, takes the lock again.</summary>
     /// <param name="written">The number of events that the journal must have.</param>
-    /// <exception cref="PaxosConfigurationException">The node must stop, because another process has the lock, or records are lost.</exception>
+    /// <exception cref="PaxosConfigurationException">The node must stop, because another process has the lock, records are lost, or writes are not durable.</exception>
     /// <exception cref="Exception">The database does not answer.</exception>
     public void Keep(ulong written)
     {
@@ -95,9 +114,9 @@ internal sealed class PostgresSchema : IDisposable
             try
             {
                 if (connection is not null)
-                    Ask("SELECT 1");
+                    CheckDurability();
             }
-            catch (Exception)
+            catch (Exception e) when (e is not PaxosConfigurationException)
             {
                 Release();
             }
@@ -145,24 +164,56 @@ internal sealed class PostgresSchema : IDisposable
     // Returns the number of the schema.
     private uint Connect()
     {
-        connection = DataConnection.GetDataProvider(settings.ProviderName, connectionString)!.CreateConnection(connectionString);
+        connection = NewConnection(connectionString);
         database = $"{connection.DataSource}/{connection.Database}";
         connection.Open();
         Ask(NoticeFailedMachines);
-        foreach (var setting in (string[])["fsync", "synchronous_commit"])
-        {
-            if (Ask($"SHOW {setting}") is "off")
-            {
-                throw new PaxosConfigurationException(
-                    $"The PostgreSQL database {database} has the setting {setting} = off, so a power failure would lose what this node promised. "
-                    + "Turn it on.");
-            }
-        }
+        isCommitPinned ??= PinCommit();
+        CheckDurability();
         schema = settings.TableConfig.SchemaName is { Length: > 0 } name ? name : Ask("SELECT current_schema()") as string;
         return schema is not null && Ask($"SELECT oid FROM pg_namespace WHERE nspname = '{schema}'") is uint number
             ? number
             : throw new PaxosConfigurationException(
                 $"The PostgreSQL database {database} does not have the schema of the journal. Create it, or correct {settings.PluginId}.connection-string.");
+    }
+
+    private DbConnection NewConnection(string text) => DataConnection.GetDataProvider(settings.ProviderName, text)!.CreateConnection(text);
+
+    // Returns false if the server does not take the option. Any other value than off stays, because it says how to wait for replicas.
+    private bool PinCommit()
+    {
+        var value = Ask($"SHOW {CommitSetting}") is string and not "off" and var own ? own : "on";
+        var options = new DbConnectionStringBuilder { ConnectionString = connectionString }.TryGetValue("Options", out var given)
+            ? given
+            : Environment.GetEnvironmentVariable("PGOPTIONS");
+        string Pinned(string text) => new DbConnectionStringBuilder { ConnectionString = text, ["Options"] = $"{options} -c {CommitSetting}={value}".Trim() }.ConnectionString;
+        try
+        {
+            using var trial = NewConnection(Pinned(connectionString));
+            trial.Open();
+            using var command = trial.CreateCommand();
+            command.CommandText = $"SELECT source FROM pg_settings WHERE name = '{CommitSetting}'";
+            if (command.ExecuteScalar() is not "client")
+                return false;
+        }
+        catch (DbException e) when (e.SqlState == ProtocolViolation)
+        {
+            return false;
+        }
+        DurableConnectionString = Pinned(settings.ConnectionString);
+        return true;
+    }
+
+    // A reload changes both settings in open connections too.
+    private void CheckDurability()
+    {
+        SynchronousCommit = Ask($"SHOW {CommitSetting}") as string;
+        if ((Ask("SHOW fsync") is "off" ? "fsync" : SynchronousCommit is "off" && isCommitPinned != true ? CommitSetting : null) is { } setting)
+        {
+            throw new PaxosConfigurationException(
+                $"The PostgreSQL database {database} has the setting {setting} = off, so a power failure would lose what this node promised. "
+                + "Turn it on, run 'sync' on the database's machine, and start this node again.");
+        }
     }
 
     private void CheckRecords(ulong written)
@@ -181,8 +232,12 @@ internal sealed class PostgresSchema : IDisposable
                 + $"cluster '{identity.Cluster}' (incarnation {identity.Incarnation}). Give this node a database or a schema of its own "
                 + $"({settings.PluginId}.connection-string). If the other node will never run again, you can drop its table {table} instead.");
         }
-        HighestOrdering = first is null ? 0 : Convert.ToUInt64(Ask($"SELECT max({Quote(columns.Ordering)}) FROM {table}"), CultureInfo.InvariantCulture);
-        if (HighestOrdering < written || (first is null && isFormed))
+        if (first is not null && written == 0)
+            HighestOrdering = Number($"SELECT max({Quote(columns.Ordering)}) FROM {table}");
+        Records = first is null ? 0 : Number(
+            $"SELECT sum(last)::bigint FROM (SELECT max({Quote(columns.SequenceNumber)}) AS last FROM {table} "
+            + $"WHERE {Quote(columns.PersistenceId)} LIKE 'paxos/%' GROUP BY {Quote(columns.PersistenceId)}) AS actors");
+        if (Records < written || (first is null && isFormed))
         {
             throw new PaxosConfigurationException(
                 $"The journal {Name} has lost records of this node. It was emptied, or replaced by an older copy. So this node does not know what it "
@@ -196,9 +251,12 @@ internal sealed class PostgresSchema : IDisposable
         connection = null;
     }
 
-    private object? Ask(string sql)
+    private ulong Number(string sql) => Convert.ToUInt64(Ask(sql, CountTimeoutSeconds), CultureInfo.InvariantCulture);
+
+    private object? Ask(string sql, int timeoutSeconds = TimeoutSeconds)
     {
         using var command = connection!.CreateCommand();
+        command.CommandTimeout = timeoutSeconds;
         command.CommandText = sql;
         return command.ExecuteScalar();
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -6,7 +7,7 @@ namespace Paxos.Actors.Storage;
 
 internal readonly record struct SnapshotPiece(ulong Slot, ulong Offset, ulong Total, byte[] Bytes);
 
-/// <summary>The snapshot files of one group. The two newest are kept, and also one that another node is reading.</summary>
+/// <summary>The snapshot files of one group. The two newest are kept, and also those that other nodes are reading.</summary>
 internal sealed class SnapshotFiles : IDisposable
 {
     /// <summary>A snapshot may be deleted if no other node has requested a part of it for this time.</summary>
@@ -33,8 +34,8 @@ internal sealed class SnapshotFiles : IDisposable
     private readonly CancellationToken closed;
     private readonly TimeProvider time;
 
-    // The snapshot that another node has last read from.
-    private volatile Served? served;
+    // When another node has last read from each snapshot.
+    private readonly ConcurrentDictionary<ulong, long> served = new();
 
     public SnapshotFiles(string directory, string cluster, GroupId group, NodeId node, TimeProvider time, DiskSync? sync = null)
     {
@@ -105,8 +106,10 @@ internal sealed class SnapshotFiles : IDisposable
         }
         foreach (var old in Slots().Skip(Kept))
         {
-            if (served is not { } last || last.Slot != old || time.GetElapsedTime(last.At) >= ServedFor)
-                File.Delete(PathOf(old));
+            if (served.TryGetValue(old, out var at) && time.GetElapsedTime(at) < ServedFor)
+                continue;
+            File.Delete(PathOf(old));
+            served.TryRemove(old, out _);
         }
         return size;
     }
@@ -120,8 +123,11 @@ internal sealed class SnapshotFiles : IDisposable
         while (Slots().Find(each => !tried.Contains(each)) is > 0 and var slot)
         {
             tried.Add(slot);
-            if (TryRestore(slot, restore, damaged))
-                return slot;
+            if (!TryRestore(slot, restore, damaged))
+                continue;
+            // The log is trimmed up to this snapshot, whose writer may have failed to sync the directory.
+            files.SyncDirectory(directory);
+            return slot;
         }
         return 0;
     }
@@ -152,7 +158,7 @@ internal sealed class SnapshotFiles : IDisposable
 
     public SnapshotPiece? Read(ulong slot, ulong offset, int maxBytes)
     {
-        served = new Served(slot, time.GetTimestamp());
+        served[slot] = time.GetTimestamp();
         try
         {
             using var file = File.OpenHandle(PathOf(slot));
@@ -185,8 +191,16 @@ internal sealed class SnapshotFiles : IDisposable
             damaged(incoming, mistake);
             return false;
         }
-        using (var file = File.OpenHandle(incoming, FileMode.Open, FileAccess.ReadWrite))
+        try
+        {
+            using var file = File.OpenHandle(incoming, FileMode.Open, FileAccess.ReadWrite);
             files.Publish(file, incoming, PathOf(slot));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            damaged(incoming, e);
+            return false;
+        }
         try
         {
             return TryRestore(slot, restore, damaged);
@@ -265,6 +279,4 @@ internal sealed class SnapshotFiles : IDisposable
         slots.Sort((one, other) => other.CompareTo(one));
         return slots;
     }
-
-    private sealed record Served(ulong Slot, long At);
 }

@@ -91,6 +91,31 @@ internal static class SqliteFiles
             throw new SqliteException("The write-ahead log cannot be copied into the file, because another program uses it.", Busy);
     }
 
+    /// <summary>Syncs the name of the write-ahead log, which exists while a connection is open. SQLite ignores a failure of this sync.</summary>
+    public static void SyncName(SqliteConnection connection)
+    {
+        if (Path.IsPathRooted(connection.DataSource))
+            new DurableFile().SyncDirectory(Path.GetDirectoryName(connection.DataSource)!);
+    }
+
+    /// <summary>Returns an open connection that keeps the write-ahead log in existence, and has synced its name.</summary>
+    public static SqliteConnection Hold(string file)
+    {
+        SqliteConnection? connection = null;
+        try
+        {
+            connection = Connect(Builder(file, SqliteOpenMode.ReadWrite));
+            SyncLog(connection);
+            SyncName(connection);
+            return connection;
+        }
+        catch (Exception e) when (e is SqliteException or IOException)
+        {
+            connection?.Dispose();
+            throw Explain(file, e);
+        }
+    }
+
     /// <summary>Runs a statement, and returns the first value of its result.</summary>
     public static object? Ask(SqliteConnection connection, string sql)
     {
@@ -161,6 +186,7 @@ internal static class SqliteFiles
         try
         {
             connection.Open();
+            Ask(connection, FullSync.Pragma);
             return connection;
         }
         catch

@@ -25,6 +25,7 @@ internal static class EventFormat
             GenesisAgreed e => ("genesis-agreed", new Proto.GenesisAgreed { Genesis = FormationFormat.ToProto(e.Genesis) }),
             Opened => ("opened", new Proto.Opened()),
             ConfigurationKnown e => ("configuration-known", new Proto.ConfigurationKnown { Configuration = FormationFormat.ToProto(e.Configuration) }),
+            RosterKept e => ("roster-kept", FormationFormat.ToProto(e)),
             JournalKept e => ("journal-kept", new Proto.JournalKept { First = e.First }),
             _ when WriteOfProtocol(@event) is { } written => written,
             _ => throw new ArgumentException($"{@event.GetType()} has no form in the journal.", nameof(@event)),
@@ -51,6 +52,7 @@ internal static class EventFormat
                 "opened" => new Opened(),
                 "configuration-known" =>
                     new ConfigurationKnown(FormationFormat.FromProto(Proto.ConfigurationKnown.Parser.ParseFrom(bytes).Configuration)),
+                "roster-kept" => FormationFormat.FromProto(Proto.RosterKept.Parser.ParseFrom(bytes)),
                 "journal-kept" => new JournalKept(Proto.JournalKept.Parser.ParseFrom(bytes).First),
                 var manifest when ReadOfProtocol(manifest, bytes) is { } read => read,
                 _ => throw new DamagedRecordException($"its kind '{stored.Manifest}' is unknown to this version"),

@@ -27,6 +27,7 @@ internal static class FormationFormat
             SentTo = heartbeat.SentTo,
             ReachedAt = heartbeat.ReachedAt,
             Protocols = { heartbeat.Protocols?.ToDictionary() ?? [] },
+            QuotaBytes = heartbeat.QuotaBytes,
             Current = hello.Current is { } current ? UnsafeByteOperations.UnsafeWrap(current.Encode().Bytes) : ByteString.Empty,
         };
     }
@@ -47,7 +48,8 @@ internal static class FormationFormat
         proto.OpenEpoch,
         proto.SentTo,
         proto.ReachedAt,
-        proto.Protocols.ToDictionary());
+        proto.Protocols.ToDictionary(),
+        proto.QuotaBytes);
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {
@@ -59,6 +61,9 @@ internal static class FormationFormat
         VoterEpoch = configuration.VoterEpoch,
         Joining = { configuration.Joining.Select(node => node.ToString()) },
         Addresses = { ToProto(configuration.Addresses) },
+        Succession = configuration.Succession is { IsNone: false } it
+            ? new Proto.Succession { Floor = it.Floor, OffsetUs = it.OffsetUs, GraceMs = it.GraceMs }
+            : null,
     };
 
     public static Configuration FromProto(Proto.Configuration? proto) => proto is null
@@ -70,6 +75,7 @@ internal static class FormationFormat
             new QuorumRule((int)proto.Phase1Quorum, (int)proto.Phase2Quorum))
         {
             VoterEpoch = proto.VoterEpoch,
+            Succession = proto.Succession is { Floor: > 0 } it ? new Succession(it.Floor, it.OffsetUs, it.GraceMs) : default,
         }
             .WithJoining(proto.Joining.Select(node => new NodeId(node)))
             .WithAddresses(FromProto(proto.Addresses));
@@ -79,6 +85,19 @@ internal static class FormationFormat
 
     private static Dictionary<NodeId, string> FromProto(MapField<string, string> addresses) =>
         addresses.ToDictionary(address => new NodeId(address.Key), address => address.Value);
+
+    public static Proto.RosterKept ToProto(RosterKept kept)
+    {
+        var writer = new CanonicalWriter();
+        kept.Roster.Write(writer);
+        return new Proto.RosterKept { Roster = ByteString.CopyFrom(writer.Written) };
+    }
+
+    public static RosterKept FromProto(Proto.RosterKept proto)
+    {
+        var reader = new CanonicalReader(proto.Roster.Span);
+        return new RosterKept(GroupRoster.Read(ref reader));
+    }
 
     public static Proto.Born ToProto(Born born) => new()
     {

@@ -17,4 +17,5 @@ internal sealed record Heartbeat(
     uint OpenEpoch = 0,
     string SentTo = "",
     string ReachedAt = "",
-    IReadOnlyDictionary<string, string>? Protocols = null) : Message;
+    IReadOnlyDictionary<string, string>? Protocols = null,
+    long QuotaBytes = 0) : Message;

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
 using Paxos.Protocol;
 
@@ -91,7 +92,8 @@ internal sealed class CertificateDirectory(string path)
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (isSecret && !OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using var writer = new StreamWriter(PathOf(file), Encoding.ASCII, options);
-        writer.Write(text);
+        using var stream = new FileStream(PathOf(file), options);
+        stream.Write(Encoding.ASCII.GetBytes(text));
+        new DurableFile().SyncNew(stream);
     }
 }

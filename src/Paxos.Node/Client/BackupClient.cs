@@ -1,4 +1,5 @@
 using Paxos.Actors;
+using Paxos.Actors.Storage;
 using Paxos.Node.Http;
 
 namespace Paxos.Node.Client;
@@ -38,16 +39,22 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         if (response is null)
             return failure!;
         var part = path + ".part";
+        var unfinished = part;
         try
         {
             using (response)
             {
                 await using var file = File.Create(part);
                 await CopyAsync(await response.Content.ReadAsStreamAsync(patience.Token), file, patience);
-                file.Flush(flushToDisk: true);
+                file.Flush();
+                FileSync.Sync(file.SafeFileHandle, part);
             }
             var summary = PaxosBackup.Check(part);
             File.Move(part, path);
+            // Until the name is durable, a failure deletes the file again.
+            unfinished = path;
+            new DurableFile().SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+            unfinished = part;
             return new Answer.Copied(summary);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or UnauthorizedAccessException or InvalidDataException)
@@ -60,7 +67,7 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         }
         finally
         {
-            File.Delete(part);
+            File.Delete(unfinished);
         }
     }
 

@@ -165,7 +165,7 @@ internal sealed class NodeClient : IDisposable
         return (int)response.StatusCode switch
         {
             503 when problem.Type == Problem.NoLeader && !isWrite => new Answer.Unknown(problem.Detail),
-            429 or 503 => new Answer.Refused(problem.Detail),
+            429 or 503 or 507 => new Answer.Refused(problem.Detail),
             >= 500 => new Answer.Unknown(problem.Detail),
             401 or 403 => new Answer.Invalid(problem.Detail, ExitCode.Refused),
             _ => new Answer.Invalid(problem.Detail),

@@ -27,7 +27,8 @@ internal static class BackupCommands
                 var outcome = await new BackupClient(node, run.Endpoints).FetchAsync(path, ct);
                 if (outcome.Answer is not Answer.Copied { Summary: var summary })
                     return await run.FailAsync(outcome, "no complete backup was made:", "no backup was made:");
-                var report = new BackupReport(path, summary.Cluster, summary.Groups, summary.Decisions, new FileInfo(path).Length);
+                var report = new BackupReport(path, summary.Cluster, summary.Groups, summary.Decisions, new FileInfo(path).Length, [.. summary.OmittedGroups]);
+                await WarnOfOmittedAsync(summary, run.Error);
                 await run.Output.WriteLineAsync(run.Json
                     ? JsonSerializer.Serialize(report, TerminalJson.Indented.BackupReport)
                     : string.Create(CultureInfo.InvariantCulture, $"{path}: {report.Bytes} bytes with {Describe(summary)}."));
@@ -42,27 +43,34 @@ internal static class BackupCommands
         var data = new Option<string>("--data") { Description = "New directory for the node's data", HelpName = "DIR", Required = true };
         var cluster = new Option<string?>("--cluster") { Description = "Name of the new cluster [default: the old name]", HelpName = "NAME" };
         var protocol = ProtocolOption.Create(" [default: as before]");
-        var command = new Command("restore", "Make the first node of a new cluster from a backup") { file, id, data, cluster, protocol };
+        var succession = new SuccessionOptions();
+        var command = new Command("restore", "Make the first node of a new cluster from a backup")
+        {
+            file, id, data, cluster, protocol, succession.Grace, succession.Floor,
+        };
         command.SetAction((parsed, ct) => RestoreAsync(
             parsed.GetRequiredValue(file),
             parsed.GetRequiredValue(id),
             parsed.GetRequiredValue(data),
             parsed.GetValue(cluster),
             parsed.GetValue(protocol),
+            succession.Read(parsed),
             parsed.InvocationConfiguration,
             ct));
         return command;
     }
 
     private static async Task<int> RestoreAsync(
-        string file, string id, string data, string? cluster, string? protocol, InvocationConfiguration console, CancellationToken ct)
+        string file, string id, string data, string? cluster, string? protocol, RestoreOptions options, InvocationConfiguration console, CancellationToken ct)
     {
         if (!NodeId.IsValid(id))
             throw new UsageException($"--id: '{id}' is no node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ .");
         try
         {
-            var summary = await PaxosBackup.RestoreAsync(file, data, new NodeId(id), cluster, protocol, ct);
+            var summary = await PaxosBackup.RestoreAsync(file, data, options, new NodeId(id), cluster, protocol, ct);
             await console.Output.WriteLineAsync($"{data} has {Describe(summary)}.");
+            await WarnOfOmittedAsync(summary, console.Error);
+            await console.Output.WriteLineAsync(SuccessionOptions.Describe(options));
             await console.Output.WriteLineAsync(
                 $"Start node {id} with this directory. Start the other nodes with new directories and --join, and run 'paxos members add ID' for each.");
             return ExitCode.Done;
@@ -72,6 +80,12 @@ internal static class BackupCommands
             await console.Error.WriteLineAsync($"paxos restore: {e.Message}");
             return ExitCode.Refused;
         }
+    }
+
+    private static async Task WarnOfOmittedAsync(BackupSummary summary, TextWriter error)
+    {
+        if (summary.OmittedGroups.Count > 0)
+            await error.WriteLineAsync($"Warning: the backup lacks these groups, because its node does not host them, or they have not begun: {string.Join(", ", summary.OmittedGroups)}.");
     }
 
     private static string Describe(BackupSummary summary) => string.Create(

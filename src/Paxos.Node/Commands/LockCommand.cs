@@ -91,7 +91,7 @@ internal static class LockCommand
                 $"{run.Name}: the lock '{name}' was lost, so the command was ended. Does a majority of the nodes run ('paxos status')?");
             return ExitCode.LockLost;
         }
-        catch (NotAppliedException e) when (e.Reason == NotAppliedReason.Forbidden)
+        catch (NotAppliedException e) when (e.Reason is NotAppliedReason.Forbidden or NotAppliedReason.QuotaExceeded)
         {
             await run.Error.WriteLineAsync($"{run.Name}: {e.Message}");
             return ExitCode.Refused;

@@ -16,9 +16,10 @@ internal static class RecoverCommand
         var id = new Option<string?>("--id") { Description = "Id of that node [default: the id of the old node]", HelpName = "ID" };
         var cluster = new Option<string?>("--cluster") { Description = "Name of the new cluster [default: the old name]", HelpName = "NAME" };
         var partial = new Option<bool>("--partial") { Description = "Go on without the parts of the directory that are damaged" };
+        var succession = new SuccessionOptions();
         var command = new Command("recover", "Begin a new cluster with the data of one node, when the majority of the disks is lost")
         {
-            directory, data, id, cluster, partial,
+            directory, data, id, cluster, partial, succession.Grace, succession.Floor,
         };
         command.SetAction(async (parsed, ct) =>
         {
@@ -29,10 +30,11 @@ internal static class RecoverCommand
             if (!Directory.Exists(from))
                 throw new UsageException($"there is no directory {from}.");
             var node = parsed.GetValue(id) is { } chosen ? new NodeId(chosen) : (NodeId?)null;
+            var options = succession.Read(parsed);
             try
             {
-                var old = await ClusterRecovery.RunAsync(from, to, node, parsed.GetValue(cluster), parsed.GetValue(partial), ct);
-                foreach (var line in Statement(old, to).Append(NextStep(node ?? old.Identity.Node)))
+                var old = await ClusterRecovery.RunAsync(from, to, node, parsed.GetValue(cluster), parsed.GetValue(partial), options, ct);
+                foreach (var line in Statement(old, to).Append(SuccessionOptions.Describe(options)).Append(NextStep(node ?? old.Identity.Node)))
                     await console.Output.WriteLineAsync(line);
                 return ExitCode.Done;
             }

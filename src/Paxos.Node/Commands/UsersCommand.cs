@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Text;
 using System.Text.Json;
+using Paxos.Actors.Storage;
 using Paxos.Actors.Users;
 using Paxos.Node.Client;
 using Paxos.Protocol;
@@ -67,8 +69,9 @@ internal static class UsersCommand
             var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
             if (!OperatingSystem.IsWindows())
                 options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            await using var writer = new StreamWriter(file, options);
-            await writer.WriteLineAsync(token);
+            await using var stream = new FileStream(file, options);
+            await stream.WriteAsync(Encoding.UTF8.GetBytes(token + Environment.NewLine));
+            new DurableFile().SyncNew(stream);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -77,7 +77,9 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
 
     public static Problem Unavailable(string type, string detail) => new(503, type, "Not done, for certain", detail);
 
-    public static Problem From(NotAppliedException e) => Unavailable(TypeOf(e.Reason), e.Message);
+    public static Problem From(NotAppliedException e) => e.Reason == NotAppliedReason.QuotaExceeded
+        ? new(507, Prefix + "quota-exceeded", "The quota is reached", e.Message)
+        : Unavailable(TypeOf(e.Reason), e.Message);
 
     public static Problem From(OutcomeUnknownException e) =>
         new(504, Prefix + "outcome-unknown", "The outcome is unknown", e.Message);

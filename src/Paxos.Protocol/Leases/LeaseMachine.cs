@@ -14,11 +14,24 @@ internal sealed class LeaseMachine : IStateMachine
 {
     private readonly Dictionary<ulong, Claim> claims = [];
 
-    // The tickets for each lease. The first one holds the lease, and the others wait in this order.
+    // The tickets for each lease. The first one holds the lease, except during a grace period, and the others wait in this order.
     private readonly Dictionary<string, List<ulong>> queues = new(StringComparer.Ordinal);
     private readonly SortedSet<(ulong DueMs, ulong Ticket)> byDue = [];
 
-    public ulong DueMs => byDue.Count == 0 ? ulong.MaxValue : byDue.Min.DueMs;
+    // Tickets up to this one are from an earlier cluster, and cannot be renewed.
+    private ulong revokedThrough;
+
+    // No lease is granted before this time. 0: there is no grace period.
+    private ulong graceUntilMs;
+    private ulong revision;
+
+    public ulong DueMs => Math.Min(NextExpiryMs, IsInGrace ? graceUntilMs : ulong.MaxValue);
+
+    public long SizeBytes { get; private set; }
+
+    private ulong NextExpiryMs => byDue.Count == 0 ? ulong.MaxValue : byDue.Min.DueMs;
+
+    private bool IsInGrace => graceUntilMs > 0;
 
     /// <summary>The topic with the <see cref="LeaseState"/> after each change of the holder.</summary>
     public static string TopicOf(string lease) => "lease/" + lease;
@@ -28,6 +41,7 @@ internal sealed class LeaseMachine : IStateMachine
 
     public void Apply(in Context context, Value command, IOutput output)
     {
+        revision = context.Index;
         var decoded = LeaseCommand.Decode(command);
         ImmutableArray<string>? prefixes = null;
         if (decoded is LeaseCommand.Restricted restricted)
@@ -51,18 +65,46 @@ internal sealed class LeaseMachine : IStateMachine
         }
     }
 
-    /// <summary>Ends one claim that was not renewed in time, so that each change has its own index.</summary>
+    public bool MayGrow(Value command) =>
+        LeaseCommand.Decode(command) is LeaseCommand.Acquire m
+        && (!queues.TryGetValue(m.Name, out var queue) || (m.Waits && !queue.Exists(ticket => claims[ticket].Owner == m.Owner)));
+
+    /// <summary>
+    /// In the lost history, any lease may have gone to another owner. So no owner keeps its ticket, and nobody gets a lease during the grace
+    /// period. A lease with a holder stays taken until its deadline, because that holder may still be running.
+    /// </summary>
+    public void OnSuccession(ulong graceMs, in Context context, IOutput output)
+    {
+        revokedThrough = revision = context.Index;
+        graceUntilMs = graceMs > 0 ? context.TimeMs + graceMs : 0;
+        foreach (var waiting in claims.Values.Where(claim => claim.Token == 0).ToList())
+            Remove(waiting, context, output);
+    }
+
+    /// <summary>Ends one claim that was not renewed in time, or grants one lease, so that each change has its own index.</summary>
     public void OnTime(in Context context, IOutput output)
     {
+        revision = context.Index;
         if (DueMs > context.TimeMs)
             return;
+        if (NextExpiryMs > context.TimeMs)
+        {
+            EndGrace(context, output);
+            return;
+        }
         var late = claims[byDue.Min.Ticket];
         TellOwner(late, isValid: false, output);
         Remove(late, context, output);
     }
 
-    /// <summary>Answers who holds the lease with this name.</summary>
-    public Value Query(Value question) => StateOf(NameIn(question)).Encode();
+    /// <summary>Answers who holds the lease with this name. <see cref="LeaseState.RevisionOf"/> says how recent the answer is.</summary>
+    public Value Query(Value question)
+    {
+        var writer = new CanonicalWriter();
+        StateOf(NameIn(question)).Write(writer);
+        writer.Number(revision);
+        return writer.Taken;
+    }
 
     public static Value Question(string lease)
     {
@@ -77,9 +119,11 @@ internal sealed class LeaseMachine : IStateMachine
 
     private ulong Acquire(LeaseCommand.Acquire command, in Context context, IOutput output)
     {
+        if (IsInGrace && !command.Waits)
+            return 0;
         if (!queues.TryGetValue(command.Name, out var queue))
             queues.Add(command.Name, queue = []);
-        var earlier = queue.Find(ticket => claims[ticket].Owner == command.Owner);
+        var earlier = queue.Find(ticket => ticket > revokedThrough && claims[ticket].Owner == command.Owner);
         var before = earlier == 0 ? null : claims[earlier];
         if (before is not null && before.Process == command.Process)
         {
@@ -88,7 +132,7 @@ internal sealed class LeaseMachine : IStateMachine
             Renew(earlier, prefixes: null, context.TimeMs);
             return earlier;
         }
-        var holds = queue.Count == 0 || earlier == queue[0];
+        var holds = queue.Count == 0 || before is { Token: > 0 };
         if (!holds && !command.Waits)
             return 0;
         if (before is not null)
@@ -102,7 +146,7 @@ internal sealed class LeaseMachine : IStateMachine
             context.Index, command.Name, command.Owner, command.Process, command.TimeoutMs, command.Note, Token: 0, dueMs);
         queue.Insert(holds ? 0 : queue.Count, claim.Ticket);
         Set(claim);
-        if (holds)
+        if (holds && !IsInGrace)
             Grant(claim, context, output);
         return claim.Ticket;
     }
@@ -116,7 +160,7 @@ internal sealed class LeaseMachine : IStateMachine
 
     private TicketState Renew(ulong ticket, ImmutableArray<string>? prefixes, ulong timeMs)
     {
-        if (Find(ticket, prefixes) is not { } claim)
+        if (ticket <= revokedThrough || Find(ticket, prefixes) is not { } claim)
             return new TicketState(ticket, IsValid: false, Token: 0);
         Set(claim with { DueMs = Math.Max(claim.DueMs, timeMs + claim.TimeoutMs) });
         return new TicketState(ticket, IsValid: true, claim.Token);
@@ -133,22 +177,35 @@ internal sealed class LeaseMachine : IStateMachine
     {
         var queue = queues[claim.Name];
         Drop(claim, queue);
+        if (queue.Count == 0)
+            queues.Remove(claim.Name);
         if (claim.Token == 0)
             return;
-        if (queue.Count == 0)
-        {
-            queues.Remove(claim.Name);
+        if (queue.Count == 0 || IsInGrace)
             output.Notify(TopicOf(claim.Name), LeaseState.Free.Encode());
-            return;
-        }
-        Grant(claims[queue[0]], context, output);
-        TellOwner(claims[queue[0]], isValid: true, output);
+        else
+            GrantWaiting(queue[0], context, output);
+    }
+
+    private void GrantWaiting(ulong ticket, in Context context, IOutput output)
+    {
+        Grant(claims[ticket], context, output);
+        TellOwner(claims[ticket], isValid: true, output);
+    }
+
+    private void EndGrace(in Context context, IOutput output)
+    {
+        if (queues.Values.Select(queue => queue[0]).Where(ticket => claims[ticket].Token == 0).DefaultIfEmpty().Min() is > 0 and var first)
+            GrantWaiting(first, context, output);
+        else
+            graceUntilMs = 0;
     }
 
     private void Drop(Claim claim, List<ulong> queue)
     {
         queue.Remove(claim.Ticket);
         claims.Remove(claim.Ticket);
+        SizeBytes -= claim.SizeBytes;
         byDue.Remove((claim.DueMs, claim.Ticket));
     }
 
@@ -156,6 +213,8 @@ internal sealed class LeaseMachine : IStateMachine
     {
         if (claims.TryGetValue(claim.Ticket, out var before))
             byDue.Remove((before.DueMs, before.Ticket));
+        else
+            SizeBytes += claim.SizeBytes;
         claims[claim.Ticket] = claim;
         byDue.Add((claim.DueMs, claim.Ticket));
     }
@@ -168,19 +227,26 @@ internal sealed class LeaseMachine : IStateMachine
         if (!queues.TryGetValue(name, out var queue))
             return LeaseState.Free;
         var holder = claims[queue[0]];
-        return new LeaseState(holder.Ticket, holder.Token, holder.Owner, holder.Note, queue.Count - 1);
+        return holder.Token == 0
+            ? LeaseState.Free with { Waiting = queue.Count }
+            : new LeaseState(holder.Ticket, holder.Token, holder.Owner, holder.Note, queue.Count - 1);
     }
 
-    public ISnapshotView Freeze() => new View([.. claims.Values]);
+    public ISnapshotView Freeze() => new View([.. claims.Values], revokedThrough, graceUntilMs);
+
+    public void OnRestored(ulong index) => revision = index;
 
     public void Restore(Stream snapshot)
     {
         claims.Clear();
         queues.Clear();
         byDue.Clear();
+        SizeBytes = 0;
         try
         {
-            var left = new CanonicalReader(SnapshotFrames.Read(snapshot)).Number();
+            var header = new CanonicalReader(SnapshotFrames.Read(snapshot));
+            var left = header.Number();
+            (revokedThrough, graceUntilMs) = header.Remaining > 0 ? (header.Number(), header.Number()) : default;
             while (left > 0)
             {
                 var reader = new CanonicalReader(SnapshotFrames.Read(snapshot));
@@ -192,6 +258,7 @@ internal sealed class LeaseMachine : IStateMachine
                     if (left == 0 || !claims.TryAdd(claim.Ticket, claim))
                         throw new FormatException("there are more claims than the header says, or a ticket is there twice");
                     byDue.Add((claim.DueMs, claim.Ticket));
+                    SizeBytes += claim.SizeBytes;
                     if (!queues.TryGetValue(claim.Name, out var queue))
                         queues.Add(claim.Name, queue = []);
                     queue.Add(claim.Ticket);
@@ -210,6 +277,11 @@ internal sealed class LeaseMachine : IStateMachine
     private sealed record Claim(
         ulong Ticket, string Name, string Owner, UInt128 Process, ulong TimeoutMs, string Note, ulong Token, ulong DueMs)
     {
+        // The memory of a claim's objects, without its texts.
+        private const int OverheadBytes = 512;
+
+        public long SizeBytes => OverheadBytes + (sizeof(char) * (Name.Length + Owner.Length + Note.Length));
+
         public void Write(CanonicalWriter writer)
         {
             writer.Number(Ticket);
@@ -235,12 +307,17 @@ internal sealed class LeaseMachine : IStateMachine
 
     // Claims are written in the order of their queues. The holder comes first, because its ticket can be higher than those of the waiting
     // owners.
-    private sealed class View(Claim[] claims) : ISnapshotView
+    private sealed class View(Claim[] claims, ulong revokedThrough, ulong graceUntilMs) : ISnapshotView
     {
         public void Write(Stream snapshot)
         {
             var writer = new CanonicalWriter();
             writer.Number((ulong)claims.Length);
+            if (revokedThrough > 0)
+            {
+                writer.Number(revokedThrough);
+                writer.Number(graceUntilMs);
+            }
             SnapshotFrames.Write(snapshot, writer);
             foreach (var claim in claims.OrderBy(claim => claim.Token == 0).ThenBy(claim => claim.Ticket))
             {

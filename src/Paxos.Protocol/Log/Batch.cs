@@ -15,6 +15,8 @@ public sealed record Batch(Ballot Ballot, ulong TimeMs, ulong WallMs, EquatableA
     private const int HeaderBytes = 128;
     private const int LengthBytes = 2;
 
+    internal BatchLimits Limits { get; init; }
+
     public Value Encode()
     {
         var capacity = HeaderBytes;
@@ -27,6 +29,7 @@ public sealed record Batch(Ballot Ballot, ulong TimeMs, ulong WallMs, EquatableA
         writer.Number((ulong)Commands.Count);
         foreach (var command in Commands.AsSpan())
             writer.Bytes(command.Bytes.Span);
+        Limits.Write(writer);
         return writer.Taken;
     }
 
@@ -44,7 +47,7 @@ public sealed record Batch(Ballot Ballot, ulong TimeMs, ulong WallMs, EquatableA
             var length = reader.Bytes().Length;
             commands.Add(new Value(value.Bytes.Slice(value.Bytes.Length - reader.Remaining - length, length)));
         }
-        return new Batch(ballot, time, wall, commands.MoveToImmutable());
+        return new Batch(ballot, time, wall, commands.MoveToImmutable()) { Limits = BatchLimits.Read(ref reader) };
     }
 
     /// <summary>Checks the bytes without creating a batch, because this is called for every entry that arrives.</summary>
@@ -56,6 +59,7 @@ public sealed record Batch(Ballot Ballot, ulong TimeMs, ulong WallMs, EquatableA
         reader.Number();
         for (var left = reader.Count(); left > 0; left--)
             reader.Bytes();
+        BatchLimits.Read(ref reader);
     }
 
     // The first entry of a leader of Raft is an empty batch at time 0.

@@ -30,16 +30,27 @@ internal abstract record Command
     /// <summary>A command for the state machine with an idempotency key of the caller (HTTP's Idempotency-Key).</summary>
     /// <param name="Key">1 to 128 bytes in UTF-8.</param>
     /// <param name="Nonce">Unique to the client's call, because an earlier call may have used the same key. 0 in old versions.</param>
-    public sealed record Keyed(string Key, Value Payload, UInt128 Nonce = default) : Command;
+    /// <param name="AfterSlot">No copy of this call is in this slot or an earlier one. Null in old versions.</param>
+    /// <param name="RepeatedWithinMs">The app may have sent the same call through another node within this time. 0: it has not.</param>
+    public sealed record Keyed(string Key, Value Payload, UInt128 Nonce = default, ulong? AfterSlot = null, ulong RepeatedWithinMs = 0) : Command;
 
     /// <summary>From this entry on, replicas follow all <see cref="LogRules"/> up to this number.</summary>
     public sealed record UseRules(ulong Number) : Command;
 
     /// <summary>
-    /// Leaves out this many numbers of commands, which are also the versions of registers and the numbers of sessions. A new cluster that
-    /// begins with the log of an old one does not know how many of them the old one has used.
+    /// Leaves out this many numbers of commands, which are also the versions of registers and the numbers of sessions. Logs that were
+    /// recovered with rules 4 contain it.
     /// </summary>
     public sealed record Skip(ulong Numbers) : Command;
+
+    /// <summary>
+    /// The first command of each leader in a cluster that began with the data of another one. The first copy ends all sessions, and raises the
+    /// numbers of commands above the floor.
+    /// </summary>
+    public sealed record Succeed(Succession Succession) : Command;
+
+    /// <summary>A member's report for the <see cref="GroupRoster"/>.</summary>
+    public sealed record Report(GroupReport Groups) : Command;
 
     public Value Encode()
     {
@@ -71,11 +82,19 @@ internal abstract record Command
                 writer.Number(4);
                 writer.Text(m.Key);
                 writer.Bytes(m.Payload.Bytes.Span);
-                WriteOptional(writer, m.Nonce);
+                WriteOptional(writer, m);
                 break;
             case UseRules m:
                 writer.Number(5);
                 writer.Number(m.Number);
+                break;
+            case Succeed m:
+                writer.Number(7);
+                m.Succession.Write(writer);
+                break;
+            case Report m:
+                writer.Number(8);
+                m.Groups.Write(writer);
                 break;
             case Skip m:
                 writer.Number(6);
@@ -97,9 +116,11 @@ internal abstract record Command
                 1 => new KeepAlive(reader.Number(), ReadOptional(ref reader)),
                 2 => new Close(reader.Number()),
                 3 => new Apply(reader.Number(), reader.Number(), reader.Number(), Tail(value, ref reader)),
-                4 => new Keyed(reader.Text(), Tail(value, ref reader), ReadOptional(ref reader)),
+                4 => ReadKeyed(value, ref reader),
                 5 => new UseRules(reader.Number()),
                 6 => new Skip(reader.Number()),
+                7 => new Succeed(Succession.Read(ref reader)),
+                8 => new Report(GroupReport.Read(ref reader)),
                 _ => null,
             };
         }
@@ -118,6 +139,8 @@ internal abstract record Command
         Keyed m => $"{m.Key} {m.Payload}",
         UseRules m => $"use rules {m.Number}",
         Skip m => $"skip {m.Numbers}",
+        Succeed m => $"succeed above {m.Succession.Floor}",
+        Report m => $"groups of {m.Groups.Member.Id}",
         // Scenarios and the exhaustive check also use plain values.
         _ => value.ToString(),
     };
@@ -127,6 +150,25 @@ internal abstract record Command
     {
         if (number != 0)
             writer.Incarnation(new Incarnation(number));
+    }
+
+    private static void WriteOptional(CanonicalWriter writer, Keyed keyed)
+    {
+        if (keyed.AfterSlot is not { } slot)
+        {
+            WriteOptional(writer, keyed.Nonce);
+            return;
+        }
+        writer.Incarnation(new Incarnation(keyed.Nonce));
+        writer.Incarnation(new Incarnation(new UInt128(keyed.RepeatedWithinMs, slot)));
+    }
+
+    private static Keyed ReadKeyed(Value value, ref CanonicalReader reader)
+    {
+        var (key, payload, nonce) = (reader.Text(), Tail(value, ref reader), ReadOptional(ref reader));
+        var hasSlot = reader.Remaining >= 16;
+        var both = ReadOptional(ref reader);
+        return new Keyed(key, payload, nonce, hasSlot ? (ulong)both : null, (ulong)(both >> 64));
     }
 
     // Fewer than 16 bytes are ignored, because all versions must read the same command.

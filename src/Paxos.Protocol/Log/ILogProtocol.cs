@@ -37,6 +37,9 @@ internal interface ILogProtocol
     /// <summary>Returns the slot up to which the sender holds the log, if the message says it.</summary>
     ulong? HeldThrough(Message message);
 
+    /// <summary>Returns the slot up to which the message says that entries are chosen, or null.</summary>
+    ulong? ChosenIn(Message message) => null;
+
     ulong? SlotOf(Event @event);
 
     /// <summary>
@@ -44,6 +47,9 @@ internal interface ILogProtocol
     /// slots.
     /// </summary>
     ulong? TrimmedThrough(Event @event);
+
+    /// <summary>Returns true if the event shows that the log has, or had, an entry.</summary>
+    bool HasEntry(Event @event) => SlotOf(@event) is not null || TrimmedThrough(@event) > 0;
 
     /// <summary>
     /// Returns the first events of the <see cref="Storing"/> role in a new cluster that begins with the state of an old one.
@@ -144,6 +150,9 @@ internal interface ILeadingRole : IJournaledRole
     string Stage { get; }
 
     long QueuedBytes { get; }
+
+    /// <summary>Sets the limits of the next batches.</summary>
+    void Limit(BatchLimits limits) { }
 
     /// <summary>The last slot that this node has proposed as the leader, or 0.</summary>
     ulong ProposedThrough { get; }

@@ -8,7 +8,11 @@ namespace Paxos.Protocol.Log;
 /// <param name="TimeMs">The log's time in milliseconds. It never goes back, and does not depend on wall clocks.</param>
 /// <param name="WallMs">The leader's wall clock, in milliseconds since 1970 UTC. It may be wrong, so use it only as data.</param>
 /// <param name="Session">0: the command has no session.</param>
-public readonly record struct Context(ulong Slot, ulong Index, ulong TimeMs, ulong WallMs, ulong Session, ulong Sequence);
+public readonly record struct Context(ulong Slot, ulong Index, ulong TimeMs, ulong WallMs, ulong Session, ulong Sequence)
+{
+    /// <summary>See <see cref="BatchLimits.StateBytes"/>.</summary>
+    internal long LimitBytes { get; init; }
+}
 
 internal interface IOutput
 {
@@ -46,6 +50,18 @@ internal interface IStateMachine
 
     ulong DueMs => ulong.MaxValue;
 
+    /// <summary>
+    /// This cluster has replaced the one that wrote the state, and all sessions have ended. The old cluster may have gone on after this state.
+    /// </summary>
+    /// <param name="graceMs">The state machine grants no lock for this much log time.</param>
+    void OnSuccession(ulong graceMs, in Context context, IOutput output) { }
+
+    /// <summary>An estimate of the state's memory, for the quota. Equal states have equal sizes.</summary>
+    long SizeBytes => 0;
+
+    /// <summary>Returns true if the command is to be refused when the quota is reached.</summary>
+    bool MayGrow(Value command) => false;
+
     /// <summary>Answers a question about the state, and changes nothing. The caller gets any exception.</summary>
     Value Query(Value question);
 
@@ -56,6 +72,9 @@ internal interface IStateMachine
     /// <exception cref="InvalidDataException">The bytes are not a snapshot of this state machine.</exception>
     /// <exception cref="EndOfStreamException">The snapshot ends too early.</exception>
     void Restore(Stream snapshot);
+
+    /// <summary>Called after <see cref="Restore"/>, with the last <see cref="Context.Index"/> in the snapshot.</summary>
+    void OnRestored(ulong index) { }
 }
 
 internal interface ISnapshotView

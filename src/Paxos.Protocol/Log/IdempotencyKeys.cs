@@ -1,7 +1,11 @@
 namespace Paxos.Protocol.Log;
 
 /// <summary>The result of a command with an idempotency key. <paramref name="Payload"/> is a hash.</summary>
-internal sealed record KeptResult(string Key, UInt128 Payload, ulong TimeMs, Result Result);
+/// <param name="Slot">The slot of the key's last use. 0 before <see cref="LogRules.ResultsHaveByteLimits"/>.</param>
+internal sealed record KeptResult(string Key, UInt128 Payload, ulong TimeMs, Result Result, ulong Slot = 0);
+
+/// <summary>The last use of the newest idempotency key that the log has forgotten.</summary>
+internal readonly record struct ForgottenKey(ulong Slot, ulong TimeMs);
 
 /// <summary>The results of commands with an idempotency key, for <see cref="LogSettings.IdempotencyKeep"/> of the log's time.</summary>
 internal sealed class IdempotencyKeys(LogSettings settings)
@@ -9,12 +13,43 @@ internal sealed class IdempotencyKeys(LogSettings settings)
     // Keys of the same minute share a deadline. Otherwise, an idle log would need an entry for each key.
     private const ulong SweepMs = 60_000;
 
+    // The memory of a key's objects, without its text and its result.
+    private const int OverheadBytes = 256;
+
+    // The size that each key may have if the app has chosen their number.
+    private const long CountedKeyBytes = 1024;
+
     private readonly Dictionary<string, LinkedListNode<KeptResult>> byKey = [];
     private readonly LinkedList<KeptResult> byAge = new();
+    private int refusals;
+
+    /// <summary>The <see cref="LogRules"/> in use.</summary>
+    public ulong Rules { get; set; }
+
+    public ForgottenKey Forgotten { get; set; }
+
+    public long MaxBytes { get; set; }
+
+    public long Bytes { get; private set; }
+
+    /// <summary>The number of keys that this object has forgotten early. Only monitoring uses it, so it is not replicated.</summary>
+    public long Evictions { get; private set; }
+
+    /// <summary>True if a result is <see cref="ResultKind.OverQuota"/>. Such results are kept under <see cref="OfCall"/>.</summary>
+    public bool HasRefusals => refusals > 0;
+
+    private bool HasByteLimit => Rules >= LogRules.ResultsHaveByteLimits;
+
+    private bool IsOverLimit => !HasByteLimit ? byAge.Count > settings.IdempotencyMax
+        : settings.IdempotencyMax == LogSettings.Default.IdempotencyMax ? Bytes > MaxBytes
+        : byAge.Count > settings.IdempotencyMax || Bytes > Math.Max(MaxBytes, settings.IdempotencyMax * CountedKeyBytes);
 
     public ulong DueMs => byAge.First is { Value: var oldest }
         ? (oldest.TimeMs + settings.IdempotencyKeepMs + SweepMs - 1) / SweepMs * SweepMs
         : ulong.MaxValue;
+
+    /// <summary>Returns a key that only the copies of one call have.</summary>
+    public static string OfCall(Command.Keyed command) => $"{command.Key}\0{new Incarnation(command.Nonce)}";
 
     public void Expire(ulong timeMs)
     {
@@ -30,33 +65,54 @@ internal sealed class IdempotencyKeys(LogSettings settings)
         return kept.Value.Payload == payload ? kept.Value.Result : new Result(ResultKind.KeyConflict, default);
     }
 
+    /// <summary>Returns true if an earlier copy of the same call may have been applied under a key that is forgotten now.</summary>
+    public bool MayHaveForgotten(Command.Keyed command, ulong timeMs) =>
+        Forgotten.Slot > command.AfterSlot
+        || (Forgotten.Slot > 0 && command.RepeatedWithinMs > 0 && timeMs - Forgotten.TimeMs <= command.RepeatedWithinMs);
+
     public void Keep(KeptResult kept)
     {
-        byKey.Add(kept.Key, byAge.AddLast(kept));
-        if (byAge.Count > settings.IdempotencyMax)
+        Restore(kept);
+        for (; IsOverLimit; Evictions++)
             RemoveOldest();
     }
 
-    public void Renew(string key, ulong timeMs)
+    /// <summary>Adds a key of a snapshot. It forgets no other key, because the replica that wrote the snapshot has not either.</summary>
+    public void Restore(KeptResult kept)
+    {
+        byKey.Add(kept.Key, byAge.AddLast(HasByteLimit ? kept : kept with { Slot = 0 }));
+        Bytes += SizeOf(kept);
+        refusals += kept.Result.Kind == ResultKind.OverQuota ? 1 : 0;
+    }
+
+    public void Renew(string key, ulong timeMs, ulong slot)
     {
         var node = byKey[key];
-        node.Value = node.Value with { TimeMs = timeMs };
+        node.Value = node.Value with { TimeMs = timeMs, Slot = HasByteLimit ? slot : 0 };
         byAge.Remove(node);
         byAge.AddLast(node);
     }
 
-    /// <summary>Returns all results in the order that <see cref="Keep"/> needs to restore them.</summary>
+    /// <summary>Returns all results in the order that <see cref="Restore"/> needs to restore them.</summary>
     public KeptResult[] Freeze() => [.. byAge];
 
     public void Clear()
     {
         byKey.Clear();
         byAge.Clear();
+        (Bytes, refusals) = (0, 0);
     }
+
+    private static long SizeOf(KeptResult kept) => OverheadBytes + (sizeof(char) * kept.Key.Length) + kept.Result.CountedBytes;
 
     private void RemoveOldest()
     {
-        byKey.Remove(byAge.First!.Value.Key);
+        var oldest = byAge.First!.Value;
+        if (oldest.Slot > 0)
+            Forgotten = new ForgottenKey(oldest.Slot, oldest.TimeMs);
+        Bytes -= SizeOf(oldest);
+        refusals -= oldest.Result.Kind == ResultKind.OverQuota ? 1 : 0;
+        byKey.Remove(oldest.Key);
         byAge.RemoveFirst();
     }
 }

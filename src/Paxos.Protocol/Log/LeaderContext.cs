@@ -17,6 +17,8 @@ internal sealed class LeaderContext(NodeId self, Configuration configuration, Lo
 
     public RetryTimer Retry { get; } = new(options.Retry);
 
+    public BatchLimits Limits { get; set; }
+
     /// <summary>Refuses all requests that wait, because this node does not lead. Clients are told who does.</summary>
     public void Refuse(NodeId leader, Effects effects)
     {

@@ -26,6 +26,8 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
     private PendingChange? change;
 
     private bool isChanging;
+    private bool isSuccessionDue = !context.Group.Configuration.Succession.IsNone;
+    private bool awaitsSuccession;
 
     public NodeId Successor { get; private set; }
 
@@ -52,6 +54,18 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
     {
         if (Successor != default)
             return null;
+        // Before any command, because the log may still be as the old cluster left it, or empty.
+        if (isSuccessionDue)
+        {
+            (isSuccessionDue, awaitsSuccession) = (false, true);
+            rules = Math.Max(rules, LogRules.ClustersHaveSuccessors);
+            Command[] commands = [new Command.UseRules(rules), new Command.Succeed(group.Configuration.Succession)];
+            return Entry.Of(new Batch(ballot, clock.Time(now), now.WallMs, new([.. commands.Select(command => command.Encode())])));
+        }
+        // With Multi-Paxos, the next leader could otherwise fill that slot with a no-op, and keep the commands after it.
+        awaitsSuccession &= inFlight > 0;
+        if (awaitsSuccession)
+            return null;
         if (change is { } next && MayBeProposed(next))
         {
             change = null;
@@ -68,7 +82,10 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         if (inFlight >= options.EagerSlots && !queue.FillsSlot)
             return null;
         clock.IsTickWanted = false;
-        return Entry.Of(new Batch(ballot, clock.Time(now), now.WallMs, queue.IsEmpty ? default : queue.Take()));
+        return Entry.Of(new Batch(ballot, clock.Time(now), now.WallMs, queue.IsEmpty ? default : queue.Take())
+        {
+            Limits = rules >= LogRules.StateHasQuota ? context.Limits : default,
+        });
     }
 
     /// <summary>Refuses a change of the members, or returns true if it is pending now.</summary>
@@ -200,6 +217,8 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         writer.Number(rules);
         PendingChange.Write(change, writer);
         writer.Flag(isChanging);
+        writer.Flag(isSuccessionDue);
+        writer.Flag(awaitsSuccession);
         writer.Node(Successor);
     }
 
@@ -208,6 +227,8 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         rules = reader.Number();
         change = PendingChange.Read(ref reader);
         isChanging = reader.Flag();
+        isSuccessionDue = reader.Flag();
+        awaitsSuccession = reader.Flag();
         Successor = reader.Node();
     }
 }

@@ -57,6 +57,12 @@ internal class Learner(
 
     public ulong AppliedThrough { get; private set; }
 
+    /// <summary>The size of the entries that this object has applied.</summary>
+    public long AppliedBytes { get; private set; }
+
+    /// <summary>The log is not trimmed beyond this slot, see <see cref="CatchUpRetention"/>.</summary>
+    public ulong KeepAfter { private get; set; } = ulong.MaxValue;
+
     protected NodeId Self => self;
 
     // Nothing is missing on this node up to this slot.
@@ -177,6 +183,7 @@ internal class Learner(
             effects.SendNow(self, new InForce(configuration, configurationSlot));
         }
         bytesSinceSnapshot += entry.Size;
+        AppliedBytes += entry.Size;
         TellApplied(effects);
         // One slot does only some of the work that is due. The proposer must be told of the rest.
         if (keepsLog && (consumer.DueMs != dueTold || consumer.DueMs <= consumer.TimeMs))
@@ -243,7 +250,7 @@ internal class Learner(
         if (logThrough < slot)
             BringLogUp(effects);
         else if (Retained(sinceLast) is var retained && slot > retained)
-            effects.SendNow(self, new Trim(slot - retained));
+            effects.SendNow(self, new Trim(Math.Min(slot - retained, KeepAfter)));
     }
 
     // Another node may have just received the previous snapshot, so the log keeps the entries since then. If these are few and small, it

@@ -34,22 +34,26 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
     private ulong openingTry;
     private int openingHops;
     private long pendingBytes;
+    private ulong applied;
     private bool isTimerRunning;
 
     /// <summary>Includes reads.</summary>
     public int Pending => byCall.Count + reads.Count;
+
+    public long PendingBytes => pendingBytes;
 
     /// <summary>Adds a command for the state machine. <see cref="Flush"/> sends it.</summary>
     /// <param name="callId">The host's number for the call. It must not have been used before.</param>
     public void Submit(ulong callId, Value payload, Now now, Effects effects) => Add(callId, payload, isNumbered: true, now, effects);
 
     /// <summary>Adds a command that has an idempotency key of the caller instead of a place in the client's session.</summary>
-    public void SubmitKeyed(ulong callId, string key, Value payload, Now now, Effects effects)
+    /// <param name="repeatedWithinMs">As in <see cref="Command.Keyed"/>.</param>
+    public void SubmitKeyed(ulong callId, string key, Value payload, Now now, Effects effects, ulong repeatedWithinMs = 0)
     {
         // Each call sends its own copy, even if another call has the same key and payload. The other call's copy may have been applied
         // before this call began.
         if (Add(callId, payload, isNumbered: false, now, effects) is { } call)
-            Bind(call, new Command.Keyed(key, payload, unchecked(token + orders)));
+            Bind(call, new Command.Keyed(key, payload, unchecked(token + orders), applied, repeatedWithinMs));
     }
 
     /// <summary>
@@ -137,14 +141,25 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
     /// <summary>
     /// The learner of this node has applied all slots up to this one. The host must pass on the results of these slots first.
     /// </summary>
-    public void OnApplied(ulong slot, Effects effects) => reads.OnApplied(slot, effects);
+    public void OnApplied(ulong slot, Effects effects)
+    {
+        applied = slot;
+        reads.OnApplied(slot, effects);
+    }
 
-    /// <summary>A snapshot was restored, so some results up to this slot were never reported.</summary>
+    /// <summary>
+    /// A snapshot was restored, so some results up to this slot were never reported. Only a repeated command gets its result, so the next
+    /// <see cref="Flush"/> repeats them.
+    /// </summary>
     public void OnSkipped(ulong slot, Effects effects)
     {
-        foreach (var call in byCall.Values)
-            call.MayHaveMissed |= !call.IsCertainlyNotApplied;
-        reads.OnApplied(slot, effects);
+        foreach (var call in byCall.Values.Where(call => !call.IsCertainlyNotApplied).OrderBy(call => call.Order))
+        {
+            call.MayHaveMissed = true;
+            call.PatienceMs = Math.Min(call.PatienceMs, settings.RetryAfterMs);
+            Enqueue(call);
+        }
+        OnApplied(slot, effects);
     }
 
     public void OnTimer(Timer timer, Now now, Effects effects)
@@ -368,6 +383,15 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
         // Not final: another copy may find room or arrive in time.
         if (result.Kind is ResultKind.TooFarAhead or ResultKind.TooLate)
             return;
+        // This node has seen every slot since the call began, and this is the first result. So no copy was applied, and none will be.
+        if (result.Kind == ResultKind.Forgotten && !call.MayHaveMissed && Command.Decode(call.Encoded!.Value) is Command.Keyed { RepeatedWithinMs: 0 } keyed)
+        {
+            byId.Remove(call.Id);
+            ForgetTries(call);
+            Bind(call, keyed with { Nonce = unchecked(token + ++orders), AfterSlot = applied });
+            Enqueue(call);
+            return;
+        }
         if (call.IsNumbered && call.Id.Session == session.Number)
         {
             if (result.Kind == ResultKind.SessionExpired)
@@ -397,6 +421,11 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
         if (call.IsQueued)
             queue.Remove(call);
         pendingBytes -= call.Payload.Bytes.Length;
+        ForgetTries(call);
+    }
+
+    private void ForgetTries(ClientCall call)
+    {
         foreach (var id in call.OpenTries)
         {
             if (--tries[id].Unfinished == 0)

@@ -75,6 +75,9 @@ public sealed record LogOptions
     /// <summary>True if the leader gives joining nodes a vote when they have caught up. False if the group follows another group.</summary>
     public bool Promotes { get; init; } = true;
 
+    /// <summary>The epoch of the configuration in force at the first slot. It is higher for a group that was added after the members changed.</summary>
+    internal uint FirstEpoch { get; init; } = Configuration.FirstEpoch;
+
     public RetryDelays Retry { get; init; } = RetryDelays.Default;
 
     /// <summary>The maximum random delay before a node stands for leader.</summary>

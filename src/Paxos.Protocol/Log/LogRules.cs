@@ -12,7 +12,7 @@ namespace Paxos.Protocol.Log;
 internal static class LogRules
 {
     /// <summary>The highest number that this version supports.</summary>
-    public const ulong Newest = 4;
+    public const ulong Newest = 5;
 
     /// <summary>A command that a deposed leader left behind is not applied if its idempotency key is unknown.</summary>
     internal const ulong LateKeysAreRefused = 1;
@@ -37,4 +37,16 @@ internal static class LogRules
 
     /// <summary><see cref="Command.Skip"/> has an effect.</summary>
     public const ulong NumbersCanBeSkipped = 4;
+
+    /// <summary>Idempotency keys and the results of sessions have limits in bytes, and a copy whose key may be forgotten is refused.</summary>
+    public const ulong ResultsHaveByteLimits = 5;
+
+    /// <summary>A batch says how large the state may become (<see cref="BatchLimits"/>).</summary>
+    public const ulong StateHasQuota = 5;
+
+    /// <summary><see cref="Command.Succeed"/> has an effect.</summary>
+    public const ulong ClustersHaveSuccessors = 5;
+
+    /// <summary><see cref="Command.Report"/> has an effect.</summary>
+    public const ulong GroupsHaveRoster = 5;
 }

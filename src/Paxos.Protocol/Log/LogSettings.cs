@@ -16,8 +16,23 @@ public sealed record LogSettings
     /// </summary>
     public TimeSpan IdempotencyKeep { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>The maximum number of idempotency keys. Beyond it, the log forgets the oldest ones early.</summary>
+    /// <summary>
+    /// The maximum number of idempotency keys. Beyond it, the log forgets the oldest ones early. From log rules 5 on, the default value means
+    /// that only <see cref="IdempotencyMaxBytes"/> applies.
+    /// </summary>
     public int IdempotencyMax { get; init; } = 100_000;
+
+    /// <summary>
+    /// The maximum memory of the idempotency keys and their results, in bytes. Beyond it, the log forgets the oldest keys early. The leader's
+    /// value applies.
+    /// </summary>
+    public int IdempotencyMaxBytes { get; init; } = 64 * 1024 * 1024;
+
+    /// <summary>
+    /// The maximum size of the results that all sessions keep, in bytes. Beyond it, a repeated command with a large result ends as unknown.
+    /// The leader's value applies.
+    /// </summary>
+    public int SessionResultsBytes { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>The nodes compare their running digests after every slot that is a multiple of this number.</summary>
     public int DigestInterval { get; init; } = 1000;

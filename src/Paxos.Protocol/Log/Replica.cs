@@ -1,6 +1,6 @@
+using System.IO.Hashing;
 // Only the type Stream is used, and the host decides whether it is a file or memory. A hash function does no I/O.
 #pragma warning disable RS0030
-using System.IO.Hashing;
 
 namespace Paxos.Protocol.Log;
 
@@ -27,6 +27,12 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
     // Counts all commands, also invalid ones. A session's number is the count at its opening.
     private ulong commands;
 
+    // Of the batch that is being applied.
+    private long limitBytes;
+    private long resultBytes;
+
+    private Succession succession;
+
     public Replica(IStateMachine machine, LogSettings settings)
     {
         this.machine = machine;
@@ -52,6 +58,18 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
     public Ballot Ballot { get; private set; }
 
     public int SessionCount => sessions.Count;
+
+    /// <inheritdoc cref="IStateMachine.SizeBytes"/>
+    public long SizeBytes => machine.SizeBytes;
+
+    /// <summary>The memory of the idempotency keys and their results.</summary>
+    public long KeyBytes => keys.Bytes;
+
+    /// <inheritdoc cref="IdempotencyKeys.Evictions"/>
+    public long KeyEvictions => keys.Evictions;
+
+    /// <summary>Empty, except in the group in which the members change.</summary>
+    public GroupRoster Roster { get; private set; } = GroupRoster.Empty;
 
     /// <summary>
     /// The last 64 configurations in the log, in order. Decisions were passed on from one set of voters to the next
@@ -84,6 +102,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
                 break;
             case EntryKind.Configuration when Protocol.Configuration.Decode(entry.Value) is var next && next.Epoch > (InForce?.Configuration.Epoch ?? 0):
                 configurations.Add(new InForce(next, slot));
+                Roster = Roster.After(next);
                 if (configurations.Count > MaxConfigurations)
                     configurations.RemoveAt(0);
                 break;
@@ -93,7 +112,12 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
 
     /// <summary>Returns a view of the current state. Any thread may write it later, while this replica applies more entries.</summary>
     public ISnapshotView Freeze() => new ReplicaSnapshot(
-        new ReplicaState(AppliedSlot, Rules, Ballot, TimeMs, commands, Index, [.. configurations], Digest, [.. digest.Marks]),
+        new ReplicaState(AppliedSlot, Rules, Ballot, TimeMs, commands, Index, [.. configurations], Digest, [.. digest.Marks])
+        {
+            Succession = succession,
+            Forgotten = keys.Forgotten,
+            Roster = Roster,
+        },
         sessions.Freeze(),
         keys.Freeze(),
         machine.Freeze());
@@ -107,10 +131,12 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         keys.Clear();
         var state = ReplicaSnapshot.Read(snapshot, sessions, keys);
         (AppliedSlot, Rules, Ballot, TimeMs, commands, Index, _, _, _) = state;
+        (succession, Roster) = (state.Succession, state.Roster);
         configurations.Clear();
         configurations.AddRange(state.Configurations);
         digest.Restore(state.Digest, state.Marks);
         machine.Restore(snapshot);
+        machine.OnRestored(Index);
     }
 
     private void Apply(Batch batch, Effects effects)
@@ -119,6 +145,10 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         var isLate = batch.Ballot < Ballot;
         if (!isLate)
             (Ballot, TimeMs) = (batch.Ballot, Math.Max(TimeMs, batch.TimeMs));
+        var limits = Rules >= LogRules.StateHasQuota ? batch.Limits : default;
+        limitBytes = limits.StateBytes;
+        keys.MaxBytes = limits.KeyBytes > 0 ? limits.KeyBytes : settings.IdempotencyMaxBytes;
+        resultBytes = Rules < LogRules.ResultsHaveByteLimits ? long.MaxValue : limits.ResultBytes > 0 ? limits.ResultBytes : settings.SessionResultsBytes;
         keys.Expire(TimeMs);
         while (sessions.Expire(TimeMs) is > 0 and var expired)
             EndSession(expired, batch.WallMs, effects);
@@ -132,23 +162,39 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         {
             commands++;
             var command = Command.Decode(encoded);
-            if (command is null)
+            if (command is null || ApplyToReplica(command, batch.WallMs, effects))
                 continue;
-            if (command is Command.UseRules next)
-            {
-                Use(next.Number);
-                continue;
-            }
-            if (command is Command.Skip skip)
-            {
-                Skip(skip.Numbers, effects);
-                continue;
-            }
             var result = Apply(command, batch.WallMs, isLate, effects);
             digest.Mix((ulong)result.Kind);
             if (result.Kind != ResultKind.Failed || Rules < LogRules.DigestWithoutErrorTexts)
                 digest.Mix(result.Value.Bytes.Span);
             effects.Tell(new Completed(CommandId.Of(command), result));
+        }
+    }
+
+    // Returns false if the command is a client's, and has a result.
+    private bool ApplyToReplica(Command command, ulong wallMs, Effects effects)
+    {
+        switch (command)
+        {
+            case Command.UseRules m:
+                Use(m.Number);
+                return true;
+            case Command.Skip m:
+                if (Rules >= LogRules.NumbersCanBeSkipped)
+                    SkipTo(commands + m.Numbers, Index + m.Numbers, effects);
+                return true;
+            case Command.Succeed m:
+                if (Rules >= LogRules.ClustersHaveSuccessors && m.Succession.Floor > succession.Floor)
+                    Succeed(m.Succession, wallMs, effects);
+                return true;
+            case Command.Report m:
+                // A recovered log has the reports of the old members, but not their configurations.
+                if (Rules >= LogRules.GroupsHaveRoster && InForce is { } inForce)
+                    Roster = Roster.After(m.Groups, inForce.Configuration);
+                return true;
+            default:
+                return false;
         }
     }
 
@@ -162,16 +208,26 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         }
         if (rules <= Rules)
             return;
-        Rules = rules;
+        Rules = keys.Rules = rules;
         digest.Mix(rules);
     }
 
-    private void Skip(ulong numbers, Effects effects)
+    private void Succeed(Succession next, ulong wallMs, Effects effects)
     {
-        if (Rules < LogRules.NumbersCanBeSkipped)
-            return;
-        commands += numbers;
-        Index += numbers;
+        SkipTo(Above(commands), Above(Index), effects);
+        succession = next;
+        // The clients of these sessions may rely on commands that were lost with the old cluster.
+        while (sessions.Expire(ulong.MaxValue) is > 0 and var ended)
+            EndSession(ended, wallMs, effects);
+        Call(effects, NextContext(wallMs, session: 0, sequence: 0), (machine, context, output) => machine.OnSuccession(next.GraceMs, context, output));
+
+        // Numbers that have followed the wall clock must go on following it. With a gap, they would overtake the floors of later clusters.
+        ulong Above(ulong number) => !succession.IsNone && number < next.Floor ? next.Floor : Math.Max(next.Floor, number + Succession.Gap);
+    }
+
+    private void SkipTo(ulong command, ulong index, Effects effects)
+    {
+        (commands, Index) = (command, index);
         digest.Mix(Index);
         effects.Tell(new NumbersSkipped(Index));
     }
@@ -197,8 +253,8 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
             case Command.Apply m:
                 if (sessions.Answer(m, TimeMs) is { } answer)
                     return answer;
-                var result = Call(m.Payload, NextContext(wallMs, m.Session, m.Sequence), effects);
-                sessions.Keep(m, result);
+                var result = IsOverQuota(m.Payload) ? OverQuota : Call(m.Payload, NextContext(wallMs, m.Session, m.Sequence), effects);
+                sessions.Keep(m, result, resultBytes);
                 return result;
             case Command.Keyed m:
                 var payload = XxHash128.HashToUInt128(m.Payload.Bytes.Span);
@@ -206,18 +262,55 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
                 {
                     // Another copy of this retry may follow, and must find the key too.
                     if (known.Kind != ResultKind.KeyConflict && Rules >= LogRules.RetriesRenewKeys)
-                        keys.Renew(m.Key, TimeMs);
+                        keys.Renew(m.Key, TimeMs, AppliedSlot);
                     return known;
                 }
                 // The client may have retried through a later leader, and the log may have forgotten that result. In a batch that is not
                 // late, an unknown key is new or has expired, because no log time has passed since the leader proposed it.
                 if (isLate && Rules >= LogRules.LateKeysAreRefused)
                     return new Result(ResultKind.TooLate, default);
+                if (Refuse(m, payload) is { } refusal)
+                    return refusal;
                 var first = Call(m.Payload, NextContext(wallMs, session: 0, sequence: 0), effects);
-                keys.Keep(new KeptResult(m.Key, payload, TimeMs, first));
+                keys.Keep(new KeptResult(m.Key, payload, TimeMs, first, AppliedSlot));
                 return first;
             default:
                 return default;
+        }
+    }
+
+    // Returns null if a command with an unknown key is to be applied.
+    private Result? Refuse(Command.Keyed command, UInt128 payload)
+    {
+        if (Rules < LogRules.ResultsHaveByteLimits)
+            return null;
+        if (keys.MayHaveForgotten(command, TimeMs))
+            return new Result(ResultKind.Forgotten, default);
+        // A refusal holds for all copies of this call, but the caller may use the key again when there is room.
+        var isOver = IsOverQuota(command.Payload);
+        if (!isOver && !keys.HasRefusals)
+            return null;
+        var call = IdempotencyKeys.OfCall(command);
+        if (keys.Answer(call, payload) is { } earlier)
+            return earlier;
+        if (!isOver)
+            return null;
+        keys.Keep(new KeptResult(call, payload, TimeMs, OverQuota, AppliedSlot));
+        return OverQuota;
+    }
+
+    private static Result OverQuota => new(ResultKind.OverQuota, default);
+
+    private bool IsOverQuota(Value command)
+    {
+        try
+        {
+            return limitBytes > 0 && machine.SizeBytes + command.Bytes.Length > limitBytes && machine.MayGrow(command);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // The state machine cannot read the command. Applying it reports why.
+            return false;
         }
     }
 
@@ -240,7 +333,8 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         Call(effects, NextContext(wallMs, session, sequence: 0), (machine, context, output) => machine.OnSessionClosed(context.Session, context, output));
     }
 
-    private Context NextContext(ulong wallMs, ulong session, ulong sequence) => new(AppliedSlot, ++Index, TimeMs, wallMs, session, sequence);
+    private Context NextContext(ulong wallMs, ulong session, ulong sequence) =>
+        new(AppliedSlot, ++Index, TimeMs, wallMs, session, sequence) { LimitBytes = limitBytes };
 
     private Result Call(Value payload, in Context context, Effects effects)
     {

@@ -12,7 +12,14 @@ internal sealed record ReplicaState(
     ulong Index,
     InForce[] Configurations,
     ulong Digest,
-    (ulong Slot, ulong Digest)[] Marks);
+    (ulong Slot, ulong Digest)[] Marks)
+{
+    public Succession Succession { get; init; }
+
+    public ForgottenKey Forgotten { get; init; }
+
+    public GroupRoster Roster { get; init; } = GroupRoster.Empty;
+}
 
 /// <summary>The complete state of a replica at one moment. Equal replicas write equal bytes.</summary>
 internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] sessions, KeptResult[] keys, ISnapshotView machine) : ISnapshotView
@@ -37,6 +44,8 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
             writer.Incarnation(new Incarnation(kept.Payload));
             writer.Number(kept.TimeMs);
             Write(writer, kept.Result);
+            if (state.Rules >= LogRules.ResultsHaveByteLimits)
+                writer.Number(kept.Slot);
             SnapshotFrames.Write(snapshot, writer);
         }
         machine.Write(snapshot);
@@ -48,10 +57,11 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
         try
         {
             var (state, sessionCount, keyCount) = ReadHead(snapshot);
+            (keys.Rules, keys.Forgotten) = (state.Rules, state.Forgotten);
             for (; sessionCount > 0; sessionCount--)
                 sessions.Restore(ReadSession(SnapshotFrames.Read(snapshot), state.Rules));
             for (; keyCount > 0; keyCount--)
-                keys.Keep(ReadKey(SnapshotFrames.Read(snapshot)));
+                keys.Restore(ReadKey(SnapshotFrames.Read(snapshot), state.Rules));
             return state;
         }
         catch (Exception e) when (e is FormatException or ArgumentException)
@@ -67,22 +77,12 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
     /// Stands for the ballots of the old cluster. It must be lower than those of the new one. Null: the new cluster continues with higher
     /// ballots.
     /// </param>
-    /// <param name="skipped">
-    /// How many versions the new cluster leaves out. The old cluster may have used them after the snapshot, and no client may see a version
-    /// twice.
-    /// </param>
-    public static void CopyForNewCluster(Stream snapshot, Stream copy, Ballot? at, ulong skipped)
+    public static void CopyForNewCluster(Stream snapshot, Stream copy, Ballot? at)
     {
         try
         {
             var (state, sessionCount, keyCount) = ReadHead(snapshot);
-            var renewed = state with
-            {
-                Ballot = at ?? state.Ballot,
-                Configurations = [],
-                Commands = state.Commands + skipped,
-                Index = state.Index + skipped,
-            };
+            var renewed = state with { Ballot = at ?? state.Ballot, Configurations = [], Roster = GroupRoster.Empty };
             Write(copy, new CanonicalWriter(), renewed, sessionCount, keyCount);
         }
         catch (Exception e) when (e is FormatException or ArgumentException)
@@ -131,6 +131,13 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
         }
         writer.Number(sessionCount);
         writer.Number(keyCount);
+        if (state.Rules >= LogRules.ClustersHaveSuccessors)
+        {
+            state.Succession.Write(writer);
+            writer.Number(state.Forgotten.Slot);
+            writer.Number(state.Forgotten.TimeMs);
+            state.Roster.Write(writer);
+        }
         SnapshotFrames.Write(snapshot, writer);
     }
 
@@ -152,7 +159,18 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
         var marks = new (ulong, ulong)[reader.Count(leastBytes: 2)];
         for (var i = 0; i < marks.Length; i++)
             marks[i] = (reader.Number(), reader.Number());
-        return (new ReplicaState(slot, rules, ballot, time, commands, index, configurations, digest, marks), reader.Number(), reader.Number());
+        var state = new ReplicaState(slot, rules, ballot, time, commands, index, configurations, digest, marks);
+        var (sessions, keys) = (reader.Number(), reader.Number());
+        if (rules >= LogRules.ClustersHaveSuccessors)
+        {
+            state = state with
+            {
+                Succession = Succession.Read(ref reader),
+                Forgotten = new ForgottenKey(reader.Number(), reader.Number()),
+                Roster = GroupRoster.Read(ref reader),
+            };
+        }
+        return (state, sessions, keys);
     }
 
     private static InvalidDataException NoReplica(Exception e) => new("The snapshot does not contain the state of a replica.", e);
@@ -183,10 +201,11 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
         return new SessionState(number, token, deadline, acknowledged, results, rules < LogRules.SessionsHaveTimeouts ? 0 : reader.Number());
     }
 
-    private static KeptResult ReadKey(byte[] frame)
+    private static KeptResult ReadKey(byte[] frame, ulong rules)
     {
         var reader = new CanonicalReader(frame);
-        return new KeptResult(reader.Text(), reader.Incarnation().Number, reader.Number(), ReadResult(ref reader));
+        return new KeptResult(
+            reader.Text(), reader.Incarnation().Number, reader.Number(), ReadResult(ref reader), rules < LogRules.ResultsHaveByteLimits ? 0 : reader.Number());
     }
 
     private static void Write(CanonicalWriter writer, Result result)

@@ -11,7 +11,7 @@ internal enum ResultKind : byte
     /// <summary>The session is unknown or has expired. Neither this copy nor a later one is applied.</summary>
     SessionExpired,
 
-    /// <summary>The client had acknowledged this result, so the log has forgotten it. An earlier copy may have been applied.</summary>
+    /// <summary>The log may have forgotten the result or the idempotency key. This copy was not applied, but an earlier one may have been.</summary>
     Forgotten,
 
     /// <summary>The sequence number is too far above the last acknowledged one. The command was not applied.</summary>
@@ -22,6 +22,9 @@ internal enum ResultKind : byte
 
     /// <summary>A deposed leader left this copy behind, so it was not applied. An earlier copy may have been.</summary>
     TooLate,
+
+    /// <summary>The command would grow the state beyond the quota. Neither this copy nor a later one is applied.</summary>
+    OverQuota,
 }
 
 /// <summary>
@@ -29,6 +32,12 @@ internal enum ResultKind : byte
 /// </summary>
 internal readonly record struct Result(ResultKind Kind, Value Value)
 {
+    // The text of an exception differs between .NET versions, so its length must not decide what a replica forgets.
+    private const int FailureBytes = 256;
+
+    /// <summary>The size for limits, which is the same on all replicas.</summary>
+    public int CountedBytes => Kind == ResultKind.Failed ? FailureBytes : Value.Bytes.Length;
+
     public override string ToString() => Kind == ResultKind.Done ? Value.ToString() : $"{Kind} {Value}".TrimEnd();
 }
 

@@ -13,11 +13,17 @@ internal sealed class Sessions(LogSettings settings)
     /// <summary>The longest timeout that a client can get: a day.</summary>
     public const ulong MaxTimeoutMs = 24 * 60 * 60 * 1000;
 
+    // A result up to this size is always kept, because the number of results limits their memory.
+    private const int SmallResultBytes = 64;
+
     private readonly Dictionary<ulong, LinkedListNode<Session>> byNumber = [];
     private readonly Dictionary<UInt128, LinkedListNode<Session>> byToken = [];
 
     // One list for each timeout, the shortest first. The log's time never goes back, so each list is sorted by deadline.
     private readonly SortedList<ulong, LinkedList<Session>> byTimeout = [];
+
+    // The size of the results that are not small.
+    private long resultBytes;
 
     public int Count => byNumber.Count;
 
@@ -66,6 +72,7 @@ internal sealed class Sessions(LogSettings settings)
         if (!byNumber.Remove(number, out var session))
             return false;
         byToken.Remove(session.Value.Token);
+        resultBytes -= session.Value.Results.Values.Sum(SizeOf);
         var others = session.List!;
         others.Remove(session);
         if (others.Count == 0)
@@ -99,7 +106,14 @@ internal sealed class Sessions(LogSettings settings)
             : null;
     }
 
-    public void Keep(Command.Apply command, Result result) => byNumber[command.Session].Value.Results.Add(command.Sequence, result);
+    /// <param name="maxBytes">If the results of all sessions would exceed this, the session keeps only that the command was applied.</param>
+    public void Keep(Command.Apply command, Result result, long maxBytes = long.MaxValue)
+    {
+        if (SizeOf(result) > 0 && resultBytes + SizeOf(result) > maxBytes)
+            result = new Result(ResultKind.Forgotten, default);
+        resultBytes += SizeOf(result);
+        byNumber[command.Session].Value.Results.Add(command.Sequence, result);
+    }
 
     /// <summary>Keeps the order, which decides which of two sessions expires first.</summary>
     public SessionState[] Freeze()
@@ -130,6 +144,7 @@ internal sealed class Sessions(LogSettings settings)
         byNumber.Clear();
         byToken.Clear();
         byTimeout.Clear();
+        resultBytes = 0;
     }
 
     public void Restore(SessionState state)
@@ -144,7 +159,15 @@ internal sealed class Sessions(LogSettings settings)
         Add(session);
     }
 
-    private static void Acknowledge(Session session, ulong through)
+    private static long SizeOf(Result result) => result.CountedBytes > SmallResultBytes ? result.CountedBytes : 0;
+
+    private void Forget(Session session, ulong sequence)
+    {
+        if (session.Results.Remove(sequence, out var result))
+            resultBytes -= SizeOf(result);
+    }
+
+    private void Acknowledge(Session session, ulong through)
     {
         if (through <= session.AcknowledgedThrough)
             return;
@@ -152,12 +175,12 @@ internal sealed class Sessions(LogSettings settings)
         if (through - session.AcknowledgedThrough <= (ulong)session.Results.Count)
         {
             for (var sequence = session.AcknowledgedThrough + 1; sequence <= through; sequence++)
-                session.Results.Remove(sequence);
+                Forget(session, sequence);
         }
         else
         {
             foreach (var sequence in session.Results.Keys.Where(sequence => sequence <= through).ToList())
-                session.Results.Remove(sequence);
+                Forget(session, sequence);
         }
         session.AcknowledgedThrough = through;
     }
@@ -169,6 +192,7 @@ internal sealed class Sessions(LogSettings settings)
         var node = others.AddLast(session);
         byNumber.Add(session.Number, node);
         byToken.Add(session.Token, node);
+        resultBytes += session.Results.Values.Sum(SizeOf);
     }
 
     private static void Touch(LinkedListNode<Session> session, ulong timeMs)

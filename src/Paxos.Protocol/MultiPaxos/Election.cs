@@ -23,7 +23,7 @@ internal sealed class Election(GroupView group, LogOptions options)
     private bool isRemembered;
 
     // A node that was added later begins with a configuration that its log has yet to reach, and would ask the wrong quorum.
-    private bool isInForce = group.Configuration.Epoch == Configuration.FirstEpoch;
+    private bool isInForce = group.Configuration.Epoch == options.FirstEpoch;
 
     // The process of the leader when its ballot was seen. A restarted process does not lead any more.
     private ulong boot;

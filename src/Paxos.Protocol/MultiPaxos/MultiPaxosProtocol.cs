@@ -48,6 +48,14 @@ internal sealed class MultiPaxosProtocol(int roundsBlock = 1) : ILogProtocol
 
     public ulong? HeldThrough(Message message) => message is Learned learned ? learned.Through : null;
 
+    public ulong? ChosenIn(Message message) => message switch
+    {
+        Accept m => m.ChosenThrough,
+        Chosen m => m.Through,
+        Entries m => m.Last,
+        _ => null,
+    };
+
     public ulong? SlotOf(Event @event) => @event switch
     {
         EntryAccepted e => e.Slot,

@@ -62,6 +62,8 @@ internal sealed class Proposer : ILeadingRole
     // This node led or stood, and does not any more. The other nodes wait for it as long as they hear it.
     private bool IsInTheWay => own is null && election.Highest.Node == self;
 
+    public void Limit(BatchLimits limits) => context.Limits = limits;
+
     public void Start(Now now, Effects effects)
     {
         effects.SendNow(self, new Observe());

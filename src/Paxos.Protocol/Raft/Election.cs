@@ -33,7 +33,7 @@ internal sealed class Election(GroupView group, ServerLog log, LogOptions option
     /// </summary>
     public bool MayStand =>
         member is { } own
-        && (log.InForce.Slot > 0 || log.InForce.Configuration.Epoch == Configuration.FirstEpoch)
+        && (log.InForce.Slot > 0 || log.InForce.Configuration.Epoch == options.FirstEpoch)
         && log.MayVote(own)
         && group.HearsQuorum
         && !isResigned;

@@ -37,6 +37,14 @@ internal sealed class RaftProtocol(bool hasPreVotes = true) : ILogProtocol
 
     public ulong? HeldThrough(Message message) => message is Appended { IsMatch: true } appended ? appended.Slot : null;
 
+    public ulong? ChosenIn(Message message) => message switch
+    {
+        AppendEntries m => m.Committed,
+        InstallSnapshot m => m.Through,
+        Entries m => m.Last,
+        _ => null,
+    };
+
     public ulong? SlotOf(Event @event) => @event is EntryWritten written ? written.Slot : null;
 
     public ulong? TrimmedThrough(Event @event) => @event is RaftTrimmed trimmed ? trimmed.Through : null;

@@ -69,6 +69,8 @@ internal sealed class Server : ILeadingRole, IStoredLog
             yield return new StoredEntry(next, new Ballot(log.TermAt(next), default), log.From(next, maxBytes: 0)[0].Entry);
     }
 
+    public void Limit(BatchLimits limits) => context.Limits = limits;
+
     public void Start(Now now, Effects effects)
     {
         voting.Start();

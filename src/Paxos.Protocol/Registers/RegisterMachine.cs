@@ -15,6 +15,9 @@ internal sealed class RegisterMachine : IStateMachine
     // Freezing the set visits all tree nodes that were created since the last time, and the log must not wait long for that.
     private const int MaxUnfrozenChanges = 4096;
 
+    // The memory of a register's objects, without its key and its value.
+    private const int OverheadBytes = 256;
+
     private static readonly ImmutableSortedSet<Register> NoRegisters =
         ImmutableSortedSet.Create<Register>(Comparer<Register>.Create((left, right) => RegisterKey.ByBytes.Compare(left.Key, right.Key)));
 
@@ -37,6 +40,8 @@ internal sealed class RegisterMachine : IStateMachine
     public ulong Revision { get; private set; }
 
     public int Count => registers.Count;
+
+    public long SizeBytes { get; private set; }
 
     public ulong DueMs => byDue.Min?.DueMs ?? ulong.MaxValue;
 
@@ -61,6 +66,14 @@ internal sealed class RegisterMachine : IStateMachine
         output.Result(new RegisterResult(Happened: true, Created: current is null, context.Index).Encode());
         output.Notify(decoded.Key, change);
     }
+
+    public bool MayGrow(Value command) =>
+        RegisterCommand.Decode(command) is RegisterCommand.Put put
+        && Find(put.Key) is var current
+        && (put.Condition is not { } version || version == (current?.Version ?? 0))
+        && (current is null || put.Value.Bytes.Length > current.Value.Bytes.Length);
+
+    public void OnSuccession(ulong graceMs, in Context context, IOutput output) => Revision = context.Index;
 
     public void OnSessionOpened(ulong session, ulong timeoutMs, in Context context, IOutput output) => Revision = context.Index;
 
@@ -121,6 +134,7 @@ internal sealed class RegisterMachine : IStateMachine
     private void Read(Stream snapshot)
     {
         byDue.Clear();
+        SizeBytes = 0;
         Array.ForEach(parts, part => part.Clear());
         var header = new CanonicalReader(SnapshotFrames.Read(snapshot));
         Revision = header.Number();
@@ -137,6 +151,7 @@ internal sealed class RegisterMachine : IStateMachine
                 if (left == 0 || !builder.Add(register))
                     throw new FormatException("there are more registers than the header says, or a key is there twice");
                 Part(register.Key).Add(register.Key, register);
+                SizeBytes += SizeOf(register);
                 if (register.DueMs != ulong.MaxValue)
                     byDue.Add(register);
             }
@@ -144,6 +159,8 @@ internal sealed class RegisterMachine : IStateMachine
         registers = builder;
         FreezeRegisters();
     }
+
+    private static long SizeOf(Register register) => OverheadBytes + (sizeof(char) * register.Key.Length) + register.Value.Bytes.Length;
 
     private static ulong DueAt(ulong timeMs, ulong? ttlMs) =>
         ttlMs is { } ttl && ttl < ulong.MaxValue - timeMs ? timeMs + ttl : ulong.MaxValue;
@@ -159,6 +176,7 @@ internal sealed class RegisterMachine : IStateMachine
             // The register keeps its place in the set, because that depends only on the key.
             if (current.DueMs != ulong.MaxValue)
                 byDue.Remove(current);
+            SizeBytes += value.Bytes.Length - current.Value.Bytes.Length;
             current.Become(value, version, dueMs);
         }
         else
@@ -168,6 +186,7 @@ internal sealed class RegisterMachine : IStateMachine
             current = new Register(key, views, value, version, dueMs);
             registers.Add(current);
             Part(key).Add(key, current);
+            SizeBytes += SizeOf(current);
             OnSetChanged();
         }
         if (dueMs != ulong.MaxValue)
@@ -178,6 +197,7 @@ internal sealed class RegisterMachine : IStateMachine
     {
         registers.Remove(register);
         Part(register.Key).Remove(register.Key);
+        SizeBytes -= SizeOf(register);
         OnSetChanged();
         if (register.DueMs != ulong.MaxValue)
             byDue.Remove(register);

@@ -96,7 +96,10 @@ internal sealed class SimulatedClient : IHost
         foreach (var each in completed)
             client.OnCompleted(each, node.Now, yields);
         if (isRestored)
+        {
             client.OnSkipped(slot, yields);
+            client.Flush(node.Now, yields);
+        }
         client.OnApplied(slot, yields);
     });
 

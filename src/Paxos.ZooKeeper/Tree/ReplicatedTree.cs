@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Paxos.Actors;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
 using Paxos.ZooKeeper.Records;
@@ -27,7 +26,8 @@ internal sealed record TreeSettings(uint TickMs = 2000, uint CleanEveryMs = 60_0
 internal sealed record SnapshotMark(long Zxid, DateTimeOffset At);
 
 /// <summary>The state machine of ZooKeeper: the tree and the sessions. Every node has a copy.</summary>
-internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>
+internal sealed class ReplicatedTree(TreeSettings settings)
+    : StateMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>, IMeasuredMachine<ReadOnlyMemory<byte>>
 {
     private const int MaxCleaned = 10_000;
 
@@ -37,14 +37,22 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
     // The first zxid of epoch 1.
     private const long FirstZxid = 1L << 32;
 
-    // A cluster that begins with the data of an old one leaves out this many zxids, which are 65,536 epochs.
+    // For each SkippedVersions that the log has left out, the tree leaves out this many zxids, which are 65,536 epochs.
     private const long SkippedZxids = 1L << 48;
+    private const ulong SkippedVersions = 1UL << 40;
+
+    // After a restore, the zxids begin at the log's index times this, because one command may use many zxids.
+    private const long ZxidsPerIndex = 512;
+    private const int SessionBytes = 256;
 
     // Leaves room for the zxids that follow.
     private const long MaxImportedZxid = long.MaxValue / 2;
 
     // The first number in a snapshot that has the last batches. Older snapshots begin with the number of nodes.
     private const int HasLastBatches = -2;
+
+    // Instead of HasLastBatches, if the end of a grace period follows.
+    private const int HasGrace = -3;
 
     // Stands for the last batch after an older snapshot, which does not contain it. Any batch may follow.
     private const long AnyBatch = long.MaxValue - 1;
@@ -66,6 +74,12 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
     // Replaced when a server begins to use this copy.
     private LocalTree local = new();
     private long nextCheckMs = long.MaxValue;
+
+    // No ephemeral node is created before this log time. 0: there is no grace period.
+    private long graceUntilMs;
+
+    // Not replicated, because it only decides which connections this server closes.
+    private readonly HashSet<long> refusedInGrace = [];
 
     public ZNodeTree Tree => tree;
 
@@ -96,7 +110,13 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
     /// <summary>Null: there is no such session.</summary>
     public SessionState? Session(long id) => sessions.GetValueOrDefault(id);
 
-    public override ulong DueMs => (ulong)Math.Min(byDue.Count == 0 ? long.MaxValue : byDue.Min.DueMs, nextCheckMs);
+    public override ulong DueMs =>
+        (ulong)Math.Min(Math.Min(byDue.Count == 0 ? long.MaxValue : byDue.Min.DueMs, nextCheckMs), graceUntilMs > 0 ? graceUntilMs : long.MaxValue);
+
+    public long SizeBytes => tree.MemoryBytes + (import?.Tree.MemoryBytes ?? 0) + ((long)sessions.Count * SessionBytes);
+
+    // Each request and each part of an import is checked when it is executed, so that its client gets the error in its own protocol.
+    public bool MayGrow(ReadOnlyMemory<byte> command) => false;
 
     private TreeWriter Writer => writer ??= new TreeWriter(tree);
 
@@ -125,6 +145,8 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
             result.Clear();
             SkipZxids(context);
             local.OnCommand(command.Length);
+            Writer.LimitBytes = LimitBytes == 0 ? 0 : Math.Max(1, LimitBytes - (SizeBytes - tree.MemoryBytes));
+            Writer.RefusedInGrace = graceUntilMs > 0 ? refusedInGrace : null;
             var reader = RecordReader.Sharing(command);
             switch ((CommandKind)reader.Take(1)[0])
             {
@@ -171,6 +193,10 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
                 End(late, Next(context));
                 local.OnExpired(late);
             }
+            else if (graceUntilMs > 0 && (ulong)graceUntilMs <= context.TimeMs)
+            {
+                EndGrace();
+            }
             else if ((ulong)nextCheckMs <= context.TimeMs)
             {
                 nextCheckMs = long.MaxValue;
@@ -181,9 +207,34 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
         }
     }
 
+    // A session may have lost an ephemeral node with the old cluster's last writes, and its client would not notice.
+    public override void OnClusterRestored(TimeSpan grace, in Context context)
+    {
+        lock (local.Gate)
+        {
+            events.Clear();
+            var floor = (long)context.Index * ZxidsPerIndex;
+            Zxid = Zxid < floor ? floor : Zxid + SkippedZxids;
+            graceUntilMs = grace > TimeSpan.Zero ? (long)context.TimeMs + (long)grace.TotalMilliseconds : 0;
+            foreach (var session in sessions.Keys.Order().ToList())
+                End(session, Next(context));
+            local.CloseAll();
+            events.Clear();
+        }
+    }
+
+    // Recipes that have used up their retries begin again when their client reconnects.
+    private void EndGrace()
+    {
+        graceUntilMs = 0;
+        foreach (var session in refusedInGrace)
+            local.Connections.GetValueOrDefault(session)?.Close();
+        refusedInGrace.Clear();
+    }
+
     // The clients of the old cluster may have seen later zxids. A server refuses a client that knows a later zxid than itself.
     private void SkipZxids(in Context context) =>
-        Zxid = Math.Max(Zxid, (long)(context.Index / PaxosBackup.SkippedVersions) * SkippedZxids);
+        Zxid = Math.Max(Zxid, (long)(context.Index / SkippedVersions) * SkippedZxids);
 
     private SessionResult Open(OpenSession request, in Context context)
     {
@@ -294,6 +345,11 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
             import = new TreeImport(part.Import);
         if (import?.Awaits(part.Import, part.Number) != true)
             return Replaced;
+        if (LimitBytes > 0 && SizeBytes + part.Bytes!.Length > LimitBytes)
+        {
+            import = null;
+            return "The nodes do not fit into the quota of the cluster. Give all voters more memory or a higher paxos.quota-bytes.";
+        }
         import.Add(part.Bytes!, context.TimeMs);
         return null;
     }
@@ -352,12 +408,15 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
             nodes = tree.Freeze();
         var state = new TreeState(tree.Count, Zxid, nextCheckMs, Writer.Ensemble, [.. sessions.Values]);
         var batches = new LastBatches([.. sessions.Keys.Select(id => lastBatches[id])]);
+        var grace = graceUntilMs;
         var (imported, importState) = (import?.Tree.Freeze() ?? [], import?.Freeze());
         return stream =>
         {
             // The last node of a frame usually fits into the other half, so the buffer can be used again.
             var frame = new RecordWriter(2 * FrameBytes);
-            frame.Write(HasLastBatches);
+            frame.Write(grace > 0 ? HasGrace : HasLastBatches);
+            if (grace > 0)
+                frame.Write(grace);
             state.Write(frame);
             batches.Write(frame);
             importState?.Write(frame);
@@ -392,7 +451,9 @@ internal sealed class ReplicatedTree(TreeSettings settings) : StateMachine<ReadO
             {
                 var state = new RecordReader(ReadFrame(snapshot));
                 var beginning = state;
-                var hasLastBatches = state.Int() == HasLastBatches;
+                var format = state.Int();
+                var hasLastBatches = format is HasLastBatches or HasGrace;
+                graceUntilMs = format == HasGrace ? state.Long() : 0;
                 if (!hasLastBatches)
                     state = beginning;
                 var restored = TreeState.Read(ref state);

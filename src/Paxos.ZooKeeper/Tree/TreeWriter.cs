@@ -30,6 +30,12 @@ internal sealed class TreeWriter(ZNodeTree tree)
     /// <summary>The servers in /zookeeper/config.</summary>
     public EnsembleState Ensemble { get; set; } = new(0, [], []);
 
+    /// <summary>A request may not grow <see cref="ZNodeTree.MemoryBytes"/> beyond this. 0: there is no limit.</summary>
+    public long LimitBytes { get; set; }
+
+    /// <summary>Null: ephemeral nodes may be created. Otherwise they are refused, and this set gets the sessions that have tried.</summary>
+    public HashSet<long>? RefusedInGrace { get; set; }
+
     /// <summary>What all changes of one transaction share.</summary>
     /// <param name="Time">Milliseconds since 1970, by the leader's clock.</param>
     /// <param name="LogMs">The log's time.</param>
@@ -47,7 +53,7 @@ internal sealed class TreeWriter(ZNodeTree tree)
             if (type == RequestType.Multi)
                 ExecuteAll(ref reader, result);
             else
-                Execute(type, ref reader, isPart: false, result);
+                ExecuteWithinLimit(type, ref reader, isPart: false, result);
             Commit(done);
             return ErrorCode.Ok;
         }
@@ -130,7 +136,7 @@ internal sealed class TreeWriter(ZNodeTree tree)
                 var part = new RecordReader(body);
                 var start = result.Length;
                 new MultiHeader((int)type, false, 0).Write(result);
-                result.Patch(start, (int)Execute(type, ref part, isPart: true, result));
+                result.Patch(start, (int)ExecuteWithinLimit(type, ref part, isPart: true, result));
             }
         }
         catch (RequestException e)
@@ -162,6 +168,17 @@ internal sealed class TreeWriter(ZNodeTree tree)
         var writer = new RecordWriter();
         record.Write(writer);
         return writer.Written.ToArray();
+    }
+
+    private RequestType ExecuteWithinLimit(RequestType type, ref RecordReader reader, bool isPart, RecordWriter result)
+    {
+        var before = tree.MemoryBytes;
+        var answered = Execute(type, ref reader, isPart, result);
+        // A deletion may lengthen the statistics of a quota node, and a reconfig cannot be undone.
+        if (LimitBytes == 0 || tree.MemoryBytes <= Math.Max(before, LimitBytes) || type is RequestType.Delete or RequestType.Reconfig)
+            return answered;
+        result.Clear();
+        throw new RequestException(ErrorCode.QuotaExceeded);
     }
 
     // Returns the type by which a multi answers the part.
@@ -227,6 +244,12 @@ internal sealed class TreeWriter(ZNodeTree tree)
             : flags is TtlFlags or TtlSequential ? ZNodeKind.Ttl
             : flags is 1 or EphemeralSequential ? ZNodeKind.Ephemeral
             : ZNodeKind.Persistent;
+        // Locks are ephemeral nodes. The recipes of clients try again after this error.
+        if (kind == ZNodeKind.Ephemeral && RefusedInGrace is { } refused)
+        {
+            refused.Add(now.Session);
+            throw new RequestException(ErrorCode.ConnectionLoss);
+        }
         var node = new ZNode(path, kind, kind == ZNodeKind.Ttl ? request.Ttl : kind == ZNodeKind.Ephemeral ? now.Session : 0, now.Zxid, now.Time)
         {
             Data = request.Data,

@@ -7,6 +7,10 @@ namespace Paxos.ZooKeeper.Tree;
 /// </summary>
 internal sealed class ZNodeTree
 {
+    // The memory of the objects of a node, and of an entry of its ACL, without their texts and data.
+    private const int NodeBytes = 320;
+    private const int AclEntryBytes = 32;
+
     private static readonly HashSet<string> NoPaths = [];
 
     // The place of each node in the table, by its path. There are many small dictionaries, because the log waits while a dictionary grows.
@@ -35,6 +39,9 @@ internal sealed class ZNodeTree
 
     /// <summary>The bytes of all paths and data.</summary>
     public long DataSize { get; private set; }
+
+    /// <summary>An estimate of the memory of all nodes, for the quota of the cluster.</summary>
+    public long MemoryBytes { get; private set; }
 
     /// <summary>Containers and TTL nodes, in a fixed order.</summary>
     public IReadOnlyCollection<string> Temporary => temporary;
@@ -125,12 +132,13 @@ internal sealed class ZNodeTree
         ephemerals.Clear();
         temporary.Clear();
         undo.Clear();
-        (Count, DataSize, QuotaCount) = (0, 0, 0);
+        (Count, DataSize, MemoryBytes, QuotaCount) = (0, 0, 0, 0);
     }
 
     private void Replace(string path, ZNode? before, ZNode? after)
     {
         DataSize += SizeOf(after) - SizeOf(before);
+        MemoryBytes += MemoryOf(after) - MemoryOf(before);
         if (before is not null && after is not null)
         {
             nodes[Part(path)[path]] = after;
@@ -207,6 +215,16 @@ internal sealed class ZNodeTree
         while (missing.TryPop(out var next))
             families.Add(next, family = new Family(family));
         return family!;
+    }
+
+    private static long MemoryOf(ZNode? node)
+    {
+        if (node is null)
+            return 0;
+        long bytes = NodeBytes + (sizeof(char) * node.Path.Length) + (node.Data?.Length ?? 0);
+        foreach (var (_, scheme, id) in node.Acl)
+            bytes += AclEntryBytes + (sizeof(char) * ((scheme?.Length ?? 0) + (id?.Length ?? 0)));
+        return bytes;
     }
 
     private static long SizeOf(ZNode? node) => node is null ? 0 : node.Path.Length + (node.Data?.Length ?? 0);

@@ -39,13 +39,13 @@ public sealed class CallFailureTests
 
     [Fact]
     public void The_numbers_are_for_ever() =>
-        Assert.Equal([1u, 2u, 3u, 4u, 5u, 6u, 100u, 101u, 102u, 103u, 104u], Told.Select(failure => CallFailure.ToProto(failure).Failure));
+        Assert.Equal([1u, 2u, 3u, 4u, 5u, 6u, 100u, 101u, 102u, 103u, 104u, 105u], Told.Select(failure => CallFailure.ToProto(failure).Failure));
 
     [Theory]
     [InlineData(0)]
     [InlineData(7)]
     [InlineData(99)]
-    [InlineData(105)]
+    [InlineData(106)]
     [InlineData(uint.MaxValue)]
     public void A_number_of_a_later_version_says_nothing_of_the_outcome(uint number) =>
         Assert.IsType<OutcomeUnknownException>(CallFailure.FromProto(new Proto.CallFailed { Failure = number, Message = "why" }));

@@ -29,7 +29,7 @@ public sealed class ClientSendingTests
                 foreach (var key in (string[])["k1", "k2", "k3"])
                     byNumber.Client.SubmitKeyed(key[1], key, Value.FromUtf8("x"), new Now(100_000, 0), effects);
             }));
-        var size = new Command.Keyed("k1", Value.FromUtf8("x"), Nonce: 1).Encode().Bytes.Length;
+        var size = new Command.Keyed("k1", Value.FromUtf8("x"), Nonce: 1, AfterSlot: 0).Encode().Bytes.Length;
         foreach (var (bytes, first) in new[] { (size * 2, "a #3: k1 x + k2 x"), ((size * 2) - 1, "a #3: k1 x"), (1, "a #3: k1 x") })
         {
             var byBytes = ClientRig.Open(new LogClientOptions { SubmitBytes = bytes });

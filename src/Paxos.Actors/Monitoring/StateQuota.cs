@@ -1,0 +1,63 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Paxos.Protocol;
+
+namespace Paxos.Actors.Monitoring;
+
+/// <summary>
+/// Adds up the state of all groups on this node, and knows the quota of the cluster. The leader of a group writes the group's share into each
+/// entry, so all nodes refuse the same commands. Any thread may use it.
+/// </summary>
+/// <param name="ownBytes">The size of the state that this node can hold.</param>
+internal sealed class StateQuota(long ownBytes)
+{
+    private const double WarnAt = 0.8;
+
+    // Lower than WarnAt, so that a state near that size does not flood the log.
+    private const double QuietAt = 0.7;
+
+    private readonly ConcurrentDictionary<Member, long> peers = new();
+    private readonly long own = ownBytes;
+    private long usedBytes;
+    private long bytes = ownBytes;
+    private int isWarned;
+
+    public long UsedBytes => Volatile.Read(ref usedBytes);
+
+    /// <summary>The lowest quota among the voters that this process has heard.</summary>
+    public long Bytes => Volatile.Read(ref bytes);
+
+    /// <summary>For the caller of a command that was refused.</summary>
+    public string Refusal => string.Create(
+        CultureInfo.InvariantCulture,
+        $"The command would grow the state beyond the quota, and was not applied. The state has {UsedBytes} of {Bytes} bytes. {WayOut}");
+
+    private static string WayOut => "Delete data, or give all voters more memory or a higher paxos.quota-bytes.";
+
+    /// <param name="quotaBytes">0: the node has an earlier version.</param>
+    public void Hear(Member peer, long quotaBytes)
+    {
+        if (quotaBytes > 0)
+            peers[peer] = quotaBytes;
+    }
+
+    public void Follow(Configuration configuration, Member self)
+    {
+        var quotas = configuration.Voters.Select(voter => voter == self ? own : peers.GetValueOrDefault(voter)).Where(quota => quota > 0);
+        Volatile.Write(ref bytes, quotas.DefaultIfEmpty(own).Min());
+    }
+
+    /// <summary>Returns the size to which a group of this size may grow, 1 or more.</summary>
+    public long LimitOf(long groupBytes) => Math.Max(1, Bytes - Math.Max(0, UsedBytes - groupBytes));
+
+    /// <summary>The state of a group has changed its size. Returns a warning when the quota comes near, or null.</summary>
+    public string? Add(long changeBytes)
+    {
+        var used = Interlocked.Add(ref usedBytes, changeBytes);
+        if (used < Bytes * QuietAt)
+            Volatile.Write(ref isWarned, 0);
+        return used >= Bytes * WarnAt && Interlocked.Exchange(ref isWarned, 1) == 0
+            ? string.Create(CultureInfo.InvariantCulture, $"The state has {used} bytes, and its quota is {Bytes}. At the quota, writes that grow it are refused. {WayOut}")
+            : null;
+    }
+}

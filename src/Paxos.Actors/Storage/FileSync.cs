@@ -1,0 +1,62 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>
+/// Syncs a file or a directory, and throws if the disk has failed. On Linux, .NET 10 does not report a failed fsync, so no other code may
+/// call <see cref="RandomAccess.FlushToDisk"/> or <see cref="FileStream.Flush(bool)"/>.
+/// </summary>
+internal static unsafe class FileSync
+{
+    private const int Interrupted = 4;
+    private const int Invalid = 22;
+    private const int NotATerminal = 25;
+    private const int NotSupportedMac = 45;
+    private const int NotSupportedLinux = 95;
+
+    // On macOS, fsync leaves the data in the drive's cache.
+    private const int FullSyncMac = 51;
+
+    // Looked up in the whole process, as for SQLite's calls. DllImport would bypass a library that LD_PRELOAD puts in front of the C library.
+    private static readonly nint Fsync = OperatingSystem.IsWindows() ? 0 : NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "fsync");
+
+    /// <exception cref="IOException">The data may not be on the disk.</exception>
+    public static void Sync(SafeFileHandle handle, string path)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            RandomAccess.FlushToDisk(handle);
+            return;
+        }
+        var error = OperatingSystem.IsMacOS() ? ErrorOf(() => Control(handle, FullSyncMac)) : Invalid;
+        if (IsUnsupported(error))
+            error = ErrorOf(() => Sync(handle));
+        // Some file systems cannot sync directories, and need not. PostgreSQL ignores this error too.
+        if (error != 0 && !(IsUnsupported(error) && Directory.Exists(path)))
+            throw new IOException($"{path} could not be synced to the disk: {Marshal.GetPInvokeErrorMessage(error)}.", error);
+    }
+
+    private static bool IsUnsupported(int error) => error is Invalid or NotATerminal or NotSupportedMac or NotSupportedLinux;
+
+    private static int ErrorOf(Func<int> call)
+    {
+        while (call() != 0)
+        {
+            if (Marshal.GetLastPInvokeError() is not Interrupted and var error)
+                return error;
+        }
+        return 0;
+    }
+
+    private static int Sync(SafeFileHandle file)
+    {
+        var result = ((delegate* unmanaged<int, int>)Fsync)((int)file.DangerousGetHandle());
+        Marshal.SetLastPInvokeError(Marshal.GetLastSystemError());
+        GC.KeepAlive(file);
+        return result;
+    }
+
+    [DllImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    private static extern int Control(SafeFileHandle file, int command);
+}

@@ -1,0 +1,85 @@
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
+using Paxos.Protocol;
+
+namespace Paxos.Actors.Tests;
+
+/// <summary>A group that is added after the members have changed. The leases stand for any such group.</summary>
+[Trait("Tier", "ci")]
+[Trait("Journal", "file")]
+public sealed class LateGroupSpec
+{
+    private const string Joins = "paxos.bootstrap = off\npaxos.join = on\n";
+    private const string Leases = "paxos.leases = on\n";
+
+    [Theory]
+    [InlineData("paxos", 5)]
+    [InlineData("raft", 5)]
+    [InlineData("paxos", 4)]
+    public async Task A_group_begins_although_most_founders_were_replaced(string protocol, int rules)
+    {
+        var before = $"paxos.log.newest-rules = {rules}\n";
+        await using var cluster = new Cluster($"paxos.protocol = {protocol}\n{Cluster.OnSqliteJournal}");
+        foreach (var node in (string[])["a", "b", "c"])
+            cluster.Start(node, before);
+        await cluster["a"].ReadyAsync();
+        foreach (var node in (string[])["b", "c"])
+        {
+            await cluster.StopAsync(node);
+            cluster.Wipe(node);
+            cluster.Start(node, Joins + before);
+            await ChangeAsync(cluster, () => cluster["a"].Members.ReplaceAsync(new NodeId(node)));
+        }
+        // With the old rules, the group cannot begin. It must recover when the nodes get the new ones.
+        if (rules == 4)
+            await RestartAsync(cluster, Leases + before, "a", "b", "c");
+        await RestartAsync(cluster, Leases, "a", "b", "c");
+        await ServesAsync(cluster, "a", "b", "c");
+        await cluster["b"].BackupAsync(Stream.Null);
+    }
+
+    [Fact]
+    public async Task In_a_cluster_that_grew_from_one_node_a_group_needs_a_majority_and_not_the_founder()
+    {
+        await using var cluster = new Cluster(Cluster.OnSqliteJournal);
+        foreach (var node in (string[])["a", "b", "c"])
+            cluster.Start(node, "paxos.members.b.roles = [learner]\npaxos.members.c.roles = [learner]");
+        await cluster["a"].ReadyAsync();
+        foreach (var node in (string[])["b", "c"])
+            await ChangeAsync(cluster, () => cluster["a"].Members.PromoteAsync(new NodeId(node)));
+        await RestartAsync(cluster, Leases, "a");
+        await cluster["a"].ReadyAsync();
+        Assert.Null(LeasesAt(cluster, "a").Leader);
+        Assert.Equal(3, LeasesAt(cluster, "a").Voters.Count);
+
+        await RestartAsync(cluster, Leases, "b", "c");
+        await cluster.StopAsync("a");
+        await ServesAsync(cluster, "b", "c");
+        cluster.Start("a", Leases);
+        await ServesAsync(cluster, "a", "b", "c");
+    }
+
+    private static async Task ChangeAsync(Cluster cluster, Func<Task> change)
+    {
+        await Eventually.HoldsAsync(
+            async () => await Record.ExceptionAsync(change) is not (MembershipRefusedException or NotAppliedException), () => "the change is refused");
+        await Eventually.HoldsAsync(() => cluster["a"].Status.HasSettled, () => cluster["a"].Status.ToString());
+    }
+
+    private static async Task RestartAsync(Cluster cluster, string settings, params string[] nodes)
+    {
+        foreach (var node in nodes)
+        {
+            await cluster.StopAsync(node);
+            cluster.Start(node, settings);
+            await Eventually.SucceedsAsync(() => cluster[node].Registers.ReadAsync("any"));
+        }
+    }
+
+    private static GroupStatus LeasesAt(Cluster cluster, string node) => cluster[node].Status.Groups.Single(group => group.Group == "paxos-leases");
+
+    private static Task ServesAsync(Cluster cluster, params string[] nodes) => Eventually.HoldsAsync(
+        () => nodes.All(node => LeasesAt(cluster, node) is { Leader: not null, Applied: > 0 } leases
+            && leases.Voters.Select(voter => voter.Incarnation).SequenceEqual(cluster[node].Status.Groups[0].Voters.Select(voter => voter.Incarnation))),
+        () => string.Join('\n', nodes.Select(node => LeasesAt(cluster, node))));
+}

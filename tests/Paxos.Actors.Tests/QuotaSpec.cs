@@ -1,0 +1,66 @@
+using System.Collections.Concurrent;
+using Akka.Event;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.StateMachines;
+using Paxos.Protocol.Log;
+
+namespace Paxos.Actors.Tests;
+
+public sealed class QuotaSpec
+{
+    [Fact]
+    public async Task The_lowest_quota_of_the_voters_limits_all_groups_together()
+    {
+        var heard = new ConcurrentBag<LogEvent>();
+        await using var cluster = new Cluster(PaxosSetup.Empty.WithMachine("tank", () => new Tank()), Cluster.OnSqliteJournal);
+        cluster.Start("a", before: system => Listener.Begin(system, heard));
+        cluster.Start("b");
+        cluster.Start("c", "paxos.quota-bytes = 100000");
+        await Task.WhenAll(cluster.Up.Select(node => cluster[node].ReadyAsync()));
+        var (registers, tank) = (cluster["a"].Registers, cluster["a"].StateMachine<int, int>("tank"));
+        // Only a log with the newest rules refuses anything.
+        await FillAsync(() => registers.WriteAsync($"{Guid.NewGuid()}", new byte[10_000]));
+        await FillAsync(() => tank.ApplyAsync(10_000));
+        Assert.Contains(heard, line => $"{line.Message}".Contains("its quota is 100000", StringComparison.Ordinal));
+
+        await cluster["a"].BackupAsync(Stream.Null);
+        foreach (var item in (await registers.RangeAsync("", limit: 1000)).Items)
+            Assert.True((await registers.DeleteAsync(item.Key)).Happened);
+        Assert.Equal(0, await tank.ApplyAsync(int.MinValue / 2));
+        await Eventually.SucceedsAsync(() => registers.WriteAsync("again", new byte[10_000]));
+    }
+
+    [Fact]
+    public async Task A_key_that_is_forgotten_early_is_reported()
+    {
+        var heard = new ConcurrentBag<LogEvent>();
+        await using var cluster = new Cluster("paxos.log.idempotency-max-bytes = 1000", "a");
+        await cluster.Start("a", before: system => Listener.Begin(system, heard)).ReadyAsync();
+        var written = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => cluster["a"].Registers.WriteAsync($"{i}", new byte[1], idempotencyKey: $"{i}")));
+        Assert.All(written, each => Assert.True(each.Created));
+        await Eventually.HoldsAsync(
+            () => heard.Any(line => $"{line.Message}".Contains("idempotency-max-bytes", StringComparison.Ordinal)), () => "there is no warning");
+    }
+
+    private static Task FillAsync(Func<Task> grow) => Eventually.HoldsAsync(
+        async () => await Record.ExceptionAsync(grow) is NotAppliedException { Reason: NotAppliedReason.QuotaExceeded }, () => "nothing is refused");
+
+    private sealed class Tank : StateMachine<int, int>, IMeasuredMachine<int>
+    {
+        private int level;
+
+        public long SizeBytes => level;
+
+        public bool MayGrow(int command) => command > 0;
+
+        public override int Apply(int command, in Context context) => level = Math.Max(0, level + command);
+
+        public override Action<Stream> Freeze()
+        {
+            var frozen = BitConverter.GetBytes(level);
+            return stream => stream.Write(frozen);
+        }
+
+        public override void Restore(Stream snapshot) => level = new BinaryReader(snapshot).ReadInt32();
+    }
+}

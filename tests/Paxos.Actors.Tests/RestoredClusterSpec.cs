@@ -1,0 +1,80 @@
+using Paxos.Actors.Monitoring;
+using Paxos.Protocol;
+using Paxos.Protocol.Log;
+
+namespace Paxos.Actors.Tests;
+
+[Trait("Journal", "file")]
+public sealed class RestoredClusterSpec : IDisposable
+{
+    private readonly string file = Path.GetTempFileName();
+
+    public void Dispose() => File.Delete(file);
+
+    [Fact]
+    public async Task Nodes_of_the_old_cluster_stop_and_disturb_nothing()
+    {
+        await using var cluster = await Cluster.LedAsync(Cluster.OnSqliteJournal);
+        await BackUpAsync(cluster["a"]);
+        await Task.WhenAll(cluster.Up.Select(cluster.StopAsync));
+        await RestoreAsync(cluster);
+        cluster.Start("b");
+        cluster.Start("c");
+        await Eventually.HoldsAsync(() => cluster.Others("a").All(node => cluster[node].Status.State == NodeState.Refused), () => cluster["b"].Status.ToString());
+        Assert.Contains("paxos restore", cluster["b"].Status.Reason, StringComparison.Ordinal);
+        await cluster["a"].Register<string>("color").WriteAsync("green");
+        await Assert.ThrowsAsync<Exceptions.MembershipRefusedException>(() => cluster["a"].Members.AddAsync(new NodeId("b")));
+    }
+
+    [Fact]
+    public async Task Versions_rise_from_one_restore_to_the_next_whichever_copy_is_restored()
+    {
+        await using var cluster = await Cluster.LedAsync(Cluster.OnSqliteJournal, "a");
+        await BackUpAsync(cluster["a"]);
+        var last = 0UL;
+        for (var i = 0; i < 3; i++)
+        {
+            await cluster.StopAsync("a");
+            await RestoreAsync(cluster, new RestoreOptions { Floor = i == 2 ? RestoreOptions.MaxFloor : 0 });
+            var version = (await cluster["a"].Register<int>("n").WriteAsync(i)).Version;
+            Assert.True(version > last);
+            last = version;
+        }
+        Assert.True(last > RestoreOptions.MaxFloor);
+    }
+
+    [Fact]
+    public async Task A_backup_has_the_decisions_that_came_before_its_writes_and_names_the_groups_that_it_lacks()
+    {
+        await using var cluster = new Cluster(Cluster.OnSqliteJournal);
+        cluster.Start("a");
+        cluster.Start("b", "paxos.leases = on");
+        cluster.Start("c", "paxos.leases = on");
+        await cluster["a"].ReadyAsync();
+        await Eventually.HoldsAsync(
+            async () => await Record.ExceptionAsync(() => cluster["a"].Members.TransferLeadershipAsync(new NodeId("b"))) is null, () => "b does not lead");
+        var slow = cluster.Network.Hold<ReadConfirmed>(to: "a");
+        var backup = BackUpAsync(cluster["a"]);
+        await slow.FiredAsync();
+        await cluster["b"].DecideAsync("order", "paid");
+        slow.Stop();
+        cluster.Network.Release(slow);
+        await backup;
+        var summary = PaxosBackup.Check(file);
+        Assert.Equal(1, summary.Decisions);
+        Assert.Equal(["paxos-leases"], summary.OmittedGroups.ToArray());
+    }
+
+    private async Task BackUpAsync(PaxosExtension node)
+    {
+        await using var stream = File.Create(file);
+        await node.BackupAsync(stream);
+    }
+
+    private async Task RestoreAsync(Cluster cluster, RestoreOptions? options = null)
+    {
+        cluster.Wipe("a");
+        await PaxosBackup.RestoreAsync(file, cluster.DataOf("a"), options ?? new RestoreOptions(), new NodeId("a"));
+        await cluster.Start("a").ReadyAsync();
+    }
+}
