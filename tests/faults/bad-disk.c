@@ -2,11 +2,13 @@
 
    The environment variable BAD_DISK names a directory. While this directory contains a file named fsync, pwrite or pread, that call
    fails with EIO on the journal's files (journal.db and journal.db-wal). A failed call does not write or sync anything. Each failed
-   call appends one byte to fsync.fired, pwrite.fired or pread.fired in the same directory, so that the script can see that it failed. */
+   call appends one byte to fsync.fired, pwrite.fired or pread.fired in the same directory, so that the script can see that it failed.
+   If BAD_DISK_FILES is set, the calls fail for the paths that match this pattern, instead of the journal. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +19,7 @@
 static int fails(const char *call, int file)
 {
     char path[PATH_MAX], link[64];
-    const char *directory = getenv("BAD_DISK"), *name;
+    const char *directory = getenv("BAD_DISK"), *files;
     ssize_t length;
     int fired;
 
@@ -28,8 +30,8 @@ static int fails(const char *call, int file)
     if (length < 0)
         return 0;
     path[length] = 0;
-    name = strrchr(path, '/');
-    if (name == NULL || (strcmp(name, "/journal.db") != 0 && strcmp(name, "/journal.db-wal") != 0))
+    files = getenv("BAD_DISK_FILES");
+    if (files != NULL ? fnmatch(files, path, 0) != 0 : fnmatch("*/journal.db", path, 0) != 0 && fnmatch("*/journal.db-wal", path, 0) != 0)
         return 0;
     snprintf(path, sizeof path, "%s/%s.fired", directory, call);
     fired = open(path, O_WRONLY | O_CREAT | O_APPEND, 0644);
