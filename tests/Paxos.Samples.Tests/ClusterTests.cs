@@ -8,7 +8,7 @@ public sealed class ClusterTests
     [Theory]
     [InlineData("leader")]
     [InlineData("crashes")]
-    [Trait("Tier", "ci")]
+    [Trait("Tier", "nightly")]
     public async Task The_nodes_with_two_of_three_voters_go_on_and_the_others_end(string kind)
     {
         var printed = await SampleProgram.RunAsync(typeof(FencedStore).Assembly, "trial", kind, "1");

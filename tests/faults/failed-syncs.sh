@@ -3,7 +3,8 @@
 # usage: PAXOS=PROGRAM failed-syncs.sh
 # Needs Linux, a C compiler and curl. The last line is "N passed, N failed".
 set -uo pipefail
-paxos=$(realpath "${PAXOS:?Set PAXOS to the program paxos.}")
+read -ra paxos <<<"${PAXOS:?Set PAXOS to the command that runs paxos.}"
+paxos[-1]=$(realpath "${paxos[-1]}")
 work=$(realpath "$(mktemp -d)")
 node='' passed=0 failed=0
 trap '[[ -z $node ]] || kill -9 "$node"; rm -rf "$work"' EXIT
@@ -28,11 +29,11 @@ judge() { # WHAT STATUS
 }
 
 is_refused() { # PATTERN ARGUMENT...
-  ! timeout 15 "${bad[@]}" BAD_DISK_FILES="$1" "$paxos" "${@:2}" >said 2>&1 && grep -q 'could not be synced' said
+  ! timeout 15 "${bad[@]}" BAD_DISK_FILES="$1" "${paxos[@]}" "${@:2}" >said 2>&1 && grep -q 'could not be synced' said
 }
 
 start() { # PATTERN DIRECTORY
-  "${bad[@]}" BAD_DISK_FILES="$1" "$paxos" "${alone[@]}" --data "$2" >said 2>&1 &
+  "${bad[@]}" BAD_DISK_FILES="$1" "${paxos[@]}" "${alone[@]}" --data "$2" >said 2>&1 &
   node=$!
   curl -sf --retry 60 --retry-delay 1 --retry-all-errors -o /dev/null "$url/health/ready" || { echo "The node does not start."; cat said; exit 1; }
 }
@@ -49,12 +50,17 @@ for pattern in '*/new/identity.new' '*/new/protocols.new' '*/new' "$work"; do
   rm -rf new
 done
 
+failures='^paxos_snapshot_failures_total\{.*"default".* [1-9]'
 for pattern in '*.snapshot.new' '*/snapshots'; do
   rm -rf data
   start "$pattern" data
   for key in $(seq 40); do curl -s -o /dev/null -X PUT -d value "$url/v1/registers/$key"; done
-  metrics=$(curl -s "$url/metrics")
-  grep -qE '^paxos_snapshot_failures_total\{.*"default".* [1-9]' <<<"$metrics" && grep -qE '^paxos_log_trimmed_slot\{.*"default".* 0$' <<<"$metrics"
+  for _ in $(seq 60); do
+    metrics=$(curl -s "$url/metrics")
+    grep -qE "$failures" <<<"$metrics" && break
+    sleep 0.5
+  done
+  grep -qE "$failures" <<<"$metrics" && grep -qE '^paxos_log_trimmed_slot\{.*"default".* 0$' <<<"$metrics"
   judge "the log is trimmed although $pattern is not synced" $?
   stop
 done
@@ -64,7 +70,7 @@ for pattern in '*.part' "$work"; do
   is_refused "$pattern" backup lost.backup --endpoints "$url" && [[ ! -e lost.backup ]]
   judge "a backup counts as made although $pattern is not synced" $?
 done
-"$paxos" backup good.backup --endpoints "$url" >said || { echo "No backup can be made."; exit 1; }
+"${paxos[@]}" backup good.backup --endpoints "$url" >said || { echo "No backup can be made."; exit 1; }
 stop
 
 for pattern in '*.snapshot.new' '*/restored.unfinished' "$work"; do

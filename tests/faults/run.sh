@@ -16,6 +16,7 @@ run "Availability, three nodes" "$faults/availability.sh"
 run "Availability, five nodes: partial partitions" env NODES="a b c d e" "$faults/availability.sh"
 run "Full disks" "$faults/full-disk.sh"
 run "Disks that fail" "$faults/bad-disk.sh"
+run "Syncs that fail" "$faults/failed-syncs.sh"
 run "Damaged files" "$faults/damaged-files.sh" "${1:-40}"
 run "A wiped disk" "$faults/wiped-disk.sh"
 run "Leases in a cluster that splits" "$faults/leases.sh" 1

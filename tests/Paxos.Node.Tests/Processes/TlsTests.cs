@@ -4,7 +4,7 @@ using Paxos.Node.Client;
 namespace Paxos.Node.Tests.Processes;
 
 [Collection(OneClusterAtATime.Name)]
-[Trait("Tier", "ci")]
+[Trait("Tier", "nightly")]
 public sealed class TlsTests : IDisposable
 {
     private const string Off = "akka.remote.dot-netty.tcp.enable-ssl = off";
