@@ -13,7 +13,6 @@ using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
-using Paxos.Protocol.Log;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors;
@@ -61,7 +60,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         foreach (var log in logs.All)
             log.Open(Context.ActorOf(LogClientActor.Props(node, log.Board), $"client-{log.Group}"));
         formation = Context.ActorOf(Restarting(FormationActor.Props(node, directory), "formation"), "forming");
-            rosterKeeper = Context.ActorOf(Restarting(RosterActor.Props(node, directory, logs), "roster"), "rostering");
+        rosterKeeper = Context.ActorOf(Restarting(RosterActor.Props(node, directory, logs), "roster"), "rostering");
     }
 
     private Props Restarting(Props child, string name) => BackoffSupervisor.Props(
@@ -70,7 +69,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
 
     protected override void PostStop()
     {
-        hosted.Dispose();
+        hosted.CloseFiles();
         foreach (var log in logs.All)
             log.Dispose();
     }
@@ -236,8 +235,9 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             decisions.Tell(new GroupOpened(group, roles));
             OpenLogs(genesis);
             node.Board.Set(NodeState.Running);
-            log.Info("Node {0} takes part; a quorum is {1} of {2}.", node.Self.Id, genesis.Rule.Phase1, genesis.Voters.Length);
-            var voters = (membership?.Newest ?? genesis).Voters.Length;
+            var newest = membership?.Newest ?? genesis;
+            var voters = newest.Voters.Length;
+            log.Info("Node {0} takes part; a quorum is {1} of {2}.", node.Self.Id, newest.Rule.Phase1, voters);
             if (voters % 2 == 0)
                 log.Warning("There are {0} voters. If the network splits them into halves, both halves stop. Use an odd number of voters.", voters);
         }

@@ -99,6 +99,6 @@ public static class PaxosBackup
 /// <param name="Decisions">The number of decisions.</param>
 public sealed record BackupSummary(string Cluster, int Groups, int Decisions)
 {
-    /// <summary>The groups of the cluster that are missing, because the node that made the backup did not host them.</summary>
+    /// <summary>The groups of the cluster that are missing, because the backup's node did not host them, or they had not begun.</summary>
     public EquatableArray<string> OmittedGroups { get; init; }
 }

@@ -16,7 +16,8 @@ public sealed record RestoreOptions
 
     /// <summary>
     /// Versions and fencing tokens of the new cluster are higher than this number. They are also higher than the wall clock in microseconds
-    /// since 1970, so a floor is needed only if the clock is behind, or was ahead at an earlier restore.
+    /// since 1970, so a floor is needed only if the clock is behind, or if an earlier restore of the same or a later copy had a
+    /// floor, or a clock that was ahead.
     /// </summary>
     public ulong Floor { get; init; }
 

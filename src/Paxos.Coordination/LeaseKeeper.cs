@@ -112,7 +112,7 @@ internal sealed class LeaseKeeper
         await CallAsync(new LeaseCommand.Release(lease.Ticket), null, ct).ConfigureAwait(false);
     }
 
-    /// <summary>Ends the lease, and releases it until the cluster answers or ends it by its timeout. The task never fails.</summary>
+    /// <summary>Ends the lease here, and retries its release for at most the lease's timeout. The task never fails.</summary>
     public async Task GiveUpAsync(KeptLease lease)
     {
         using var limit = new CancellationTokenSource(lease.Times.Timeout, clock.Time);

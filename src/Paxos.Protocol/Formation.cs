@@ -154,7 +154,7 @@ internal sealed class Formation
     }
 
     /// <summary>A warning for the log if the settings name other members than the genesis, or null.</summary>
-    public string? Difference => Genesis is null || Genesis.Epoch > 1 || HasMembersOfSettings(Genesis)
+    public string? Difference => Genesis is null || Genesis.Epoch > 1 || !Genesis.Succession.IsNone || HasMembersOfSettings(Genesis)
         ? null
         : $"The settings name the members {Describe(settings)}, but the cluster was formed with {Describe(Genesis)}. It keeps its members.";
 

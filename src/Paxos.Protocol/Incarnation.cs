@@ -23,7 +23,7 @@ public readonly record struct Incarnation : IComparable<Incarnation>
         init => (high, low) = ((ulong)(value >> 64), (ulong)value);
     }
 
-    /// <summary>The form that applications of commit aca5d01 use.</summary>
+    /// <summary>Kept for applications written against commit aca5d01.</summary>
     public void Deconstruct(out UInt128 Number) => Number = this.Number;
 
     public static bool TryParse([NotNullWhen(true)] string? text, out Incarnation incarnation)

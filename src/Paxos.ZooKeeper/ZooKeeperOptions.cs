@@ -71,7 +71,8 @@ public sealed record ZooKeeperOptions
 
     /// <summary>
     /// The maximum size of the requests, replies and events that wait in all connections, in bytes. At most 1/16 of the process's memory is
-    /// used. At the limit, connections must wait. At twice the limit, connections with more than 64 KiB are closed.
+    /// used. From half of the limit, connections that are far behind must wait.
+    /// At twice the limit, connections with more than 64 KiB are closed.
     /// </summary>
     public int MaxBufferedBytes { get; init; } = 1024 * 1024 * 1024;
 

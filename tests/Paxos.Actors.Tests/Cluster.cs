@@ -124,10 +124,8 @@ public sealed class Cluster : IAsyncDisposable
         await system!.Terminate();
     }
 
-    // Pooled connections would still use the deleted file.
     public void Wipe(string id)
     {
-        SqliteConnection.ClearAllPools();
         Directory.Delete(DataOf(id), recursive: true);
         if (IsOnPostgres)
             PostgresSchemas.Run($"DROP SCHEMA {SchemaOf(id)} CASCADE");

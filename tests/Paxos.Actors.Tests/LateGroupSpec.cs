@@ -1,6 +1,8 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Leases;
 using Paxos.Actors.Monitoring;
 using Paxos.Protocol;
+using Paxos.Protocol.Leases;
 
 namespace Paxos.Actors.Tests;
 
@@ -11,6 +13,7 @@ public sealed class LateGroupSpec
 {
     private const string Joins = "paxos.bootstrap = off\npaxos.join = on\n";
     private const string Leases = "paxos.leases = on\n";
+    private const string OneVoter = "paxos.members.b.roles = [learner]\npaxos.members.c.roles = [learner]\n";
 
     [Theory]
     [InlineData("paxos", 5)]
@@ -43,7 +46,7 @@ public sealed class LateGroupSpec
     {
         await using var cluster = new Cluster(Cluster.OnSqliteJournal);
         foreach (var node in (string[])["a", "b", "c"])
-            cluster.Start(node, "paxos.members.b.roles = [learner]\npaxos.members.c.roles = [learner]");
+            cluster.Start(node, OneVoter);
         await cluster["a"].ReadyAsync();
         foreach (var node in (string[])["b", "c"])
             await ChangeAsync(cluster, () => cluster["a"].Members.PromoteAsync(new NodeId(node)));
@@ -59,11 +62,40 @@ public sealed class LateGroupSpec
         await ServesAsync(cluster, "a", "b", "c");
     }
 
-    private static async Task ChangeAsync(Cluster cluster, Func<Task> change)
+    [Fact]
+    public async Task A_group_that_only_the_founder_has_takes_no_writes_until_the_others_have_copied_it()
+    {
+        await using var cluster = new Cluster(Cluster.OnSqliteJournal);
+        foreach (var node in (string[])["a", "b", "c"])
+            cluster.Start(node, node == "a" ? OneVoter + Leases : OneVoter);
+        await Eventually.SucceedsAsync(() => AcquireAsync("first"));
+        // Node b does not know the group, so it does not wait for the group to follow.
+        foreach (var node in (string[])["b", "c"])
+            await ChangeAsync(cluster, () => cluster["b"].Members.PromoteAsync(new NodeId(node)), at: "b");
+        await Eventually.HoldsAsync(() => LeasesAt(cluster, "a").Reason is not null, () => "a serves alone");
+        await Assert.ThrowsAsync<NotAppliedException>(() => AcquireAsync("second"));
+
+        await RestartAsync(cluster, Leases, "b", "c");
+        await ServesAsync(cluster, "a", "b", "c");
+        await cluster.StopAsync("a");
+        var held = await Eventually.SucceedsAsync(() => ((ILeaseSource)cluster["b"]).Leases!.QueryAsync(LeaseMachine.Question("first"), isLocal: false, default));
+        Assert.Equal("me", LeaseState.Decode(held).Owner);
+
+        Task<Value> AcquireAsync(string name) => ((ILeaseSource)cluster["a"]).Leases!.ApplyAsync(
+            new LeaseCommand.Acquire(name, "me", 1, LeaseCommand.MaxTimeoutMs, Waits: false, "").Encode(), null, default);
+    }
+
+    private static async Task ChangeAsync(Cluster cluster, Func<Task> change, string at = "a")
     {
         await Eventually.HoldsAsync(
-            async () => await Record.ExceptionAsync(change) is not (MembershipRefusedException or NotAppliedException), () => "the change is refused");
-        await Eventually.HoldsAsync(() => cluster["a"].Status.HasSettled, () => cluster["a"].Status.ToString());
+            async () => await Record.ExceptionAsync(change) switch
+            {
+                null or OutcomeUnknownException => true,
+                MembershipRefusedException or NotAppliedException => false,
+                var other => throw other,
+            },
+            () => "the change is refused");
+        await Eventually.HoldsAsync(() => cluster[at].Status.HasSettled, () => cluster[at].Status.ToString());
     }
 
     private static async Task RestartAsync(Cluster cluster, string settings, params string[] nodes)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
@@ -25,8 +26,14 @@ public sealed class ManyGroupsSpec
         await cluster.StopAsync("c");
         await Eventually.HoldsAsync(() => Spread(cluster, "a", "b") is [4 or 5, 4 or 5], () => $"the leads are {string.Join(", ", Spread(cluster, "a", "b"))}");
         var handed = cluster.Network.Watch<TakeOver>(to: "c");
+        // If c heard a quorum before it hears of the new leaders, it would campaign for its old groups, and need no handover.
+        var deaf = cluster.Network.Lose<Pong>(to: "c");
+        var announced = new ConcurrentDictionary<GroupId, bool>();
         cluster.Start("c");
+        cluster.Network.Watch(envelope => envelope is { Message: Chosen } && envelope.To.Id == new NodeId("c") && announced.TryAdd(envelope.Group, true));
         await cluster.RunningAsync();
+        await Eventually.HoldsAsync(() => announced.Count == 9, () => $"c has heard of {announced.Count} leaders");
+        deaf.Stop();
         await Eventually.HoldsAsync(() => Spread(cluster).SequenceEqual([3, 3, 3]), () => $"the leads are {string.Join(", ", Spread(cluster))}");
         await handed.FiredAsync();
         await WriteAllAsync(cluster, "c");

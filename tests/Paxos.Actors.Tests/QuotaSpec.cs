@@ -17,11 +17,12 @@ public sealed class QuotaSpec
         cluster.Start("b");
         cluster.Start("c", "paxos.quota-bytes = 100000");
         await Task.WhenAll(cluster.Up.Select(node => cluster[node].ReadyAsync()));
+        await Eventually.HoldsAsync(() => cluster.Up.All(node => cluster[node].Status.Peers.All(peer => peer.IsHeard)), () => "c is not heard");
         var (registers, tank) = (cluster["a"].Registers, cluster["a"].StateMachine<int, int>("tank"));
-        // Only a log with the newest rules refuses anything.
         await FillAsync(() => registers.WriteAsync($"{Guid.NewGuid()}", new byte[10_000]));
         await FillAsync(() => tank.ApplyAsync(10_000));
-        Assert.Contains(heard, line => $"{line.Message}".Contains("its quota is 100000", StringComparison.Ordinal));
+        await Eventually.HoldsAsync(
+            () => heard.Any(line => $"{line.Message}".Contains("its quota is 100000", StringComparison.Ordinal)), () => "there is no warning");
 
         await cluster["a"].BackupAsync(Stream.Null);
         foreach (var item in (await registers.RangeAsync("", limit: 1000)).Items)

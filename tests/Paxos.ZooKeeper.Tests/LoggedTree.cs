@@ -54,9 +54,9 @@ internal sealed class LoggedTree
 
     public void Delete(SessionResult session, string path) => Send(session, RequestType.Delete, new PathAndVersion(path, -1));
 
-    /// <summary>Lets time pass, and everything happen that is due.</summary>
     public void RestoreCluster(int graceMs) => Replica.OnClusterRestored(TimeSpan.FromMilliseconds(graceMs), Next);
 
+    /// <summary>Lets time pass, and everything happen that is due.</summary>
     public void Wait(int ms)
     {
         var end = timeMs + (ulong)ms;

@@ -1,4 +1,3 @@
-using Paxos.Actors;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Tree;
 

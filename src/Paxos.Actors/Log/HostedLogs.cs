@@ -9,7 +9,7 @@ using Paxos.Protocol.Log;
 namespace Paxos.Actors.Log;
 
 /// <summary>Opens and closes the logs of one node, as its <see cref="GroupRoster"/> allows. Only the endpoint uses it.</summary>
-internal sealed class HostedLogs(NodeContext node, DataDirectory directory, LogGroups logs, IActorContext context) : IDisposable
+internal sealed class HostedLogs(NodeContext node, DataDirectory directory, LogGroups logs, IActorContext context)
 {
     private readonly Dictionary<GroupId, OpenLog> open = [];
     private readonly Dictionary<GroupId, SnapshotFiles> snapshots = [];
@@ -57,7 +57,7 @@ internal sealed class HostedLogs(NodeContext node, DataDirectory directory, LogG
     }
 
     // Snapshots that are still being written must not reach the disk after the node has stopped.
-    public void Dispose()
+    public void CloseFiles()
     {
         foreach (var files in snapshots.Values)
             files.Dispose();

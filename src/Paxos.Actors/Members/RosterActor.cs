@@ -125,7 +125,8 @@ internal sealed class RosterActor(NodeContext node, DataDirectory directory, Log
         begun.UnionWith(kept.ReportOf(Node.Self)?.Begun ?? default);
         begun.UnionWith(logs.All.Where(log => log.Board.HasEntries).Select(log => log.Group.ToString()).Intersect(hosted));
         begun.UnionWith(SnapshotFiles.Find(directory.SnapshotDirectory).Select(found => found.Group.ToString()).Where(group => !RegisterGroups.IsOne(group)));
-        unknown = [.. hosted.Union(directory.KnownGroups()).Where(group => !RegisterGroups.IsOne(group)).Except(begun).Except(inLog.Starts.Keys)];
+        var all = hosted.Union(directory.KnownGroups()).Where(group => !RegisterGroups.IsOne(group));
+        unknown = [.. all.Except(begun).Except(inLog.Starts.Keys).Except(kept.Starts.Keys)];
         if (unknown.Count > 0)
             Context.Parent.Tell(new RosterIs(kept, unknown));
         else

@@ -73,7 +73,7 @@ internal sealed class PostgresSchema : IDisposable
     /// </summary>
     public ulong Records { get; private set; }
 
-    /// <summary>The last value of the table's sequence when the node started. The sequence has gaps.</summary>
+    /// <summary>The highest ordering in the table when the node started. Orderings have gaps.</summary>
     public ulong HighestOrdering { get; private set; }
 
     /// <summary>For the journal's connections. It fixes their synchronous_commit, so that a reload of the server cannot turn it off.</summary>

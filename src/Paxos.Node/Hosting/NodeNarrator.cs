@@ -46,7 +46,9 @@ internal sealed class NodeNarrator(RunningNode node, NodeConfiguration configura
 
     private string Describe(NodeStatus status)
     {
-        var ready = status.State == NodeState.Running && status.Groups.All(group => group.QuorumConnected);
+        // An election is too short for a line of its own.
+        var ready = status.IsReady
+            || (wasReady && status.State == NodeState.Running && status.Groups.All(group => group is { QuorumConnected: true, Reason: null }));
         if (ready)
         {
             wasReady = true;

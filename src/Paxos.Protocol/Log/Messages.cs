@@ -50,7 +50,7 @@ public sealed record Refused(ulong Id, Refusal Why, NodeId Leader, EquatableArra
     public override string ToString() =>
         $"Refused({Id}, {Why}{(Lacking.Count == 0 ? "" : $": {string.Join(", ", Lacking)}")}{(Leader == default ? "" : $", leader {Leader}")})";
 
-    /// <summary>The form that applications of commit aca5d01 use.</summary>
+    /// <summary>Kept for applications written against commit aca5d01.</summary>
     public void Deconstruct(out ulong Id, out Refusal Why, out NodeId Leader) => (Id, Why, Leader) = (this.Id, this.Why, this.Leader);
 }
 
@@ -92,7 +92,7 @@ public sealed record Trim(ulong Through, Ballot At = default) : Message
 {
     public override string ToString() => $"Trim({Through})";
 
-    /// <summary>The form that applications of commit aca5d01 use.</summary>
+    /// <summary>Kept for applications written against commit aca5d01.</summary>
     public void Deconstruct(out ulong Through) => Through = this.Through;
 }
 
@@ -110,7 +110,7 @@ public sealed record Applied(ulong Slot, ulong TimeMs, ulong Rules = 0, Ballot A
 {
     public override string ToString() => $"Applied({Slot}, {TimeMs})";
 
-    /// <summary>The form that applications of commit aca5d01 use.</summary>
+    /// <summary>Kept for applications written against commit aca5d01.</summary>
     public void Deconstruct(out ulong Slot, out ulong TimeMs) => (Slot, TimeMs) = (this.Slot, this.TimeMs);
 }
 

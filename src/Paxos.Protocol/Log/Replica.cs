@@ -1,6 +1,6 @@
-using System.IO.Hashing;
 // Only the type Stream is used, and the host decides whether it is a file or memory. A hash function does no I/O.
 #pragma warning disable RS0030
+using System.IO.Hashing;
 
 namespace Paxos.Protocol.Log;
 

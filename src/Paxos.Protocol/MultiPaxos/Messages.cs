@@ -71,7 +71,7 @@ public sealed record Chosen(Ballot Ballot, ulong First, ulong Through, bool Want
 {
     public override string ToString() => $"Chosen({Ballot}, {First}-{Through})";
 
-    /// <summary>The form that applications of commit aca5d01 use.</summary>
+    /// <summary>Kept for applications written against commit aca5d01.</summary>
     public void Deconstruct(out Ballot Ballot, out ulong First, out ulong Through, out bool WantsLearned) =>
         (Ballot, First, Through, WantsLearned) = (this.Ballot, this.First, this.Through, this.WantsLearned);
 }
@@ -82,7 +82,7 @@ public sealed record Learned(ulong Through, bool IsInMemory = false) : Message
 {
     public override string ToString() => $"Learned({Through}{(IsInMemory ? ", in memory" : "")})";
 
-    /// <summary>The form that applications of commit aca5d01 use.</summary>
+    /// <summary>Kept for applications written against commit aca5d01.</summary>
     public void Deconstruct(out ulong Through) => Through = this.Through;
 }
 

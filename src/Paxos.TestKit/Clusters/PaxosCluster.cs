@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Configuration;
-using Microsoft.Data.Sqlite;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
@@ -177,8 +176,6 @@ public sealed class PaxosCluster : IAsyncDisposable
             await CrashAsync(node).ConfigureAwait(false);
         if (withJournal)
             return Start(node, more);
-        // Pooled connections would still use the deleted file.
-        SqliteConnection.ClearAllPools();
         Directory.Delete(DirectoryOf(node), recursive: true);
         return Start(node, $"{Joins}\n{more}");
     }
@@ -255,7 +252,6 @@ public sealed class PaxosCluster : IAsyncDisposable
         var allFired = assertsAllFired ? Network.AllFiredAsync(FaultyNetwork.AssertionTimeout) : Task.CompletedTask;
         await allFired.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(Up.Select(CrashAsync)).ConfigureAwait(false);
-        SqliteConnection.ClearAllPools();
         directory.Delete(recursive: true);
         await allFired.ConfigureAwait(false);
     }

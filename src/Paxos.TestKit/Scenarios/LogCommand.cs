@@ -58,7 +58,7 @@ public abstract record LogCommand : Command
     /// <summary>The last slot that each of these nodes has applied.</summary>
     public sealed record ExpectApplied(IReadOnlyList<NodeId> Nodes, ulong Slot) : LogCommand
     {
-        /// <summary>The form that applications of commit aca5d01 use.</summary>
+        /// <summary>Kept for applications written against commit aca5d01.</summary>
         public ExpectApplied(NodeId Node, ulong Slot)
             : this([Node], Slot)
         {

@@ -19,13 +19,13 @@ public sealed record ScenarioRun(
 /// <param name="IsWrong">True if this step broke the first invariant.</param>
 public sealed record PlayedStep(int Number, Step Step, IReadOnlyList<Turn> Turns, bool IsWrong)
 {
-    /// <summary>The form that applications of commit aca5d01 use.</summary>
+    /// <summary>Kept for applications written against commit aca5d01.</summary>
     public PlayedStep(int Number, Step Step, IReadOnlyList<Turn> Turns)
         : this(Number, Step, Turns, IsWrong: false)
     {
     }
 
-    /// <summary>The form that applications of commit aca5d01 use.</summary>
+    /// <summary>Kept for applications written against commit aca5d01.</summary>
     public void Deconstruct(out int Number, out Step Step, out IReadOnlyList<Turn> Turns) =>
         (Number, Step, Turns) = (this.Number, this.Step, this.Turns);
 }

@@ -39,7 +39,7 @@ public sealed class StoredDataTests : IDisposable
     [MemberData(nameof(Backups))]
     public async Task A_backup_of_a_release_is_restored_whole_and_takes_writes(string fixture)
     {
-        var restore = await CommandLineRun.Of("restore", Path.Combine(Releases.Folder, fixture), "--id", "a", "--data", Data);
+        var restore = await CommandLineRun.Of("restore", Path.Combine(Releases.Folder, fixture), "--id", "a", "--data", Data, "--grace", "0");
         Assert.True(restore.ExitCode == 0, restore.Output + restore.Error);
         await CheckAsync(fixture);
     }
@@ -70,10 +70,12 @@ public sealed class StoredDataTests : IDisposable
         var expected = await File.ReadAllLinesAsync(Path.Combine(Releases.Folder, Path.GetDirectoryName(fixture)!, $"{name[0]}.{name[1]}.txt"));
         var hasLeases = expected.Any(line => line.StartsWith("lease ", StringComparison.Ordinal));
 
+        var isRestored = name[^1] == "backup";
+        expected = [.. expected.Where(line => !isRestored || !line.Contains("/ephemeral:", StringComparison.Ordinal)).Select(Comparable)];
         List<string> later;
         await using (var app = await SampleApp.StartAsync(Data, settings, AllKinds()))
         {
-            Assert.Equal(expected, await app.ReadAsync(Stages));
+            Assert.Equal(expected, (await app.ReadAsync(Stages)).Select(Comparable));
             await app.WriteAsync(Later);
             later = await app.ReadAsync(Later);
             var old = (await app.Paxos.Registers.RangeAsync($"{SampleApp.InJournal}/")).Items.Max(item => item.Version);
@@ -81,10 +83,15 @@ public sealed class StoredDataTests : IDisposable
         }
 
         await using var restarted = await SampleApp.StartAsync(Data, settings, AllKinds());
-        Assert.Equal([.. expected, .. later], await restarted.ReadAsync([.. Stages, Later]));
+        Assert.Equal([.. expected, .. later.Select(Comparable)], (await restarted.ReadAsync([.. Stages, Later])).Select(Comparable));
         await RegistersExpireOnTimeAsync(restarted);
         if (hasLeases)
             await LeasesPassOnAsync(restarted);
+
+        // A restore ends all sessions. That deletes the ephemeral child of each stage, and changes cversion, numChildren and pzxid in its stat.
+        string Comparable(string line) => isRestored && Stages.Any(stage => line.StartsWith($"znode /{stage}:", StringComparison.Ordinal))
+            ? line[..^64] + line[^56..^24]
+            : line;
 
         ISampleData[] AllKinds() =>
         [

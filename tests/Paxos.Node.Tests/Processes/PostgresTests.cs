@@ -71,6 +71,25 @@ public sealed class PostgresTests(PostgresTests.Fixture fixture, ITestOutputHelp
         await cluster.ReadyAsync(cluster.Ids);
     }
 
+    [PostgresFact]
+    public async Task The_nodes_stop_voting_when_a_reload_turns_fsync_off()
+    {
+        await cluster.ReadyAsync(cluster.Ids);
+        await SetAsync("off");
+        await Task.WhenAll(cluster.Ids.Select(id => cluster[id].WaitForLineAsync("fsync = off")));
+        Assert.Contains("takes no part any more", cluster["a"].Printed);
+        await cluster.KillAsync(cluster.Ids);
+        await SetAsync("on");
+        cluster.Start(cluster.Ids);
+        await cluster.ReadyAsync(cluster.Ids);
+
+        async Task SetAsync(string value)
+        {
+            await server.RunAsync("postgres", $"ALTER SYSTEM SET fsync = {value}");
+            await server.RunAsync("postgres", "SELECT pg_reload_conf()");
+        }
+    }
+
     private static string DatabaseOf(string id) => $"paxos_{id}";
 
     /// <summary>Three nodes, each with its own database on one server.</summary>
