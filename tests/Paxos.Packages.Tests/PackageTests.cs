@@ -29,6 +29,10 @@ public sealed class PackageTests(Packages packages)
             Assert.Equal("Apache-2.0", fields["license"].Single());
             Assert.Equal(["README.md"], fields["readme"]);
             Assert.Equal(["icon.png"], fields["icon"]);
+            using var again = package.GetEntry($"{NameOf(file)}.nuspec")!.Open();
+            Assert.All(
+                XDocument.Load(again).Descendants().Where(element => element.Name.LocalName == "dependency" && $"{element.Attribute("id")}".Contains("\"Akka")),
+                akka => Assert.EndsWith("1.6.0)", akka.Attribute("version")!.Value));
             Assert.True(File.Exists(Path.ChangeExtension(file, "snupkg")), $"{NameOf(file)} has no symbols.");
         }
     }
@@ -46,6 +50,14 @@ public sealed class PackageTests(Packages packages)
             code = code.Replace($"127.0.0.1:{4053 + node}", $"127.0.0.1:{ports[node]}");
         }
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), code);
+        // No package may make LINQ on an IAsyncEnumerable ambiguous.
+        await File.WriteAllTextAsync(Path.Combine(folder, "Linq.cs"), """
+            static class Linq
+            {
+                public static async Task Watch(Paxos.Actors.IPaxos paxos) => await paxos.Register<string>("lamp").WatchAsync().Take(3).ToListAsync();
+                public static async Task Own(IAsyncEnumerable<int> numbers) => await numbers.Where(n => n > 0).Select(n => n + 1).FirstAsync();
+            }
+            """);
         await File.WriteAllTextAsync(Path.Combine(folder, "lamp.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>
