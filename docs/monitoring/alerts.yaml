@@ -1,8 +1,25 @@
 # Alert rules for Prometheus. Load this file with rule_files in prometheus.yml. Each rule names the cluster, so one Prometheus can watch
-# several of them. The rules notice a node that is down by what the other nodes say.
+# several of them. The rules notice a node that is down by what the other nodes say, and a cluster that is down by its missing metrics.
 groups:
   - name: paxos
     rules:
+      # The alert ends after a day. If Prometheus watches no other cluster, the next one goes on.
+      - alert: PaxosClusterDown
+        expr: count by (paxos_cluster) (last_over_time(paxos_node_running[1d])) unless count by (paxos_cluster) (paxos_node_running)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "No node of cluster {{ $labels.paxos_cluster }} reports metrics"
+          description: "All nodes are down, or Prometheus cannot reach them. Start the nodes, or check the targets of Prometheus."
+
+      - alert: PaxosNoMetrics
+        expr: absent(paxos_node_running)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "No node of any Paxos cluster reports metrics"
+          description: "All nodes are down, or Prometheus cannot reach them. No other rule of this file can fire."
+
       - alert: PaxosNoLeader
         expr: max by (paxos_cluster, paxos_group) (paxos_log_leader) == 0
         for: 30s
@@ -83,6 +100,15 @@ groups:
         annotations:
           summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} refuses calls because of overload"
           description: "{{ $value }} calls per second fail. They were not applied, so the callers may repeat them."
+
+      # A counter may appear with its first refusal, which increase() would miss.
+      - alert: PaxosLimitReached
+        expr: |
+          increase(paxos_port_refusals_total[15m]) > 0 or (paxos_port_refusals_total > 0 unless last_over_time(paxos_port_refusals_total[1h] offset 15m))
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} refuses clients because of {{ $labels.paxos_limit }}"
+          description: "A client of the port {{ $labels.paxos_port }} has met this limit. Some ZooKeeper clients do not report a refused watch."
 
       - alert: PaxosProblem
         expr: max by (paxos_cluster, paxos_node) (paxos_log_problem) == 1
