@@ -19,45 +19,6 @@ internal static class NewCluster
 {
     private const int DecisionsAtOnce = 256;
 
-    /// <exception cref="IOException">The directory is not empty.</exception>
-    public static void Require(string directory)
-    {
-        var target = Path.GetFullPath(directory);
-        if (File.Exists(target) || (Directory.Exists(target) && Directory.EnumerateFileSystemEntries(target).Any()))
-            throw new IOException($"{target} is not empty. Use a new directory, because the old data would be lost.");
-    }
-
-    /// <param name="fill">
-    /// Writes the data into a directory beside the new one, which gets the right name in the end. So the new directory is complete, or does
-    /// not exist.
-    /// </param>
-    public static async Task MakeAsync(string directory, Func<string, Task> fill)
-    {
-        Require(directory);
-        var target = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
-        var unfinished = target + ".unfinished";
-        // A process that was killed has left it behind.
-        if (Directory.Exists(unfinished))
-            Directory.Delete(unfinished, recursive: true);
-        var made = unfinished;
-        try
-        {
-            new DurableFile().CreateDirectory(unfinished);
-            await fill(unfinished).ConfigureAwait(false);
-            if (Directory.Exists(target))
-                Directory.Delete(target);
-            Directory.Move(unfinished, target);
-            made = target;
-            new DurableFile().SyncDirectory(Path.GetDirectoryName(target)!);
-        }
-        catch
-        {
-            if (Directory.Exists(made))
-                Directory.Delete(made, recursive: true);
-            throw;
-        }
-    }
-
     /// <summary>
     /// Runs the node alone, so that it forms the new cluster and decides everything again. It hosts only the registers. The other groups
     /// begin when the node starts with its own settings.

@@ -43,7 +43,7 @@ public static class PaxosBackup
     public static async Task<BackupSummary> RestoreAsync(
         string file, string directory, RestoreOptions options, NodeId node, string? cluster = null, string? protocol = null, CancellationToken ct = default)
     {
-        NewCluster.Require(directory);
+        NewDirectory.Require(directory);
         var summary = Check(file);
         using var backup = BackupFile.Open(file);
         var contents = backup.Contents;
@@ -51,7 +51,7 @@ public static class PaxosBackup
         var old = StateOf(backup, file);
         var start = new ClusterStart(
             name, node, protocol ?? contents.Protocol, contents.RegisterGroups, options.After(old.Succession), old.Configurations.LastOrDefault()?.Configuration);
-        await NewCluster.MakeAsync(
+        await NewDirectory.FillAsync(
             directory,
             async unfinished =>
             {

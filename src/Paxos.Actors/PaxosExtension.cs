@@ -20,6 +20,7 @@ using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Users;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 using Paxos.Remoting;
 
 namespace Paxos.Actors;
@@ -63,7 +64,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
             Settings.Node,
             Settings.Bootstrap || Settings.Join,
             registerGroups: Settings.RegisterGroups,
-            protocols: Protocols());
+            protocols: Protocols(),
+            isBeingFilled: !setup.Succession.IsNone);
         try
         {
             var board = new StatusBoard(Settings, TimeProvider.System)
@@ -257,6 +259,10 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         Decisions.Tell(new CollectNames(names));
         return names.Task.WaitAsync(ct);
     }
+
+    /// <summary>Returns true if all members know the parts of large ZooKeeper requests.</summary>
+    internal bool TakesParts(string group) =>
+        node.Board.Logs.All.First(log => log.Group.ToString() == group).Board.Rules >= LogRules.ZooKeeperTakesParts;
 
     /// <summary>Completes when all listeners have started, and throws the exception of one that cannot start.</summary>
     internal Task ListeningAsync() => Task.WhenAll(listeners);

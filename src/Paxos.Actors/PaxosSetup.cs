@@ -81,6 +81,9 @@ public sealed class PaxosSetup : Setup
             throw new ArgumentException($"The name '{name}' is reserved. Use another name for the machine.", nameof(name));
         if (Machines.Any(machine => machine.Name == name))
             throw new ArgumentException($"There are two machines with the name '{name}'. Each machine needs its own name.", nameof(name));
+        // The names are parts of file names.
+        if (!OperatingSystem.IsLinux() && Machines.FirstOrDefault(machine => machine.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is { } twin)
+            throw new ArgumentException($"The names '{twin.Name}' and '{name}' differ only in case, which this operating system ignores.", nameof(name));
         var machine = new MachineSetup<TCommand, TResult>(name, create, commands ?? Codecs.For<TCommand>(), Codecs.ForResults(results, name));
         return new PaxosSetup(this) { Machines = Machines.Add(machine) };
     }

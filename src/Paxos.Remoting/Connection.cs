@@ -19,6 +19,7 @@ internal sealed class Connection : AssociationHandle
 
     private readonly SocketTransport transport;
     private readonly Socket socket;
+    private readonly SilenceLimit silence;
     private readonly FrameInput input;
     private readonly RecipientAddress recipients;
     private readonly Lock gate = new();
@@ -37,11 +38,12 @@ internal sealed class Connection : AssociationHandle
 
     /// <param name="socket">A socket that does not block.</param>
     /// <param name="tls">If it is not authenticated yet, <see cref="TryAccept"/> must follow.</param>
-    public Connection(SocketTransport transport, Socket socket, TlsSocket? tls, Address local, Address remote)
+    public Connection(SocketTransport transport, Socket socket, TlsSocket? tls, SilenceLimit silence, Address local, Address remote)
         : base(local, remote)
     {
         this.transport = transport;
         this.socket = socket;
+        this.silence = silence;
         this.tls = tls;
         input = new FrameInput(transport.MaximumPayloadBytes);
         recipients = new RecipientAddress(local);
@@ -211,7 +213,7 @@ internal sealed class Connection : AssociationHandle
         {
             while (true)
             {
-                socket.Poll(Timeout.Infinite, SelectMode.SelectRead);
+                silence.AwaitBytes(socket);
                 var count = socket.Receive(input.Free, SocketFlags.None, out var error);
                 if (error == SocketError.WouldBlock)
                     continue;
@@ -251,6 +253,7 @@ internal sealed class Connection : AssociationHandle
                     if (isNew)
                     {
                         isNew = false;
+                        silence.Peer ??= MessageGuard.AddressIn(frame.Span);
                         transport.Welcome(this);
                     }
                     var withTicket = DetachedMessages.Shared.Detach(frame, Environment.TickCount64);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Remote;
 
@@ -6,6 +7,8 @@ namespace Paxos.Remoting;
 
 internal sealed class PeerLinks
 {
+    private static readonly ConditionalWeakTable<ActorSystem, ConcurrentQueue<PeerLinks>> Systems = [];
+
     private readonly ConcurrentDictionary<Address, PeerLink> links = [];
     private readonly ExtendedActorSystem system;
     private readonly string target;
@@ -14,8 +17,13 @@ internal sealed class PeerLinks
     {
         this.system = system;
         this.target = target;
+        Systems.GetOrCreateValue(system).Enqueue(this);
         system.SystemActorOf(Props.Create(() => new Listener(links)));
     }
+
+    /// <summary>Returns true if the system's node or client sends to a member at this address.</summary>
+    public static bool AnyTo(ActorSystem system, string host, int port) =>
+        Systems.TryGetValue(system, out var all) && all.Any(each => each.HasOneTo(host, port));
 
     public PeerLink To(Address address) => links.GetOrAdd(address, static (address, of) => new PeerLink(address, of.Find(address)), this);
 

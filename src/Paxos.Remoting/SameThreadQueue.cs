@@ -45,16 +45,16 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
             Start(turn);
     }
 
-    public static void Start(IRunnable first) => ThreadPool.UnsafeQueueUserWorkItem(
-        static first =>
-        {
-            if (Own is null or { isBroken: true })
-                Own = new SameThreadQueue();
-            Own.TryAdd(first);
-            Own.Run(begin: null);
-        },
-        first,
-        preferLocal: false);
+    public static void Start(IRunnable first) => TurnThreads.Start(first);
+
+    /// <summary>Runs the turn on this thread, and then the turns that it causes.</summary>
+    public static void RunFrom(IRunnable first)
+    {
+        if (Own is null or { isBroken: true })
+            Own = new SameThreadQueue();
+        Own.TryAdd(first);
+        Own.Run(begin: null);
+    }
 
     /// <summary>Runs turns until the queue is empty or the time is over.</summary>
     /// <param name="begin">Called first, to add turns. It has no time limit.</param>

@@ -9,26 +9,33 @@ internal static class SameThreadWatchdog
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(50);
 
     private static readonly List<WeakReference<Place>> Places = [];
-    private static Thread? Watcher;
+    private static volatile Thread? Watcher;
 
     [ThreadStatic]
     private static Place? Here;
 
     public static void Watch(SameThreadQueue? queue) => (Here ??= NewPlace()).SameThreadQueue = queue;
 
-    private static Place NewPlace()
+    public static void EnsureStarted()
     {
-        var place = new Place();
+        if (Watcher is not null)
+            return;
         lock (Places)
         {
-            Places.Add(new WeakReference<Place>(place));
-            if (Watcher is null)
-            {
-                // Not a thread of the pool, because blocked actors may occupy all of them.
-                Watcher = new Thread(LookAgainAndAgain) { IsBackground = true, Name = "paxos-chains" };
-                Watcher.UnsafeStart();
-            }
+            if (Watcher is not null)
+                return;
+            // Not a thread of the pool, because blocked actors may occupy all of them.
+            Watcher = new Thread(LookAgainAndAgain) { IsBackground = true, Name = "paxos-chains" };
+            Watcher.UnsafeStart();
         }
+    }
+
+    private static Place NewPlace()
+    {
+        EnsureStarted();
+        var place = new Place();
+        lock (Places)
+            Places.Add(new WeakReference<Place>(place));
         return place;
     }
 
@@ -37,6 +44,7 @@ internal static class SameThreadWatchdog
         while (true)
         {
             Thread.Sleep(Period);
+            TurnThreads.Check();
             lock (Places)
             {
                 Places.RemoveAll(static known => !known.TryGetTarget(out _));

@@ -15,24 +15,21 @@ namespace Paxos.Remoting;
 internal sealed class ServerCertificates
 {
     private readonly string server;
-    private readonly Func<SslStreamCertificateContext> own;
-    private readonly RenewedFile<X509Certificate2Collection>? authorities;
+    private readonly Credentials credentials;
     private readonly FailureLog failures;
 
     /// <param name="server">The name of the server in the log, such as HTTPS.</param>
     /// <param name="authorityFile">Empty: the authorities of the operating system.</param>
     public ServerCertificates(string server, string certificateFile, string authorityFile, ILoggingAdapter log)
-        : this(server, FromFile(certificateFile, password: null, X509KeyStorageFlags.DefaultKeySet, log), authorityFile, log)
+        : this(server, new Credentials(certificateFile, authorityFile, log), log)
     {
     }
 
-    private ServerCertificates(string server, Func<SslStreamCertificateContext> own, string authorityFile, ILoggingAdapter log)
+    private ServerCertificates(string server, Credentials credentials, ILoggingAdapter log)
     {
         this.server = server;
-        this.own = own;
+        this.credentials = credentials;
         failures = new FailureLog(line => log.Warning("{0}", line));
-        if (authorityFile.Length > 0)
-            authorities = new RenewedFile<X509Certificate2Collection>(authorityFile, CertificateFile.ReadAuthorities, log);
     }
 
     /// <summary>Returns the certificates of an actor system.</summary>
@@ -42,19 +39,12 @@ internal sealed class ServerCertificates
         var settings = new TlsSettings(system, system.Settings.Config.GetConfig("akka.remote.dot-netty.tcp"));
         if (settings is { IsOn: false, AcceptsBoth: false })
             throw new ConfigurationException("TLS needs a certificate. Turn on akka.remote.dot-netty.tcp.enable-ssl.");
-        return new ServerCertificates(
-            server,
-            Tls.Of(system) is { } tls ? () => tls.Context
-                : settings.Setup is { } setup
-                    ? () => SslStreamCertificateContext.Create(setup.Certificate, additionalCertificates: null, offline: true)
-                    : FromFile(settings.CertificatePath, settings.Password, settings.KeyStorage, log),
-            settings.AuthorityFile,
-            log);
+        return new ServerCertificates(server, Tls.Of(system)?.Credentials ?? new Credentials(settings, log), log);
     }
 
     /// <summary>Returns the options for a new connection. If the client's certificate is refused, the reason is logged.</summary>
     public SslServerAuthenticationOptions ForConnection(EndPoint? client) =>
-        Options(needsClient: false, reason => Warn(client, reason));
+        Options(credentials.Current, needsClient: false, reason => Warn(client, reason));
 
     /// <summary>Authenticates both sides of a new connection. Returns false if that fails, and logs why.</summary>
     /// <param name="needsClient">True: clients without a certificate are refused.</param>
@@ -64,7 +54,7 @@ internal sealed class ServerCertificates
         string? refusal = null;
         try
         {
-            await stream.AuthenticateAsServerAsync(Options(needsClient, reason => refusal = reason)).ConfigureAwait(false);
+            await stream.AuthenticateAsServerAsync(Options(credentials.Current, needsClient, reason => refusal = reason)).ConfigureAwait(false);
             return true;
         }
         catch (AuthenticationException e)
@@ -78,28 +68,23 @@ internal sealed class ServerCertificates
     public void Warn(EndPoint? client, string reason) =>
         failures.Warn($"{server}: {(client as IPEndPoint)?.Address} was refused. {reason}.");
 
-    private SslServerAuthenticationOptions Options(bool needsClient, Action<string> refuse) => new()
+    private static SslServerAuthenticationOptions Options(TlsIdentity identity, bool needsClient, Action<string> refuse) => new()
     {
-        ServerCertificateContext = own(),
+        ServerCertificateContext = identity.Context,
         // The server asks for a certificate, but the client may have none.
         ClientCertificateRequired = true,
-        CertificateChainPolicy = authorities is null ? null : Tls.Trust(authorities.Current),
+        CertificateChainPolicy = identity.Trust.NewPolicy(),
         CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-        RemoteCertificateValidationCallback = (_, certificate, _, errors) =>
+        RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
         {
-            if (certificate is null ? !needsClient : !errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
-                return true;
-            refuse(certificate is null ? "It has no certificate" : "Its certificate is from another authority or has expired");
-            return false;
+            var problem = certificate is null
+                ? needsClient ? "It has no certificate" : null
+                : identity.Trust.Problem(chain, errors, isClient: true) is { } wrong ? $"Its certificate ({Tls.Text(certificate.Subject)}) {wrong}" : null;
+            if (problem is not null)
+                refuse(problem);
+            return problem is null;
         },
         // A resumed session would not check the client's certificate again.
         AllowTlsResume = false,
     };
-
-    private static Func<SslStreamCertificateContext> FromFile(
-        string path, string? password, X509KeyStorageFlags storage, ILoggingAdapter log)
-    {
-        var file = new RenewedFile<SslStreamCertificateContext>(path, bytes => CertificateFile.Read(bytes, password, storage), log);
-        return () => file.Current;
-    }
 }

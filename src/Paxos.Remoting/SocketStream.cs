@@ -6,7 +6,7 @@ namespace Paxos.Remoting;
 /// The encrypted bytes of a connection, between <see cref="System.Net.Security.SslStream"/> and a socket that does not block. Writing only
 /// adds bytes to a buffer, and <see cref="TryFlush"/> sends them. Reading waits for bytes.
 /// </summary>
-internal sealed class SocketStream(Socket socket, TimeSpan handshakeTimeout) : Stream
+internal sealed class SocketStream(Socket socket, TimeSpan handshakeTimeout, SilenceLimit silence) : Stream
 {
     private const int BufferBytes = 16 * 1024;
 
@@ -59,7 +59,7 @@ internal sealed class SocketStream(Socket socket, TimeSpan handshakeTimeout) : S
 
     public static bool IsTls(ReadOnlySpan<byte> first) => first is [Alert or Handshake, MajorVersion, > 0 and <= 4, ..];
 
-    /// <summary>Sends what the handshake has written. Later, reading waits without a limit.</summary>
+    /// <summary>Sends what the handshake has written. Later, only the <see cref="SilenceLimit"/> applies.</summary>
     public void EndHandshake()
     {
         Flush();
@@ -152,7 +152,7 @@ internal sealed class SocketStream(Socket socket, TimeSpan handshakeTimeout) : S
     {
         if (deadline is not { } until)
         {
-            socket.Poll(Timeout.Infinite, mode);
+            silence.AwaitBytes(socket);
             return;
         }
         var leftMs = until - Environment.TickCount64;

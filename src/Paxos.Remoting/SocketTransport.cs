@@ -22,7 +22,7 @@ internal sealed class SocketTransport : Transport
     // Without a pause, the loop would use a whole CPU while accepting fails.
     private static readonly TimeSpan PauseAfterFailedAccept = TimeSpan.FromMilliseconds(100);
 
-    private static readonly TimeSpan ExpiryCheckInterval = TimeSpan.FromDays(1);
+    private static readonly TimeSpan CertificateCheckInterval = TimeSpan.FromSeconds(10);
 
     private readonly TransportSettings settings;
 
@@ -72,10 +72,12 @@ internal sealed class SocketTransport : Transport
 
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
+        if (System.Settings.Setup.Get<ListenGuard>() is { HasValue: true, Value: var guard } && !guard.MayListen(System))
+            return (new Address(SchemeIdentifier, System.Name, HostIn(settings.PublicHost), settings.Port), listener);
         if (tls is not null)
         {
             await tls.CheckFilesAsync().ConfigureAwait(false);
-            System.Scheduler.Advanced.ScheduleRepeatedly(TimeSpan.Zero, ExpiryCheckInterval, tls.WarnOfExpiry);
+            System.Scheduler.Advanced.ScheduleRepeatedly(TimeSpan.Zero, CertificateCheckInterval, tls.Credentials.Check);
         }
         if (tls is { AcceptsBoth: true })
             Log.Warning("Connections without TLS are accepted too. Turn off paxos.tls.accept-both when all nodes and clients use TLS.");
@@ -262,12 +264,13 @@ internal sealed class SocketTransport : Transport
     private Connection Open(Socket socket, Address remote, IPAddress? client)
     {
         TlsSocket? secured = null;
+        var silence = new SilenceLimit(System) { Peer = client is null ? (remote.Host!, remote.Port!.Value) : null };
         try
         {
             settings.ApplyTo(socket);
             socket.Blocking = false;
             if (tls is not null && (client is not null || opensTls))
-                secured = new TlsSocket(tls, socket);
+                secured = new TlsSocket(tls, socket, silence);
             // If the other system has opened the connection, TryAccept does this.
             if (client is null)
                 secured?.Connect(remote.Host!, remote.Port!.Value);
@@ -278,7 +281,7 @@ internal sealed class SocketTransport : Transport
             socket.Dispose();
             throw;
         }
-        var connection = new Connection(this, socket, secured, local!, remote) { Client = client };
+        var connection = new Connection(this, socket, secured, silence, local!, remote) { Client = client };
         connections[connection] = true;
         if (isShutDown)
             connection.Close();

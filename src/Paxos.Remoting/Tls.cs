@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Net.Security;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Akka.Actor;
@@ -14,27 +13,19 @@ namespace Paxos.Remoting;
 /// <summary>Has the certificate of an actor system, and decides which certificates of other systems are accepted.</summary>
 internal sealed class Tls
 {
-    // If the certificate is in a folder or a store, Akka reads it in the background.
+    // If the certificate is in a store, or the app supplies it, Akka reads it in the background.
     private static readonly TimeSpan CertificateTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan CertificateInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan WarnBeforeExpiry = TimeSpan.FromDays(30);
     private static readonly ConditionalWeakTable<ActorSystem, Tls> Systems = [];
 
     private readonly TlsSettings settings;
     private readonly ILoggingAdapter log;
-    private readonly RenewedFile<SslStreamCertificateContext>? file;
-    private readonly RenewedFile<X509Certificate2Collection>? authorities;
-    private SslStreamCertificateContext? fromSetup;
-    private Func<X509Certificate2, string?> problemOf = _ => null;
 
     public Tls(ActorSystem system, TlsSettings settings, ILoggingAdapter log)
     {
         this.settings = settings;
         this.log = log;
-        if (settings.Setup is null)
-            file = new RenewedFile<SslStreamCertificateContext>(settings.CertificatePath, Read, log);
-        if (settings.AuthorityFile.Length > 0)
-            authorities = new RenewedFile<X509Certificate2Collection>(settings.AuthorityFile, CertificateFile.ReadAuthorities, log);
+        Credentials = new Credentials(settings, log);
         Systems.AddOrUpdate(system, this);
     }
 
@@ -49,22 +40,13 @@ internal sealed class Tls
     /// <summary>True if <see cref="Rules"/> apply, because every peer has proved who it is.</summary>
     public bool HasRules => settings is { ChecksNodes: true, IsMutual: true, IsTrusting: false };
 
-    /// <summary>This system's certificate, for a new connection.</summary>
-    public X509Certificate2 Certificate => Context.TargetCertificate;
+    public Credentials Credentials { get; }
 
-    /// <summary>This system's certificate, with those of its authorities.</summary>
-    public SslStreamCertificateContext Context
-    {
-        get
-        {
-            if (file is not null)
-                return file.Current;
-            var certificate = settings.Setup!.Certificate;
-            if (fromSetup?.TargetCertificate != certificate)
-                fromSetup = SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true);
-            return fromSetup;
-        }
-    }
+    /// <summary>True after <see cref="CheckAsPeer"/>.</summary>
+    public bool IsChecked { get; private set; }
+
+    /// <summary>This system's certificate, for a new connection.</summary>
+    public X509Certificate2 Certificate => Credentials.Current.Own.Certificate;
 
     /// <summary>Returns null if the system uses another transport, or no TLS.</summary>
     public static Tls? Of(ActorSystem system) => Systems.TryGetValue(system, out var tls) ? tls : null;
@@ -75,28 +57,28 @@ internal sealed class Tls
             Rules = Rules.Add(ruleFor);
     }
 
-    /// <summary>Keeps the earlier certificate if the function returns a problem of the renewed one.</summary>
-    public void CheckRenewed(Func<X509Certificate2, string?> check) => problemOf = check;
-
-    /// <summary>Returns a policy that accepts only certificates of these authorities.</summary>
-    public static X509ChainPolicy Trust(X509Certificate2Collection authorities)
+    /// <summary>Checks this system's certificate as a peer would, now and at each renewal. Returns what is wrong now, or null.</summary>
+    /// <param name="host">The host at which peers connect to this system. Null: it only opens connections.</param>
+    /// <param name="wrongOwner">Says why a certificate belongs to somebody else, or returns null.</param>
+    public string? CheckAsPeer(string? host, Func<X509Certificate2, string?> wrongOwner)
     {
-        var policy = new X509ChainPolicy
+        IsChecked = true;
+        return Credentials.Require(wrongOwner, identity =>
         {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-        };
-        policy.CustomTrustStore.AddRange(authorities);
-        policy.ExtraStore.AddRange(authorities);
-        return policy;
+            if (settings.Setup?.CustomValidator is not null)
+                return null;
+            if (settings.ChecksHost && host is not null && !identity.Own.Certificate.MatchesHostname(host.Trim('[', ']')))
+                return $"is not for the host {host} (validate-certificate-hostname)";
+            return settings.IsTrusting || (host is null && !settings.IsMutual)
+                ? null
+                : TrialHandshake.Problem(identity.Context, identity.Trust, asServer: host is not null, asClient: settings.IsMutual);
+        });
     }
 
     /// <summary>Completes when this system has a certificate.</summary>
     /// <exception cref="ConfigurationException">A file with certificates cannot be used.</exception>
     public async Task CheckFilesAsync()
     {
-        _ = authorities?.Current;
         using var timeout = new CancellationTokenSource(CertificateTimeout);
         while (true)
         {
@@ -114,31 +96,21 @@ internal sealed class Tls
         }
     }
 
-    public void WarnOfExpiry()
-    {
-        var certificate = Certificate;
-        if (certificate.NotAfter - DateTime.Now < WarnBeforeExpiry)
-        {
-            log.Warning(
-                "The TLS certificate {0} of this system expires at {1:u}. Renew it. No restart is needed.",
-                Name(certificate), certificate.NotAfter.ToUniversalTime());
-        }
-    }
-
     /// <exception cref="AuthenticationException">The handshake failed.</exception>
     /// <exception cref="IOException">The connection failed.</exception>
     public void AuthenticateTo(string host, SslStream stream)
     {
         string? problem = null;
+        var identity = Credentials.Current;
         var options = new SslClientAuthenticationOptions
         {
             // An Akka address has IPv6 in brackets.
             TargetHost = host.Trim('[', ']'),
-            ClientCertificateContext = settings.IsMutual ? Context : null,
-            CertificateChainPolicy = authorities is null ? null : Trust(authorities.Current),
+            ClientCertificateContext = settings.IsMutual ? identity.Context : null,
+            CertificateChainPolicy = identity.Trust.NewPolicy(),
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                (problem = Problem(host, certificate, chain, errors)) is null,
+                (problem = Problem(host, certificate, chain, errors, identity.Trust, isClient: false)) is null,
             // A resumed session would not check the certificates again.
             AllowTlsResume = false,
         };
@@ -149,25 +121,18 @@ internal sealed class Tls
     public void AuthenticateFrom(string host, SslStream stream)
     {
         string? problem = null;
+        var identity = Credentials.Current;
         var options = new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = Context,
+            ServerCertificateContext = identity.Context,
             ClientCertificateRequired = settings.IsMutual,
-            CertificateChainPolicy = authorities is null ? null : Trust(authorities.Current),
+            CertificateChainPolicy = identity.Trust.NewPolicy(),
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                !settings.IsMutual || (problem = Problem(host, certificate, chain, errors)) is null,
+                !settings.IsMutual || (problem = Problem(host, certificate, chain, errors, identity.Trust, isClient: true)) is null,
             AllowTlsResume = false,
         };
         Authenticate(() => stream.AuthenticateAsServer(options), () => problem);
-    }
-
-    private SslStreamCertificateContext Read(byte[] bytes)
-    {
-        var context = CertificateFile.Read(bytes, settings.Password, settings.KeyStorage);
-        return problemOf(context.TargetCertificate) is { } problem
-            ? throw new CryptographicException($"It is the wrong file: {problem}.")
-            : context;
     }
 
     private static void Authenticate(Action authenticate, Func<string?> problem)
@@ -183,7 +148,7 @@ internal sealed class Tls
     }
 
     // Returns null if the certificate is accepted.
-    private string? Problem(string peer, X509Certificate? given, X509Chain? chain, SslPolicyErrors errors)
+    private string? Problem(string peer, X509Certificate? given, X509Chain? chain, SslPolicyErrors errors, Trust trust, bool isClient)
     {
         if (given is null)
             return "it has no certificate. Set ssl.certificate.path there";
@@ -193,25 +158,18 @@ internal sealed class Tls
             return validator(certificate, chain, peer, errors, log) ? null : $"the app's own validator refused {its}";
         if (settings.ChecksHost && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
             return $"{its} is not for the host {peer} (validate-certificate-hostname)";
-        if (settings.IsTrusting || !errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
-            return null;
-        var status = (chain?.ChainStatus ?? []).Aggregate(X509ChainStatusFlags.NoError, (all, each) => all | each.Status);
-        if ((status & (X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain)) != 0)
-            return $"{its} is from another authority. All nodes and clients need certificates from one authority (paxos.tls.authority)";
-        if (status.HasFlag(X509ChainStatusFlags.NotTimeValid))
-        {
-            var (from, until) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
-            return $"{its} is valid only from {from:u} to {until:u}. Renew it, or correct the clock";
-        }
-        return $"{its} is not valid: {status}";
+        return !settings.IsTrusting && trust.Problem(chain, errors, isClient) is { } problem ? $"{its} {problem}" : null;
     }
 
     /// <summary>Returns the subject of a certificate for a log line. An attacker may have chosen it.</summary>
-    public static string Name(X509Certificate2 certificate)
+    public static string Name(X509Certificate2 certificate) => Text(certificate.Subject);
+
+    /// <summary>Returns a name from a certificate for a log line.</summary>
+    public static string Text(string distinguishedName)
     {
         const int MaxLength = 100;
         var name = new StringBuilder();
-        foreach (var character in certificate.Subject.Take(MaxLength))
+        foreach (var character in distinguishedName.Take(MaxLength))
             name.Append(char.IsControl(character) ? '?' : character);
         return name.ToString();
     }

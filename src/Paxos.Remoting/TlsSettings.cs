@@ -73,7 +73,7 @@ internal sealed class TlsSettings
     /// <summary>The file with the trusted authorities. Empty: the authorities that the operating system trusts.</summary>
     public string AuthorityFile { get; }
 
-    /// <summary>The file with this system's certificate, unless <see cref="Setup"/> supplies it.</summary>
+    /// <summary>The file or the directory with this system's certificate, unless <see cref="Setup"/> supplies it.</summary>
     public string CertificatePath { get; } = "";
 
     public string? Password { get; }
@@ -83,8 +83,8 @@ internal sealed class TlsSettings
     /// <summary>Null: the certificate is in a file.</summary>
     public DotNettySslSetup? Setup { get; }
 
-    // Returns null if the certificate is in a file. Akka itself looks for new certificates in a folder or a store.
-    private TlsCertificateSource? SourceIn(Config transport)
+    // Returns null if the certificate is in a file or a directory. Akka itself looks for new certificates in a store.
+    private static TlsCertificateSource? SourceIn(Config transport)
     {
         var name = transport.GetString("ssl.certificate.store-name") is { Length: > 0 } given ? given : nameof(StoreName.My);
         var isOfMachine = transport.GetString("ssl.certificate.store-location") == "local-machine";
@@ -96,7 +96,7 @@ internal sealed class TlsSettings
             var thumbprint = transport.GetString("ssl.certificate.thumbprint", "");
             return TlsCertificateSource.FromCallback(() => WithThumbprint(thumbprint, name, location));
         }
-        return Directory.Exists(CertificatePath) ? TlsCertificateSource.FromFolder(CertificatePath, Password, KeyStorage) : null;
+        return null;
     }
 
     private static X509Certificate2 WithThumbprint(string thumbprint, string storeName, StoreLocation location)

@@ -26,10 +26,10 @@ internal sealed class TlsSocket : IDisposable
     private (string Host, int Port)? address;
     private long nextAddressCheckMs;
 
-    public TlsSocket(Tls tls, Socket socket)
+    public TlsSocket(Tls tls, Socket socket, SilenceLimit silence)
     {
         this.tls = tls;
-        bytes = new SocketStream(socket, tls.HandshakeTimeout);
+        bytes = new SocketStream(socket, tls.HandshakeTimeout, silence);
         stream = new SslStream(bytes);
     }
 

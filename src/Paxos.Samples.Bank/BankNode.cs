@@ -115,7 +115,7 @@ internal sealed class BankNode(IReplicatedMachine<Transfer, long> bank)
         paxos {
           node = {{id}}
           bootstrap = on
-          data-dir = "{{directory}}/{{id}}"
+          data-dir = "{{directory.Replace('\\', '/')}}/{{id}}"
           # Small values, so that the short run of this sample includes snapshots and restarts from them.
           log.snapshot-every-slots = 200
           log.retain-slots = 100

@@ -93,7 +93,7 @@ public sealed class AddressSpec : IAsyncLifetime
         var ports = FreePorts.Take(2);
         string Settings(int port, string more = "") => $$"""
             akka.remote.dot-netty.tcp { hostname = "0.0.0.0", public-hostname = "127.0.0.1", port = {{port}} }
-            paxos { node = a, bootstrap = on, data-dir = "{{Path.Combine(directory.FullName, "a")}}" }
+            paxos { node = a, bootstrap = on, data-dir = "{{HoconPath.Of(Path.Combine(directory.FullName, "a"))}}" }
             paxos.members.a.address = "127.0.0.1:{{port}}"
             {{more}}
             """;
@@ -129,7 +129,7 @@ public sealed class AddressSpec : IAsyncLifetime
             akka.remote.dot-netty.tcp { hostname = "{{address[..colon].Trim('[', ']')}}", port = {{address[(colon + 1)..]}} }
             paxos.node = {{id}}
             paxos.bootstrap = on
-            paxos.data-dir = "{{Path.Combine(directory.FullName, id)}}"
+            paxos.data-dir = "{{HoconPath.Of(Path.Combine(directory.FullName, id))}}"
             {{string.Join('\n', members.Select(member => $"paxos.members.{member.Replace("=", ".address = \"", StringComparison.Ordinal)}\""))}}
             """));
     }

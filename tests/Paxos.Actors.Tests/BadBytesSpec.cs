@@ -29,7 +29,7 @@ public sealed class BadBytesSpec
             paxos.node = a
             paxos.bootstrap = on
             paxos.operation-timeout = 20s
-            paxos.data-dir = "{{directory.FullName}}"
+            paxos.data-dir = "{{HoconPath.Of(directory.FullName)}}"
             paxos.members.a.address = "127.0.0.1:{{port}}"
             """).WithFallback(Remote(port)));
         var peer = ActorSystem.Create("paxos", ConfigurationFactory.ParseString("""

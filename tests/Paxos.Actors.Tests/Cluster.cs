@@ -205,7 +205,7 @@ public sealed class Cluster : IAsyncDisposable
         akka.actor.serializers { refuse = "Paxos.Actors.Tests.RefusingSerializer, Paxos.Actors.Tests" }
         paxos.node = {{id}}
         paxos.bootstrap = on
-        paxos.data-dir = "{{DataOf(id)}}"
+        paxos.data-dir = "{{HoconPath.Of(DataOf(id))}}"
         paxos.heartbeat-interval = 100ms
         paxos.silent-after = 2s
         paxos.hearing.patience = {{Patience}}

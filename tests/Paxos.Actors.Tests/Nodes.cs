@@ -26,7 +26,7 @@ internal sealed class Nodes : IAsyncDisposable
                 paxos.node = {{ids[i]}}
                 paxos.bootstrap = on
                 paxos.operation-timeout = 20s
-                paxos.data-dir = "{{Path.Combine(directory.FullName, ids[i])}}"
+                paxos.data-dir = "{{HoconPath.Of(Path.Combine(directory.FullName, ids[i]))}}"
                 {{string.Join('\n', ports.Select((port, other) => $"paxos.members.{ids[other]}.address = \"127.0.0.1:{port}\""))}}
                 """)))));
         }

@@ -270,7 +270,7 @@ public sealed class RemoteSpec
         paxos.node = {{id}}
         paxos.bootstrap = on
         paxos.operation-timeout = 20s
-        paxos.data-dir = "{{Path.Combine(directory, id)}}"
+        paxos.data-dir = "{{HoconPath.Of(Path.Combine(directory, id))}}"
         {{string.Join('\n', ports.Select((other, i) => $"paxos.members.{(char)('a' + i)}.address = \"{hostOfOthers}:{other}\""))}}
         paxos.members.{{id}}.address = "127.0.0.1:{{port}}"
         """);

@@ -38,7 +38,7 @@ public sealed class ClientSpec : IAsyncLifetime
         member = ActorSystem.Create("paxos", Settings(port, $$"""
             paxos.node = a
             paxos.bootstrap = on
-            paxos.data-dir = "{{directory.FullName}}"
+            paxos.data-dir = "{{HoconPath.Of(directory.FullName)}}"
             paxos.members.a.address = "127.0.0.1:{{port}}"
             """));
         app = ActorSystem.Create("app", Settings(0, $"paxos.client {{ system = paxos, contacts = [\"127.0.0.1:{port}\"] }}"));

@@ -21,7 +21,7 @@ public sealed class LeaseStartSpec
         using (var app = App(port, $$"""
             paxos.node = a
             paxos.bootstrap = on
-            paxos.data-dir = "{{directory.FullName}}"
+            paxos.data-dir = "{{HoconPath.Of(directory.FullName)}}"
             paxos.members.a.address = "127.0.0.1:{{port}}"
             """))
         {

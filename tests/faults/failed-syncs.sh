@@ -73,11 +73,11 @@ done
 "${paxos[@]}" backup good.backup --endpoints "$url" >said || { echo "No backup can be made."; exit 1; }
 stop
 
-for pattern in '*.snapshot.new' '*/restored.unfinished' "$work"; do
+for pattern in '*.snapshot.new' '*/restored/unfinished' '*/restored' "$work"; do
   is_refused "$pattern" restore good.backup --id a --data restored && [[ ! -e restored ]]
   judge "a restore counts as done although $pattern is not synced" $?
 done
-is_refused '*/recovered.unfinished/identity.new' recover data --data recovered && [[ ! -e recovered ]]
+is_refused '*/recovered/identity.new' recover data --data recovered && [[ ! -e recovered ]]
 judge "a recovery counts as done although its identity is not synced" $?
 
 echo "$passed passed, $failed failed"

@@ -22,7 +22,7 @@ internal sealed class CallerCheck(UserDirectory users, StatusBoard board, bool h
         {
             return IsMember(node)
                 ? new User { Name = certificate, Admin = [""] }
-                : throw Refusal($"The certificate is for node {node}, which is not a member of this cluster.");
+                : throw Refusal($"The certificate is for node {node}, which is not a member of this cluster. {NodeCertificate.HowToNameUser("NAME")}");
         }
         var (user, refusal) = await users.AuthenticateAsync(
             token, CallerName.ClientIn(certificate), mayBeRemoved: false, CancellationToken.None).ConfigureAwait(false);

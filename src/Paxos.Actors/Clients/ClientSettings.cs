@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Transport;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Clients;
 
@@ -15,6 +17,7 @@ internal sealed class ClientSettings
     /// <exception cref="PaxosConfigurationException">A setting is wrong. The message names it.</exception>
     public ClientSettings(ActorSystem system, Config section)
     {
+        StartCheck.RefuseArtery(system.Settings.Config);
         var own = ((ExtendedActorSystem)system).Provider.DefaultAddress;
         if (own.Host is null)
         {
@@ -41,6 +44,9 @@ internal sealed class ClientSettings
         if (SilentAfter <= PingInterval)
             throw reader.Wrong("silent-after", "must be longer than paxos.client.ping-interval. Otherwise a member that answers would count as silent");
         AkkaTransport.CheckFrame(system);
+        // A node checks its certificate itself.
+        if (Tls.Of(system) is { IsChecked: false } tls && tls.CheckAsPeer(host: null, _ => null) is { } problem)
+            system.Log.Warning("Members with the same authority would refuse the connections of this app, because {0}.", problem);
     }
 
     public ImmutableArray<Address> Contacts { get; }

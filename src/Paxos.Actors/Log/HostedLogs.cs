@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Paxos.Actors.Monitoring;
-using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
+using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -35,8 +35,8 @@ internal sealed class HostedLogs(NodeContext node, DataDirectory directory, LogG
         foreach (var (index, log) in logs.All.Index())
         {
             var name = log.Group.ToString();
-            var first = RegisterGroups.IsOne(name) ? genesis : heldBack.Contains(name) ? null : roster.FirstOf(name, node.Self, genesis);
-            var isStartKnown = RegisterGroups.IsOne(name) || roster.Starts.ContainsKey(name);
+            var first = PaxosSettings.IsRegisterGroup(name) ? genesis : heldBack.Contains(name) ? null : roster.FirstOf(name, node.Self, genesis);
+            var isStartKnown = PaxosSettings.IsRegisterGroup(name) || roster.Starts.ContainsKey(name);
             if (first is null || (open.TryGetValue(log.Group, out var running) && running.Log.First.Epoch != first.Epoch))
                 Close(log);
             else if (running is not null)

@@ -41,10 +41,10 @@ internal static class ClusterRecovery
         if (IsInside(directory, survivor))
             throw new IOException($"{directory} is inside the directory of the old node, which must stay as it is. Choose another directory.");
         OfflineNode? recovered = null;
-        await NewCluster.MakeAsync(directory, async unfinished =>
+        await NewDirectory.FillAsync(directory, async unfinished =>
         {
-            var scratch = Path.Combine(unfinished, "survivor");
-            Directory.CreateDirectory(scratch);
+            var scratch = Path.Combine(unfinished, NewDirectory.Scratch);
+            PrivateFiles.CreateDirectory(scratch);
             using var old = OfflineNode.Open(survivor, scratch);
             if (!isPartial && old.Problems.Any(problem => problem.Loses is not null))
                 throw new InvalidDataException(TextOfDamage(old));
@@ -65,7 +65,7 @@ internal static class ClusterRecovery
         Identity identity;
         string journal;
         using (var data = DataDirectory.Open(
-            directory, cluster, node, bootstrap: true, registerGroups: old.RegisterGroups, protocols: ProtocolsOf(old)))
+            directory, cluster, node, bootstrap: true, registerGroups: old.RegisterGroups, protocols: ProtocolsOf(old), isBeingFilled: true))
         {
             (identity, journal) = (data.Identity, data.JournalFile);
         }
@@ -133,7 +133,9 @@ internal static class ClusterRecovery
     }
 
     private static bool IsInside(string path, string directory) =>
-        Path.GetRelativePath(directory, path) is var relative && !relative.StartsWith("..", StringComparison.Ordinal) && !Path.IsPathRooted(relative);
+        Path.GetRelativePath(NewDirectory.RealPath(directory), NewDirectory.RealPath(path)) is var relative
+        && relative.Split(Path.DirectorySeparatorChar)[0] != ".."
+        && !Path.IsPathRooted(relative);
 
     private static Ballot Max(Ballot one, Ballot other) => one > other ? one : other;
 

@@ -79,6 +79,7 @@ internal sealed class OfflineNode : IDisposable
 
     private void Read()
     {
+        NewDirectory.RefuseUnfinished(directory);
         var identityFile = Path.Combine(directory, DataDirectory.IdentityName);
         var journalFile = Path.Combine(directory, DataDirectory.JournalName);
         if (!File.Exists(identityFile) && !File.Exists(journalFile))

@@ -22,7 +22,7 @@ public static class RegisterGroups
     internal static GroupId NameOf(int index) =>
         index == 0 ? GroupId.Default : new GroupId(string.Create(CultureInfo.InvariantCulture, $"{Prefix}{index}"));
 
-    internal static bool IsOne(string name) => name == GroupId.Default.ToString() || name.StartsWith(Prefix, StringComparison.Ordinal);
+    internal static bool IsOne(string name) => PaxosSettings.IsRegisterGroup(name);
 
     internal static IReadOnlyList<LogGroup> Create(int count) =>
         [.. Enumerable.Range(0, count).Select(index => new LogGroup(NameOf(index), () => new RegisterMachine()))];

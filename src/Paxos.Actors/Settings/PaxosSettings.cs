@@ -158,12 +158,11 @@ public sealed class PaxosSettings
     public LogSection Log { get; }
 
     /// <summary>Returns the protocol that keeps the log of this group. All groups of the registers have the same.</summary>
-    internal string ProtocolOf(GroupId group)
-    {
-        var name = group.ToString();
-        return protocols.GetValueOrDefault(
-            name.StartsWith(RegisterGroupPrefix, StringComparison.Ordinal) ? GroupId.Default.ToString() : name, Protocol);
-    }
+    internal string ProtocolOf(GroupId group) =>
+        protocols.GetValueOrDefault((IsRegisterGroup(group.ToString()) ? GroupId.Default : group).ToString(), Protocol);
+
+    internal static bool IsRegisterGroup(string name) =>
+        name == GroupId.Default.ToString() || name.StartsWith(RegisterGroupPrefix, StringComparison.Ordinal);
 
     private static Dictionary<string, string> ReadProtocols(Config section)
     {

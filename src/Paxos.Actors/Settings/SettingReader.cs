@@ -71,6 +71,9 @@ internal sealed class SettingReader(Config section, string path)
         return duration > TimeSpan.Zero ? duration : throw Wrong(setting, "must be longer than 0");
     }
 
+    /// <summary>Returns null for the word "auto".</summary>
+    public TimeSpan? DurationOrAuto(string setting) => Text(setting) == "auto" ? null : Duration(setting);
+
     public int AtLeastOne(string setting) => Number(setting, 1, int.MaxValue);
 
     /// <summary>Reads a size. If it has its default value, it is at most a share of the memory.</summary>

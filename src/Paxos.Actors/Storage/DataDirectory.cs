@@ -17,6 +17,8 @@ internal sealed class DataDirectory : IDisposable
     public const string IdentityName = "identity";
     public const string JournalName = "journal.db";
 
+    public const string AddressesName = "addresses";
+
     private readonly string path;
     private readonly string identityFile;
     private readonly DurableFile files;
@@ -29,7 +31,7 @@ internal sealed class DataDirectory : IDisposable
         this.path = path;
         identityFile = Path.Combine(path, IdentityName);
         JournalFile = Path.Combine(path, JournalName);
-        Addresses = new AddressFile(Path.Combine(path, "addresses"), files);
+        Addresses = new AddressFile(Path.Combine(path, AddressesName), files);
     }
 
     public Identity Identity { get; private set; } = null!;
@@ -51,6 +53,7 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Opens the directory, and locks it until <see cref="Dispose"/>.</summary>
     /// <param name="bootstrap">True if an empty directory may become the directory of a new node.</param>
     /// <param name="protocols">The protocol of each group that the node hosts. Null: none is checked.</param>
+    /// <param name="isBeingFilled">True: the caller is the restore that fills the directory (<see cref="NewDirectory"/>).</param>
     public static DataDirectory Open(
         string path,
         string cluster,
@@ -58,11 +61,14 @@ internal sealed class DataDirectory : IDisposable
         bool bootstrap,
         DiskSync? sync = null,
         int registerGroups = 1,
-        IReadOnlyDictionary<string, string>? protocols = null)
+        IReadOnlyDictionary<string, string>? protocols = null,
+        bool isBeingFilled = false)
     {
         var full = Path.GetFullPath(path);
         if (File.Exists(full))
             throw new PaxosConfigurationException($"The data directory {full} is a file. Use a directory.");
+        if (!isBeingFilled)
+            NewDirectory.RefuseUnfinished(full);
         var directory = new DataDirectory(full, new DurableFile(sync), protocols ?? ImmutableDictionary<string, string>.Empty);
         try
         {

@@ -9,14 +9,17 @@ namespace Paxos.Actors.Storage;
 /// </summary>
 internal sealed class DirectoryLock : IDisposable
 {
+    public const string Name = "lock";
+    public const string PidName = "pid";
+
     private readonly FileStream file;
 
     private DirectoryLock(FileStream file) => this.file = file;
 
     public static DirectoryLock Take(string directory)
     {
-        var path = Path.Combine(directory, "lock");
-        var pidPath = Path.Combine(directory, "pid");
+        var path = Path.Combine(directory, Name);
+        var pidPath = Path.Combine(directory, PidName);
         var file = Open(path) ?? throw InUse(directory, pidPath);
         try
         {
@@ -28,7 +31,8 @@ internal sealed class DirectoryLock : IDisposable
                     $"The data directory {directory} cannot be locked. Its file system has no file locks, or they are switched off "
                     + "(DOTNET_SYSTEM_IO_DISABLEFILELOCKING). Put it on a local disk. Two processes in one directory would destroy it.");
             }
-            File.WriteAllText(pidPath, Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
+            using (var pid = new StreamWriter(PrivateFiles.Open(pidPath, FileMode.Create)))
+                pid.Write(Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
             return new DirectoryLock(file);
         }
         catch
@@ -44,9 +48,9 @@ internal sealed class DirectoryLock : IDisposable
     /// </summary>
     public static DirectoryLock? Hold(string directory)
     {
-        var path = Path.Combine(directory, "lock");
+        var path = Path.Combine(directory, Name);
         return File.Exists(path)
-            ? new DirectoryLock(Open(path, FileMode.Open, FileAccess.Read) ?? throw InUse(directory, Path.Combine(directory, "pid")))
+            ? new DirectoryLock(Open(path, FileMode.Open, FileAccess.Read) ?? throw InUse(directory, Path.Combine(directory, PidName)))
             : null;
     }
 
@@ -56,7 +60,7 @@ internal sealed class DirectoryLock : IDisposable
     {
         try
         {
-            return new FileStream(path, mode, access, FileShare.None);
+            return access == FileAccess.Read ? new FileStream(path, mode, access, FileShare.None) : PrivateFiles.Open(path, mode, FileShare.None);
         }
         catch (IOException e) when (StorageFault.IsLocked(e))
         {
@@ -71,7 +75,7 @@ internal sealed class DirectoryLock : IDisposable
         {
             pid = File.ReadAllText(pidPath);
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             pid = "unknown";
         }

@@ -11,19 +11,19 @@ internal delegate void DiskSync(SafeFileHandle handle, string path);
 internal sealed class DurableFile(DiskSync? sync = null)
 {
     private const int OpenReadOnly = 0;
+    private const int MaxTries = 40;
+    private const int PauseMs = 50;
 
     private readonly DiskSync sync = sync ?? FileSync.Sync;
 
     public void Replace(string path, ReadOnlySpan<byte> bytes)
     {
         var next = path + ".new";
-        using (var handle = File.OpenHandle(next, FileMode.Create, FileAccess.Write))
-        {
-            RandomAccess.Write(handle, bytes, 0);
-            sync(handle, next);
-        }
-        File.Move(next, path, overwrite: true);
-        SyncDirectory(Path.GetDirectoryName(path)!);
+        // A file that a crash has left may have another mode.
+        File.Delete(next);
+        using var file = PrivateFiles.Open(next, FileMode.CreateNew, replaces: path);
+        file.Write(bytes);
+        Publish(file, path);
     }
 
     public void Sync(SafeFileHandle handle, string path) => sync(handle, path);
@@ -36,26 +36,35 @@ internal sealed class DurableFile(DiskSync? sync = null)
         SyncDirectory(Path.GetDirectoryName(file.Name)!);
     }
 
-    /// <summary>Creates a directory and its parents. Each is durable only after its parent was synced.</summary>
-    public void CreateDirectory(string directory)
+    /// <summary>Creates a directory that only its owner can read, and its parents. Each is durable only after its parent was synced.</summary>
+    public void CreateDirectory(string directory) => Create(Path.TrimEndingDirectorySeparator(directory), PrivateFiles.CreateDirectory);
+
+    /// <summary>Syncs and closes the file, and then gives it its final name. Windows cannot rename an open file.</summary>
+    public void Publish(FileStream file, string path)
     {
-        var above = Path.GetDirectoryName(directory);
-        if (above is not null && !Directory.Exists(above))
-            CreateDirectory(above);
-        Directory.CreateDirectory(directory);
-        if (above is not null)
-            SyncDirectory(above);
+        var next = file.Name;
+        sync(file.SafeFileHandle, next);
+        file.Dispose();
+        Move(next, path, overwrite: true);
     }
 
-    public void Publish(SafeFileHandle handle, string next, string path)
+    /// <summary>Renames a closed file durably.</summary>
+    public void Move(string from, string to, bool overwrite)
     {
-        sync(handle, next);
-        File.Move(next, path, overwrite: true);
-        SyncDirectory(Path.GetDirectoryName(path)!);
+        WhenFree(() => File.Move(from, to, overwrite));
+        SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(to))!);
+        if (!OperatingSystem.IsWindows())
+            return;
+        // Windows cannot sync a directory, but syncs the name with the file. PostgreSQL relies on this too.
+        WhenFree(() =>
+        {
+            using var renamed = File.OpenHandle(to, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+            sync(renamed, to);
+        });
     }
 
     /// <summary>
-    /// Without this, a new or renamed file may be gone after a power failure. The file systems of Windows do not need it.
+    /// Without this, a new or renamed file may be gone after a power failure. It does nothing on Windows.
     /// </summary>
     public void SyncDirectory(string path)
     {
@@ -67,6 +76,35 @@ internal sealed class DurableFile(DiskSync? sync = null)
             throw new IOException($"The directory {path} could not be opened (error {Marshal.GetLastPInvokeError()}).");
         using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
         sync(handle, path);
+    }
+
+    // On Windows, a virus scanner or an indexer may open a new file for a moment.
+    private static void WhenFree(Action action)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            try
+            {
+                action();
+                return;
+            }
+            catch (Exception e) when (OperatingSystem.IsWindows() && tries < MaxTries && IsInUse(e))
+            {
+                Thread.Sleep(PauseMs);
+            }
+        }
+
+        static bool IsInUse(Exception e) => e is UnauthorizedAccessException || (e is IOException io && StorageFault.IsLocked(io));
+    }
+
+    private void Create(string directory, Action<string> create)
+    {
+        var above = Path.GetDirectoryName(directory);
+        if (above is not null && !Directory.Exists(above))
+            Create(above, parent => Directory.CreateDirectory(parent));
+        create(directory);
+        if (above is not null)
+            SyncDirectory(above);
     }
 
     [DllImport("libc", EntryPoint = "open", SetLastError = true)]

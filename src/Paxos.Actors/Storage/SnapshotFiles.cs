@@ -47,7 +47,7 @@ internal sealed class SnapshotFiles : IDisposable
         this.node = node;
         closed = closing.Token;
         incoming = Path.Combine(directory, $"{group}.incoming");
-        Directory.CreateDirectory(directory);
+        PrivateFiles.CreateDirectory(directory);
         // Deletes files that a killed process has left incomplete.
         File.Delete(incoming);
         foreach (var slot in Slots(Extension + Unfinished))
@@ -57,7 +57,7 @@ internal sealed class SnapshotFiles : IDisposable
     /// <summary>Called once for all groups, because it needs a sync.</summary>
     public static void Prepare(string directory)
     {
-        Directory.CreateDirectory(directory);
+        PrivateFiles.CreateDirectory(directory);
         new DurableFile().SyncDirectory(Path.GetDirectoryName(directory)!);
     }
 
@@ -89,14 +89,14 @@ internal sealed class SnapshotFiles : IDisposable
         var next = path + Unfinished;
         try
         {
-            using (var file = new FileStream(next, FileMode.Create, FileAccess.Write))
+            using (var file = PrivateFiles.Open(next, FileMode.Create))
             using (var stream = new SnapshotWriter(file, new SnapshotHeader(cluster, group, node, slot), () => files.Sync(file.SafeFileHandle, next), closed))
             {
                 view.Write(stream);
                 stream.Complete();
                 file.Flush();
                 size = file.Length;
-                files.Publish(file.SafeFileHandle, next, path);
+                files.Publish(file, path);
             }
         }
         catch
@@ -108,8 +108,15 @@ internal sealed class SnapshotFiles : IDisposable
         {
             if (served.TryGetValue(old, out var at) && time.GetElapsedTime(at) < ServedFor)
                 continue;
-            File.Delete(PathOf(old));
-            served.TryRemove(old, out _);
+            try
+            {
+                File.Delete(PathOf(old));
+                served.TryRemove(old, out _);
+            }
+            catch (Exception e) when (OperatingSystem.IsWindows() && e is IOException or UnauthorizedAccessException)
+            {
+                // Another program has opened the file. The next snapshot deletes it.
+            }
         }
         return size;
     }
@@ -161,7 +168,7 @@ internal sealed class SnapshotFiles : IDisposable
         served[slot] = time.GetTimestamp();
         try
         {
-            using var file = File.OpenHandle(PathOf(slot));
+            using var file = File.OpenHandle(PathOf(slot), share: FileShare.Read | FileShare.Write | FileShare.Delete);
             var total = (ulong)RandomAccess.GetLength(file);
             if (offset >= total)
                 return null;
@@ -177,10 +184,10 @@ internal sealed class SnapshotFiles : IDisposable
 
     public void Receive(ulong offset, ReadOnlySpan<byte> bytes)
     {
-        using var file = File.OpenHandle(incoming, offset == 0 ? FileMode.Create : FileMode.Open, FileAccess.Write);
-        RandomAccess.Write(file, bytes, (long)offset);
+        using var file = PrivateFiles.Open(incoming, offset == 0 ? FileMode.Create : FileMode.Open);
+        RandomAccess.Write(file.SafeFileHandle, bytes, (long)offset);
         if (offset / SnapshotWriter.SyncEvery != (offset + (ulong)bytes.Length) / SnapshotWriter.SyncEvery)
-            files.Sync(file, incoming);
+            files.Sync(file.SafeFileHandle, incoming);
     }
 
     /// <summary>Restores a received snapshot after its last piece has arrived. Returns false if it is damaged.</summary>
@@ -193,8 +200,8 @@ internal sealed class SnapshotFiles : IDisposable
         }
         try
         {
-            using var file = File.OpenHandle(incoming, FileMode.Open, FileAccess.ReadWrite);
-            files.Publish(file, incoming, PathOf(slot));
+            using var file = PrivateFiles.Open(incoming, FileMode.Open);
+            files.Publish(file, PathOf(slot));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -261,7 +268,7 @@ internal sealed class SnapshotFiles : IDisposable
         }
     }
 
-    public static FileStream Open(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete);
+    public static FileStream Open(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
     private string PathOf(ulong slot) => Path.Combine(directory, string.Create(CultureInfo.InvariantCulture, $"{group}-{slot}{Extension}"));
 

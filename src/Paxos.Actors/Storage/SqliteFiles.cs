@@ -39,6 +39,9 @@ internal static class SqliteFiles
                 CheckHeader(file);
             else if (!mayCreate)
                 throw Wrong(file, "is missing or empty, although this node has run before");
+            // SQLite gives the write-ahead log the mode of this file.
+            else
+                PrivateFiles.Open(file, FileMode.OpenOrCreate).Dispose();
             Open(file, isThere, mayCreate);
             // Opens a new connection, as the journal does.
             CheckFresh(file);

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
-using Akka.Remote.Transport.DotNetty;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Limits;
 using Paxos.Actors.Settings;
@@ -105,6 +104,7 @@ internal sealed class AkkaTransport : ITransport
 
     public static void Check(ExtendedActorSystem system, PaxosSettings settings)
     {
+        StartCheck.RefuseArtery(system.Settings.Config);
         var own = AddressOf(system, settings.Self);
         var actual = system.Provider.DefaultAddress;
         foreach (var member in settings.Members.Values)
@@ -120,21 +120,10 @@ internal sealed class AkkaTransport : ITransport
                 $"The setting paxos.members.{settings.Node}.address means {own}, but this actor system has the address {actual}. The other "
                 + "nodes could not reach it. Set akka.remote.dot-netty.tcp.hostname and .port to the member's address.");
         }
-        if (Tls.Of(system) is { HasRules: true } tls)
-        {
-            if (NodeCertificate.Problem(tls.Certificate, settings.Node) is { } problem)
-            {
-                throw new PaxosConfigurationException(
-                    $"The other nodes would refuse the messages of this node, because {problem}. Use the node's own certificate (paxos "
-                    + "certificates), or turn off paxos.tls.check-node-ids on all nodes.");
-            }
-            tls.CheckRenewed(certificate => NodeCertificate.Problem(certificate, settings.Node));
-        }
-        var ssl = system.Settings.Setup.Get<DotNettySslSetup>();
-        OpenPort.Check(
-            settings,
-            OpenPort.OfNodes(system.Settings.Config, ssl.HasValue ? ssl.Value : null),
-            Logging.GetLogger(system, typeof(AkkaTransport)));
+        var log = Logging.GetLogger(system, typeof(AkkaTransport));
+        if (Tls.Of(system) is { } tls)
+            NodeCertificate.Check(tls, settings, actual.Host, log);
+        OpenPort.Check(settings, StartCheck.OpenPortOf(system, system.Settings.Config), log);
         var gate = system.Settings.Config.GetTimeSpan("akka.remote.retry-gate-closed-for");
         if (gate > settings.HeartbeatInterval)
         {

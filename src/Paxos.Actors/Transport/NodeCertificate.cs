@@ -1,5 +1,8 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography.X509Certificates;
+using Akka.Event;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Settings;
 using Paxos.Protocol;
 using Paxos.Remoting;
 
@@ -18,6 +21,27 @@ internal static class NodeCertificate
 
     private static readonly Asn1Tag DnsName = new(TagClass.ContextSpecific, 2);
     private static readonly Asn1Tag Uri = new(TagClass.ContextSpecific, 6);
+
+    /// <summary>Checks the node's own certificate as the other nodes would, now and at each renewal.</summary>
+    /// <exception cref="PaxosConfigurationException">They would refuse it.</exception>
+    public static void Check(Tls tls, PaxosSettings settings, string host, ILoggingAdapter log)
+    {
+        if (tls.CheckAsPeer(host, certificate => tls.HasRules ? Problem(certificate, settings.Node) : null) is not { } problem)
+            return;
+        if (tls.HasRules && Problem(tls.Certificate, settings.Node) is not null)
+        {
+            throw new PaxosConfigurationException(
+                $"The other nodes would refuse the messages of this node, because {problem}. Use the node's own certificate (paxos "
+                + "certificates), or turn off paxos.tls.check-node-ids on all nodes.");
+        }
+        // A single node may need its certificate only for HTTPS.
+        if (settings.Members.Keys.Any(member => member != settings.Node))
+            throw new PaxosConfigurationException($"The other nodes would refuse the connections of this node, because {problem}.");
+        log.Warning("Other nodes and apps would refuse the connections of this node, because {0}.", problem);
+    }
+
+    /// <summary>Says how a certificate becomes the one of a user.</summary>
+    public static string HowToNameUser(string name) => $"A user's certificate needs the URI {ClientUriPrefix}{name} among its subject alternative names.";
 
     /// <summary>Returns null if the certificate is one for this node, or else what is wrong.</summary>
     public static string? Problem(X509Certificate2 certificate, NodeId node)

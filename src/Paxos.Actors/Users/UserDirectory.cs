@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Paxos.Actors.StateMachines;
+using Paxos.Actors.Transport;
 
 namespace Paxos.Actors.Users;
 
@@ -54,7 +55,7 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
             return (owner, $"The token is wrong, or its user was removed. {AddUser}");
         }
         if (client is null)
-            return (null, $"This cluster serves only its users. Send a token or use a client certificate. {AddUser}");
+            return (null, $"This cluster serves only its users. Send a token or use a client certificate. {NodeCertificate.HowToNameUser("NAME")} {AddUser}");
         if (client == User.BuiltIn.Name)
             return (User.BuiltIn, "");
         var found = await FindAsync(client, _ => true, mayBeRemoved, ct).ConfigureAwait(false);

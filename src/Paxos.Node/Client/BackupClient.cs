@@ -39,22 +39,28 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         if (response is null)
             return failure!;
         var part = path + ".part";
-        var unfinished = part;
         try
         {
             using (response)
             {
-                await using var file = File.Create(part);
+                // A file that a crash has left may have another mode.
+                File.Delete(part);
+                await using var file = PrivateFiles.Open(part, FileMode.CreateNew);
                 await CopyAsync(await response.Content.ReadAsStreamAsync(patience.Token), file, patience);
                 file.Flush();
                 FileSync.Sync(file.SafeFileHandle, part);
             }
             var summary = PaxosBackup.Check(part);
-            File.Move(part, path);
             // Until the name is durable, a failure deletes the file again.
-            unfinished = path;
-            new DurableFile().SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
-            unfinished = part;
+            try
+            {
+                new DurableFile().Move(part, path, overwrite: false);
+            }
+            catch when (!File.Exists(part))
+            {
+                File.Delete(path);
+                throw;
+            }
             return new Answer.Copied(summary);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or UnauthorizedAccessException or InvalidDataException)
@@ -67,7 +73,8 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         }
         finally
         {
-            File.Delete(unfinished);
+            if (File.Exists(part))
+                File.Delete(part);
         }
     }
 

@@ -1,13 +1,9 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Paxos.Node.Configuration;
 using Paxos.Node.Http;
-using Paxos.Remoting;
 
 namespace Paxos.Node.Client;
 
@@ -30,7 +26,7 @@ internal sealed class NodeClient : IDisposable
             UseProxy = false,
             AllowAutoRedirect = false,
             UseCookies = false,
-            SslOptions = OptionsFor(tls ?? TlsFiles.None),
+            SslOptions = ClientTls.OptionsFor(tls ?? TlsFiles.None),
         };
         // The callers set the timeouts.
         http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
@@ -178,27 +174,6 @@ internal sealed class NodeClient : IDisposable
         return e is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
             ? $"there is no secure connection. {reason.TrimEnd('.')}. Check that the node serves HTTPS, and that --authority names its authority."
             : reason;
-    }
-
-    private static SslClientAuthenticationOptions OptionsFor(TlsFiles tls)
-    {
-        try
-        {
-            return new SslClientAuthenticationOptions
-            {
-                ClientCertificateContext = tls.Certificate is null
-                    ? null
-                    : CertificateFile.Read(File.ReadAllBytes(tls.Certificate), password: null, X509KeyStorageFlags.DefaultKeySet),
-                CertificateChainPolicy = tls.Authority is null
-                    ? null
-                    : Tls.Trust(CertificateFile.ReadAuthorities(File.ReadAllBytes(tls.Authority))),
-                CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-            };
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
-        {
-            throw new UsageException($"the files for TLS cannot be used: {e.Message}");
-        }
     }
 
     private static string NotANode(HttpResponseMessage response) => $"the server there is not a paxos node (HTTP {(int)response.StatusCode})";

@@ -9,8 +9,9 @@ internal static class CertificatesCommand
 {
     private const string Names = "NAME=HOST";
 
-    // Five years, because a cluster stops if nobody renews its certificates in time.
-    private const int DefaultDays = 1825;
+    // As long as possible, because a cluster stops if nobody renews its certificates in time. Apple's systems refuse a certificate that is
+    // valid for more than 825 days, and ours begin an hour early.
+    private const int DefaultDays = 824;
     private const int MaxDays = 3650;
 
     public static Command Create()
@@ -24,7 +25,7 @@ internal static class CertificatesCommand
             Description = "A node and the address of its machine, as in a=10.0.0.1. A name alone is that of a client",
             Arity = ArgumentArity.OneOrMore,
         };
-        var days = NumberOption.Create("--days", "Days until the certificates expire", DefaultDays, 1, MaxDays);
+        var days = NumberOption.Create("--days", $"Days until the certificates expire. macOS and iOS refuse more than {DefaultDays}", DefaultDays, 1, MaxDays);
         var command = new Command("certificates", "Create the certificates for TLS") { directory, holders, days };
         command.SetAction(async (parsed, _) =>
         {

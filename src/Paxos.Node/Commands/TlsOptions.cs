@@ -8,7 +8,7 @@ internal sealed class TlsOptions
 {
     private readonly Option<string> certificate = new("--certificate")
     {
-        Description = "Use TLS with this certificate and private key, from 'paxos certificates'",
+        Description = "Use TLS with this certificate and private key: a file from 'paxos certificates', or a directory such as a Kubernetes secret",
         HelpName = "FILE",
     };
 
@@ -25,6 +25,6 @@ internal sealed class TlsOptions
     private static string? Checked(ParseResult parsed, Option<string> option)
     {
         var file = parsed.GetValue(option);
-        return file is null || File.Exists(file) ? file : throw new UsageException($"{option.Name}: there is no file '{file}'.");
+        return file is null || Path.Exists(file) ? file : throw new UsageException($"{option.Name}: there is no file '{file}'.");
     }
 }

@@ -38,6 +38,10 @@ internal sealed class NodeConfiguration
           # The program ends in its own order. Otherwise, Environment.Exit would wait for this order again.
           coordinated-shutdown.run-by-clr-shutdown-hook = off
 
+          # This process has only our actors, so it needs no further threads.
+          actor.default-dispatcher.executor = "Paxos.Remoting.SameThreadExecutor, Paxos.Remoting"
+          actor.internal-dispatcher.executor = "Paxos.Remoting.SameThreadExecutor, Paxos.Remoting"
+
           # Other systems can send messages to these actors. They can neither stop actors here nor start their own.
           remote.untrusted-mode = on
           remote.trusted-selection-paths = ["/user/{{AkkaTransport.EndpointName}}", "/user/{{ReceptionistActor.Name}}"]

@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Primitives;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Users;
+using Paxos.Remoting;
 
 namespace Paxos.Node.Http;
 
@@ -45,6 +46,11 @@ internal sealed class AccessGuard(UserDirectory users)
         var token = context.Request.Headers.Authorization is { Count: > 0 } given ? TokenIn(given) : null;
         var certificate = context.Connection.ClientCertificate;
         var client = certificate is null ? null : names.GetValue(certificate, NodeCertificate.ClientIn);
+        if (token is null && client is null && certificate is not null)
+        {
+            var name = Tls.Text(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false));
+            return new((null, $"The certificate {Tls.Name(certificate)} names no user. {NodeCertificate.HowToNameUser(name)} Or send a token."));
+        }
         return users.AuthenticateAsync(token, client, mayBeRemoved, context.RequestAborted);
     }
 

@@ -49,4 +49,7 @@ internal static class LogRules
 
     /// <summary><see cref="Command.Report"/> has an effect.</summary>
     public const ulong GroupsHaveRoster = 5;
+
+    /// <summary>ZooKeeper's tree takes a request of more than 1 MiB in several commands.</summary>
+    public const ulong ZooKeeperTakesParts = 5;
 }

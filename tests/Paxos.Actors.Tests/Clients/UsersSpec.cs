@@ -70,7 +70,7 @@ public sealed class UsersSpec : IAsyncLifetime, IDisposable
             paxos.members.a.address = "127.0.0.1:{{port}}"
             paxos.bootstrap = on
             paxos.operation-timeout = 20s
-            paxos.data-dir = "{{files.PathOf("data")}}"
+            paxos.data-dir = "{{HoconPath.Of(files.PathOf("data"))}}"
             """))));
         Listener.Begin(system, logged);
         await PaxosExtension.For(system).ReadyAsync();

@@ -121,7 +121,7 @@ public sealed class OutageSpec : IAsyncLifetime
             akka.remote.dot-netty.tcp.port = {{ports[id[0] - 'a']}}
             paxos.node = {{id}}
             paxos.bootstrap = on
-            paxos.data-dir = "{{Path.Combine(directory.FullName, id)}}"
+            paxos.data-dir = "{{HoconPath.Of(Path.Combine(directory.FullName, id))}}"
             {{string.Join('\n', ports.Select((port, i) => $"paxos.members.{(char)('a' + i)}.address = \"127.0.0.1:{port}\""))}}
             """).WithFallback(PaxosExtension.RemotingConfig()));
         PaxosExtension.For(systems[id]);

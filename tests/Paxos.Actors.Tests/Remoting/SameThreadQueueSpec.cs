@@ -9,7 +9,10 @@ public sealed class ChainSpec : IAsyncLifetime
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
 
     private readonly ActorSystem system = ActorSystem.Create(
-        "chains", ConfigurationFactory.ParseString("akka.loglevel = WARNING").WithFallback(PaxosExtension.RemotingConfig()));
+        "chains", ConfigurationFactory.ParseString("""
+            akka.loglevel = WARNING
+            akka.actor.deployment."/*".dispatcher = paxos-dispatcher
+            """).WithFallback(PaxosExtension.RemotingConfig()));
 
     public Task InitializeAsync() => Task.CompletedTask;
 

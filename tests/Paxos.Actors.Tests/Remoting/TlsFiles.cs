@@ -55,8 +55,8 @@ internal sealed class TlsFiles : IDisposable
     /// <param name="path">A file or a folder with a certificate.</param>
     public string SettingsFor(string path) => $"""
         akka.remote.dot-netty.tcp.enable-ssl = on
-        akka.remote.dot-netty.tcp.ssl.certificate.path = "{path}"
-        paxos.tls.authority = "{AuthorityFile}"
+        akka.remote.dot-netty.tcp.ssl.certificate.path = "{HoconPath.Of(path)}"
+        paxos.tls.authority = "{HoconPath.Of(AuthorityFile)}"
         """;
 
     public void WritePem(string node, X509Certificate2 certificate)

@@ -59,7 +59,7 @@ public sealed class TlsSpec : IDisposable
             {{DotNetty}}
             akka { actor.provider = remote, stdout-loglevel = OFF, loggers = [] }
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{ports[i]}} }
-            paxos { node = {{id}}, bootstrap = on, data-dir = "{{files.PathOf($"data-{id}")}}" }
+            paxos { node = {{id}}, bootstrap = on, data-dir = "{{HoconPath.Of(files.PathOf($"data-{id}"))}}" }
             paxos.members { a.address = "127.0.0.1:{{ports[0]}}", b.address = "127.0.0.1:{{ports[1]}}" }
             """).WithFallback(PaxosExtension.RemotingConfig()))).ToList();
         try
@@ -225,7 +225,7 @@ public sealed class TlsSpec : IDisposable
         await using var party = new Party(files.Settings("a"));
         var tls = Tls.Of(party.System)!;
         var own = tls.Certificate.Thumbprint;
-        tls.CheckRenewed(certificate => NodeCertificate.Problem(certificate, new NodeId("a")));
+        Assert.Null(tls.CheckAsPeer("127.0.0.1", certificate => NodeCertificate.Problem(certificate, new NodeId("a"))));
 
         using var other = files.Sign("b");
         files.WritePem("a", other);
@@ -235,6 +235,51 @@ public sealed class TlsSpec : IDisposable
         using var renewed = files.Sign("a");
         files.WritePem("a", renewed);
         Assert.Equal(renewed.Thumbprint, tls.Certificate.Thumbprint);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Systems_with_secrets_of_an_intermediate_understand_each_other(bool trustsIntermediate)
+    {
+        var root = CompanyCa.Authority("root");
+        var issuing = CompanyCa.Authority("issuing", root);
+        await File.WriteAllTextAsync(files.AuthorityFile, CompanyCa.Pem(trustsIntermediate ? issuing : root));
+        await using var one = new Party(Secret("a", issuing));
+        await using var other = new Party(Secret("b", issuing));
+        other.Start("echo", message => message);
+        await Party.ReachedAsync(one.System.ActorSelection($"{other.Address}/user/echo"));
+
+        await using var stranger = new Party(Secret("c", CompanyCa.Authority("issuing", CompanyCa.Authority("another root"))));
+        stranger.System.ActorSelection($"{other.Address}/user/echo").Tell("there?");
+        await LoggedAsync(other, "its certificate (CN=c) is ");
+
+        string Secret(string node, X509Certificate2 issuer)
+        {
+            var (secret, leaf) = (Directory.CreateDirectory(files.PathOf(node)).FullName, CompanyCa.Leaf(node, issuer));
+            File.WriteAllText(Path.Combine(secret, "tls.crt"), CompanyCa.Pem(leaf, issuer));
+            File.WriteAllText(Path.Combine(secret, "tls.key"), CompanyCa.Key(leaf));
+            return files.SettingsFor(secret);
+        }
+    }
+
+    [Fact]
+    public async Task A_node_whose_certificate_the_others_would_refuse_does_not_start()
+    {
+        var root = CompanyCa.Authority("root");
+        var leaf = CompanyCa.Leaf("a", root, usages: [CompanyCa.Server]);
+        await File.WriteAllTextAsync(files.AuthorityFile, CompanyCa.Pem(root));
+        files.WritePem("a", leaf);
+        var ports = FreePorts.Take(2);
+        await using var party = new Party($"""
+            {files.SettingsFor(files.PathOf("a.pem"))}
+            akka.remote.dot-netty.tcp.port = {ports[0]}
+            paxos.node = a
+            paxos.members.a.address = "127.0.0.1:{ports[0]}"
+            paxos.members.b.address = "127.0.0.1:{ports[1]}"
+            """);
+        var refusal = Assert.Throws<Exceptions.PaxosConfigurationException>(() => PaxosExtension.For(party.System));
+        Assert.Contains("a.pem is not valid for client authentication", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -22,7 +22,7 @@ internal sealed class JournalHost : IAsyncDisposable
         akka.loglevel = OFF
         akka.stdout-loglevel = OFF
         akka.persistence.journal.plugin = "{{plugin}}"
-        {{plugin}}.connection-string = "{{SqliteFiles.ConnectionString(file)}}"
+        {{plugin}}.connection-string = "{{HoconPath.Of(SqliteFiles.ConnectionString(file))}}"
         {{plugin}}.auto-initialize = on
         akka.actor.serializers.refuse = "Paxos.Actors.Tests.Storage.UnwritableSerializer, Paxos.Actors.Tests"
         akka.actor.serialization-bindings."Paxos.Actors.Tests.Storage.Unwritable, Paxos.Actors.Tests" = refuse

@@ -1,0 +1,151 @@
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>
+/// Fills the data directory of a restored or recovered node. It works in place, because the directory may be a mount point or a link, and
+/// its parent may belong to another user.
+/// </summary>
+/// <remarks>Invariant: the file <see cref="Marker"/> exists while the data is incomplete, and no node starts while it exists.</remarks>
+internal static class NewDirectory
+{
+    /// <summary>A directory inside for temporary files.</summary>
+    public const string Scratch = "survivor";
+
+    private const string Marker = "unfinished";
+
+    // File systems, operating systems and people put these into an empty directory.
+    private static readonly string[] Harmless =
+        ["lost+found", ".snapshot", ".zfs", ".DS_Store", ".gitkeep", ".keep", "System Volume Information", "$RECYCLE.BIN", "desktop.ini", "Thumbs.db"];
+
+    private static readonly string[] Ours =
+    [
+        DataDirectory.IdentityName, DataDirectory.JournalName, $"{DataDirectory.JournalName}-wal", $"{DataDirectory.JournalName}-shm",
+        $"{DataDirectory.JournalName}-journal", DataDirectory.Snapshots, DataDirectory.AddressesName, ProtocolsFile.Name, RegisterGroupsFile.Name,
+        DirectoryLock.Name, DirectoryLock.PidName, Scratch,
+    ];
+
+    /// <exception cref="IOException">The directory is not empty.</exception>
+    public static void Require(string directory)
+    {
+        var target = FullPath(directory);
+        if (new FileInfo(target).LinkTarget is { } link && !Directory.Exists(target))
+            throw new IOException($"{target} is a link to {link}, which is not a directory. Create that directory, or mount its disk.");
+        if (File.Exists(target))
+            throw new IOException($"{target} is not empty. Use a new directory, because the old data would be lost.");
+        if (!Directory.Exists(target))
+            return;
+        var isInterrupted = File.Exists(Path.Combine(target, Marker));
+        var other = Directory.EnumerateFileSystemEntries(target).Select(Path.GetFileName)
+            .FirstOrDefault(name => !Harmless.Contains(name) && !(isInterrupted && (name == Marker || IsOurs(name!))));
+        if (other is not null)
+            throw new IOException($"{target} is not empty: it has '{other}'. Use a new directory, because the old data would be lost.");
+    }
+
+    /// <exception cref="PaxosConfigurationException">The directory is incomplete.</exception>
+    public static void RefuseUnfinished(string directory)
+    {
+        if (File.Exists(Path.Combine(directory, Marker)))
+        {
+            throw new PaxosConfigurationException(
+                $"The data directory {directory} is incomplete, because a restore or a recovery is running or was interrupted (file "
+                + $"'{Marker}'). Wait for that command, or run it again.");
+        }
+    }
+
+    /// <param name="fill">Writes the data. If it fails, the directory is empty again, or does not exist if it did not before.</param>
+    public static async Task FillAsync(string directory, Func<string, Task> fill)
+    {
+        Require(directory);
+        var target = FullPath(directory);
+        var isNew = !Directory.Exists(target);
+        var files = new DurableFile();
+        try
+        {
+            if (isNew)
+                files.CreateDirectory(target);
+            await FillMarkedAsync(target, files, fill).ConfigureAwait(false);
+        }
+        catch when (isNew)
+        {
+            if (Directory.Exists(target) && !Directory.EnumerateFileSystemEntries(target).Any())
+                Directory.Delete(target);
+            throw;
+        }
+    }
+
+    /// <summary>Returns the full path without links, as far as it exists.</summary>
+    public static string RealPath(string path)
+    {
+        var full = FullPath(path);
+        if (Path.GetDirectoryName(full) is not { } parent)
+            return full;
+        var entry = new DirectoryInfo(Path.Combine(RealPath(parent), Path.GetFileName(full)));
+        return entry.LinkTarget is null ? entry.FullName : RealPath(entry.ResolveLinkTarget(returnFinalTarget: true)!.FullName);
+    }
+
+    private static async Task FillMarkedAsync(string target, DurableFile files, Func<string, Task> fill)
+    {
+        var marker = Path.Combine(target, Marker);
+        var isInterrupted = File.Exists(marker);
+        using var held = Hold(marker, isInterrupted);
+        // Another command may have completed the directory since it was checked.
+        if (!isInterrupted && Directory.EnumerateFileSystemEntries(target).Any(entry => IsOurs(Path.GetFileName(entry))))
+        {
+            Remove(held);
+            throw new IOException($"{target} is not empty. Use a new directory, because the old data would be lost.");
+        }
+        try
+        {
+            files.SyncNew(held);
+            Empty(target);
+            await fill(target).ConfigureAwait(false);
+            files.SyncDirectory(target);
+            Remove(held);
+            files.SyncDirectory(target);
+        }
+        catch
+        {
+            Empty(target);
+            Remove(held);
+            throw;
+        }
+    }
+
+    private static FileStream Hold(string marker, bool exists)
+    {
+        try
+        {
+            return PrivateFiles.Open(marker, exists ? FileMode.Open : FileMode.CreateNew, FileShare.None);
+        }
+        catch (IOException e) when (StorageFault.IsLocked(e))
+        {
+            throw new IOException($"Another restore or recovery is filling {Path.GetDirectoryName(marker)}.", e);
+        }
+    }
+
+    // Elsewhere than on Windows, the name goes first, so that no other command can take the complete data for an interrupted attempt.
+    private static void Remove(FileStream marker)
+    {
+        if (OperatingSystem.IsWindows())
+            marker.Dispose();
+        File.Delete(marker.Name);
+    }
+
+    // The identity goes first, because a node does not start with a journal but no identity.
+    private static void Empty(string target)
+    {
+        File.Delete(Path.Combine(target, DataDirectory.IdentityName));
+        foreach (var entry in new DirectoryInfo(target).GetFileSystemInfos().Where(entry => IsOurs(entry.Name)))
+        {
+            if (entry is DirectoryInfo directory)
+                directory.Delete(recursive: true);
+            else
+                entry.Delete();
+        }
+    }
+
+    private static bool IsOurs(string name) => Ours.Any(ours => name == ours || name == $"{ours}.new");
+
+    private static string FullPath(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+}

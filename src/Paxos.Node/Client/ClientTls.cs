@@ -1,0 +1,46 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Paxos.Node.Configuration;
+using Paxos.Remoting;
+
+namespace Paxos.Node.Client;
+
+/// <summary>The settings of a command's HTTPS connections.</summary>
+internal static class ClientTls
+{
+    /// <exception cref="UsageException">A file cannot be used.</exception>
+    public static SslClientAuthenticationOptions OptionsFor(TlsFiles tls)
+    {
+        var trust = tls.Authority is null ? Trust.OfMachine : Read("--authority", tls.Authority, Credentials.TrustIn);
+        return new SslClientAuthenticationOptions
+        {
+            ClientCertificateContext = tls.Certificate is null ? null : Read("--certificate", tls.Certificate, files =>
+                new TlsIdentity(CertificateFile.OwnIn(files, password: null, X509KeyStorageFlags.DefaultKeySet)[0], trust).Context),
+            CertificateChainPolicy = trust.NewPolicy(),
+            CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+            RemoteCertificateValidationCallback = (stream, certificate, chain, errors) =>
+            {
+                var problem = trust.Problem(chain, errors, isClient: false)
+                    ?? (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? $"is not for the host {((SslStream)stream).TargetHostName}" : null);
+                // An exception, because false would lose the reason.
+                return problem is null
+                    ? certificate is not null
+                    : throw new AuthenticationException($"The node's certificate ({Tls.Text(certificate?.Subject ?? "")}) {problem}");
+            },
+        };
+    }
+
+    private static T Read<T>(string option, string path, Func<IReadOnlyList<CertificateFile>, T> parse)
+    {
+        try
+        {
+            return parse(CertificateFile.ReadAll(path));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        {
+            throw new UsageException($"{option}: {path} cannot be used for TLS. {e.Message}");
+        }
+    }
+}

@@ -1,0 +1,203 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Akka.Event;
+
+namespace Paxos.Remoting;
+
+/// <summary>A certificate of this system, and the CAs that it trusts.</summary>
+internal sealed record TlsIdentity(OwnCertificate Own, Trust Trust)
+{
+    /// <summary>The certificate with the chain that is sent to peers.</summary>
+    /// <exception cref="CryptographicException">The TLS library cannot use the certificate.</exception>
+    public SslStreamCertificateContext Context =>
+        field ??= SslStreamCertificateContext.Create(Own.Certificate, [.. Own.Others, .. Trust.Authorities], offline: true);
+
+    public string Name => $"{Tls.Name(Own.Certificate)} in {Own.Source}";
+}
+
+/// <summary>
+/// Chooses the certificate and the CAs for new connections. A renewal takes effect only if peers would accept the result, unless they would
+/// not accept the current one either.
+/// </summary>
+internal sealed class Credentials
+{
+    // A refused renewal is tried again, because its validity may begin later.
+    private const long RetryMs = 1000;
+
+    private static readonly TimeSpan WarnBeforeExpiry = TimeSpan.FromDays(30);
+
+    private readonly Lock gate = new();
+    private readonly Func<IReadOnlyList<OwnCertificate>> certificates;
+    private readonly RenewedFile<Trust>? authorities;
+    private readonly string authorityFile;
+    private readonly ILoggingAdapter log;
+
+    private Func<X509Certificate2, string?> wrongOwner = _ => null;
+    private Func<TlsIdentity, string?> refusedByPeers = _ => null;
+    private (IReadOnlyList<OwnCertificate> Certificates, Trust Trust)? offered;
+    private TlsIdentity? current;
+    private string? refusal;
+    private long retryAtMs = long.MaxValue;
+    private DateTime warnAt;
+
+    public Credentials(TlsSettings settings, ILoggingAdapter log)
+        : this(
+            settings.Setup is { } setup ? FromSetup(() => setup.Certificate) : FromPath(settings.CertificatePath, settings.Password, settings.KeyStorage, log),
+            settings.AuthorityFile,
+            log)
+    {
+    }
+
+    /// <param name="authorityFile">Empty: the CAs of the operating system.</param>
+    public Credentials(string certificatePath, string authorityFile, ILoggingAdapter log)
+        : this(FromPath(certificatePath, password: null, X509KeyStorageFlags.DefaultKeySet, log), authorityFile, log)
+    {
+    }
+
+    private Credentials(Func<IReadOnlyList<OwnCertificate>> certificates, string authorityFile, ILoggingAdapter log)
+    {
+        (this.certificates, this.authorityFile, this.log) = (certificates, authorityFile, log);
+        if (authorityFile.Length > 0)
+            authorities = new RenewedFile<Trust>(authorityFile, TrustIn, log);
+    }
+
+    /// <exception cref="Akka.Configuration.ConfigurationException">A file could never be read.</exception>
+    /// <exception cref="InvalidOperationException">Akka.NET has not found the certificate in a store yet.</exception>
+    public TlsIdentity Current
+    {
+        get
+        {
+            lock (gate)
+            {
+                var trust = authorities?.Current ?? Trust.OfMachine;
+                var now = (certificates(), trust);
+                if (now != offered || Environment.TickCount64 >= retryAtMs)
+                    Choose(now.Item1, trust);
+                offered = now;
+                return current!;
+            }
+        }
+    }
+
+    /// <exception cref="CryptographicException">A file has no certificate.</exception>
+    public static Trust TrustIn(IReadOnlyList<CertificateFile> files) =>
+        files is [var file] ? new Trust(file.Authorities()) : throw new CryptographicException("Name the file with the authority, such as ca.crt.");
+
+    /// <summary>Sets the rules for this certificate and all later ones. Returns what is wrong with this one, or null.</summary>
+    /// <param name="wrongOwner">Says why a certificate belongs to somebody else, or returns null.</param>
+    /// <param name="refusedByPeers">Returns null, or the rest of a sentence that begins with the certificate.</param>
+    public string? Require(Func<X509Certificate2, string?> wrongOwner, Func<TlsIdentity, string?> refusedByPeers)
+    {
+        lock (gate)
+        {
+            (this.wrongOwner, this.refusedByPeers) = (wrongOwner, refusedByPeers);
+            var first = Current;
+            var problem = Problem(first);
+            // A directory may have several certificates.
+            var others = offered!.Value.Certificates.Where(own => !ReferenceEquals(own, first.Own)).Select(own => new TlsIdentity(own, first.Trust));
+            if (problem is null || others.FirstOrDefault(other => Problem(other) is null) is not { } better)
+                return problem;
+            current = better;
+            return null;
+        }
+    }
+
+    /// <summary>Looks for a renewal, and warns if a certificate of the chain expires soon: once a day, and each hour on its last day.</summary>
+    public void Check()
+    {
+        lock (gate)
+        {
+            var identity = Current;
+            var now = DateTime.Now;
+            if (now < warnAt)
+                return;
+            var first = ChainOf(identity).MinBy(certificate => certificate.NotAfter)!;
+            var left = first.NotAfter - now;
+            warnAt = now + (left > TimeSpan.FromDays(2) ? TimeSpan.FromDays(1) : TimeSpan.FromHours(1));
+            if (left >= WarnBeforeExpiry)
+                return;
+            var whose = ReferenceEquals(first, identity.Own.Certificate) ? "this system" : "this system's chain";
+            var source = identity.Trust.Authorities.Contains(first) ? $"the file {authorityFile}" : identity.Own.Source;
+            log.Warning(
+                "The TLS certificate {0} of {1} expires at {2:u}. Renew it in {3}. No restart is needed.",
+                Tls.Name(first), whose, first.NotAfter.ToUniversalTime(), source);
+        }
+    }
+
+    private static List<X509Certificate2> ChainOf(TlsIdentity identity)
+    {
+        using var chain = new X509Chain();
+        chain.ChainPolicy = identity.Trust.NewPolicy() ?? new() { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
+        chain.ChainPolicy.ExtraStore.AddRange(identity.Own.Others);
+        chain.Build(identity.Own.Certificate);
+        return [identity.Own.Certificate, .. chain.ChainElements.Skip(1).Select(element => element.Certificate)];
+    }
+
+    private static Func<IReadOnlyList<OwnCertificate>> FromPath(string path, string? password, X509KeyStorageFlags storage, ILoggingAdapter log)
+    {
+        var file = new RenewedFile<IReadOnlyList<OwnCertificate>>(path, files => CertificateFile.OwnIn(files, password, storage), log);
+        return () => file.Current;
+    }
+
+    private static Func<IReadOnlyList<OwnCertificate>> FromSetup(Func<X509Certificate2> read)
+    {
+        IReadOnlyList<OwnCertificate> last = [];
+        return () => read() is var now && last is [var known] && ReferenceEquals(known.Certificate, now)
+            ? last
+            : last = [new OwnCertificate(now, [], "the app's setup or certificate store")];
+    }
+
+    private void Choose(IReadOnlyList<OwnCertificate> offers, Trust trust)
+    {
+        var wanted = new TlsIdentity(offers[0], trust);
+        if (current is not { } old)
+        {
+            current = wanted;
+            return;
+        }
+        var problem = Problem(wanted);
+        current = problem is null ? wanted : Fallback(offers, trust, old);
+        if (current.Own.Certificate.Thumbprint != old.Own.Certificate.Thumbprint)
+            log.Info("New connections use the renewed certificate {0}.", current.Name);
+        if (current.Trust != old.Trust)
+            log.Info("The file {0} has changed. New connections use it.", authorityFile);
+        if (current.Own != old.Own || current.Trust != old.Trust)
+            warnAt = default;
+        if (problem is not null && problem != refusal)
+        {
+            var outcome = current.Trust != trust ? $"The earlier content of {authorityFile} stays in use."
+                : current.Own != wanted.Own ? "Its earlier content stays in use."
+                : "There is no better one.";
+            log.Error("Peers would refuse this system after the change of its TLS files, because {0}. {1}", problem, outcome);
+        }
+        refusal = problem;
+        retryAtMs = problem is null ? long.MaxValue : Environment.TickCount64 + RetryMs;
+    }
+
+    // The certificate and the CAs may be renewed together, one after the other, or only one of them wrongly.
+    private TlsIdentity Fallback(IReadOnlyList<OwnCertificate> offers, Trust trust, TlsIdentity old)
+    {
+        var pairs =
+            from anchor in new[] { trust, old.Trust }.Distinct()
+            from own in offers.Append(old.Own).Distinct()
+            select own == old.Own && anchor == old.Trust ? old : new TlsIdentity(own, anchor);
+        return pairs.Skip(1).FirstOrDefault(pair => Problem(pair) is null)
+            ?? new TlsIdentity(offers.FirstOrDefault(own => wrongOwner(own.Certificate) is null) ?? old.Own, trust);
+    }
+
+    private string? Problem(TlsIdentity identity)
+    {
+        if (wrongOwner(identity.Own.Certificate) is { } owner)
+            return $"{owner} ({identity.Own.Source})";
+        try
+        {
+            _ = identity.Context;
+            return refusedByPeers(identity) is { } reason ? $"the certificate {identity.Name} {reason}" : null;
+        }
+        catch (Exception e) when (e is CryptographicException or NotSupportedException)
+        {
+            return $"the certificate {identity.Name} cannot be used for TLS: {e.Message.TrimEnd('.')}";
+        }
+    }
+}

@@ -1,0 +1,36 @@
+using System.Net;
+using System.Net.Sockets;
+using Akka.Actor;
+using Paxos.Remoting;
+
+namespace Paxos.Actors.Tests.Remoting;
+
+[Trait("Tier", "ci")]
+public sealed class SilenceSpec
+{
+    [Fact]
+    public async Task A_silent_connection_to_a_member_is_closed_and_an_older_one_to_another_system_stays()
+    {
+        // Akka.Remote itself would never give up.
+        await using var party = new Party("akka.remote.handshake-timeout = 1h\nakka.remote.dot-netty.tcp.connection-timeout = 1h");
+        var links = new PeerLinks((ExtendedActorSystem)party.System, "paxos");
+        using var toOther = await AcceptAsync(_ => { });
+        using var toMember = await AcceptAsync(address => links.To(address));
+
+        await Party.EndsAsync(toMember);
+        while (toOther.Available > 0)
+            toOther.Client.Receive(new byte[toOther.Available]);
+        // The next heartbeat or the end of the connection is all that could follow.
+        Assert.False(toOther.Client.Poll(0, SelectMode.SelectRead) && toOther.Available == 0);
+
+        async Task<TcpClient> AcceptAsync(Action<Address> announce)
+        {
+            using var listener = new TcpListener(IPAddress.Loopback, 0);
+            listener.Start();
+            var address = party.Address.WithPort(((IPEndPoint)listener.LocalEndpoint).Port);
+            announce(address);
+            party.System.ActorSelection($"{address}/user/anybody").Tell("there?");
+            return await listener.AcceptTcpClientAsync().WaitAsync(TimeSpan.FromSeconds(60));
+        }
+    }
+}
