@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
+using Paxos.ZooKeeper.Server;
 using Paxos.ZooKeeper.Tree;
 
 namespace Paxos.ZooKeeper;
@@ -8,8 +9,8 @@ namespace Paxos.ZooKeeper;
 /// <summary>How a node serves ZooKeeper's clients.</summary>
 public sealed record ZooKeeperOptions
 {
-    // A larger request has no room in an entry of the log.
-    private const int MaxMaxRequestBytes = 1_048_575;
+    // Each node holds a request in memory several times.
+    internal const int MaxMaxRequestBytes = 64 * 1024 * 1024;
 
     /// <summary>The address on which the node listens, as HOST:PORT, for example "0.0.0.0:2181". Empty: it only listens with TLS.</summary>
     public string Address { get; init; } = "127.0.0.1:2181";
@@ -29,14 +30,26 @@ public sealed record ZooKeeperOptions
     public IReadOnlyList<string> AuthSchemes { get; init; } = [];
 
     /// <summary>
-    /// ZooKeeper's tickTime. Clients get session timeouts from 2 to 20 ticks. It must be the same on all nodes.
+    /// ZooKeeper's tickTime. It must be the same on all nodes.
     /// </summary>
     public TimeSpan Tick { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>The shortest session timeout that a client gets (minSessionTimeout), at least one tick. Null: 2 ticks.</summary>
+    public TimeSpan? MinSessionTimeout { get; init; }
+
+    /// <summary>The longest session timeout that a client gets (maxSessionTimeout). Null: 20 ticks.</summary>
+    public TimeSpan? MaxSessionTimeout { get; init; }
+
+    /// <summary>
+    /// The hash of the scheme digest (digestAlg): SHA1, SHA-256, SHA-384, SHA-512, SHA3-256, SHA3-384, SHA3-512 or MD5. It must be the same on
+    /// all nodes.
+    /// </summary>
+    public string DigestAlgorithm { get; init; } = "SHA1";
 
     /// <summary>The interval at which containers and TTL nodes are deleted. It must be the same on all nodes.</summary>
     public TimeSpan CleanEvery { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>The super user, who passes every check: "super:" and the base64 of SHA-1 of "super:PASSWORD". Null: there is none.</summary>
+    /// <summary>The super user, who passes every check: "super:" and the base64 of the digest of "super:PASSWORD". Null: none.</summary>
     public string? SuperDigest { get; init; }
 
     /// <summary>The users of SASL with DIGEST-MD5, such as "ann:secret". Empty: the node does not know SASL.</summary>
@@ -64,7 +77,7 @@ public sealed record ZooKeeperOptions
     public int MaxSessions { get; init; } = 100_000;
 
     /// <summary>The maximum number of watches of one connection. 0: no limit.</summary>
-    public int MaxWatchesPerConnection { get; init; } = 100_000;
+    public int MaxWatchesPerConnection { get; init; } = 10_000_000;
 
     /// <summary>The maximum size of the watches of all connections, in bytes. At most 1/8 of the process's memory is used.</summary>
     public int MaxWatchBytes { get; init; } = 1024 * 1024 * 1024;
@@ -79,8 +92,8 @@ public sealed record ZooKeeperOptions
     /// <summary>How long a new connection may take to send its first request.</summary>
     public TimeSpan FirstRequestWithin { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The maximum size of a request in bytes (jute.maxbuffer), at most 1,048,575.</summary>
-    public int MaxRequestBytes { get; init; } = MaxMaxRequestBytes;
+    /// <summary>The maximum size of a request in bytes (jute.maxbuffer), at most 64 MiB.</summary>
+    public int MaxRequestBytes { get; init; } = 1_048_575;
 
     /// <summary>
     /// Writes wait to share a disk write only if the node expects a group of at least this many. 0: they never wait.
@@ -115,6 +128,26 @@ public sealed record ZooKeeperOptions
         }
     }
 
+    internal (int Min, int Max) SessionTimeoutsMs => (Ms(MinSessionTimeout ?? (2 * Tick)), Ms(MaxSessionTimeout ?? (20 * Tick)));
+
+    /// <exception cref="PaxosConfigurationException">The options contradict each other, or cannot work here.</exception>
+    internal void Check()
+    {
+        var (min, max) = SessionTimeoutsMs;
+        if (min < Ms(Tick))
+            throw Wrong("min-session-timeout", $"is {min} ms, which is less than a tick. Raise it, or lower paxos.zookeeper.tick");
+        if (max < min)
+            throw Wrong("max-session-timeout", $"is {max} ms, which is less than the {min} ms of paxos.zookeeper.min-session-timeout");
+        if (MaxRequestBytes > MaxMaxRequestBytes)
+            throw Wrong("max-request-bytes", $"is {MaxRequestBytes}, but must be {MaxMaxRequestBytes} or less");
+        if (Digests.Problem(DigestAlgorithm) is { } problem)
+            throw Wrong("digest-algorithm", problem);
+
+        static PaxosConfigurationException Wrong(string setting, string what) => SettingReader.Wrong("paxos.zookeeper", setting, what);
+    }
+
+    private static int Ms(TimeSpan time) => (int)Math.Min(time.TotalMilliseconds, int.MaxValue);
+
     internal RequestOptions ForRequests =>
         (EnforcesQuota ? RequestOptions.EnforceQuota : 0)
         | (AllowsReconfig ? RequestOptions.AllowReconfig : 0)
@@ -146,6 +179,9 @@ public sealed record ZooKeeperOptions
             EnforcesAuth = section.Flag("enforce.auth.enabled"),
             AuthSchemes = section.Texts("enforce.auth.schemes"),
             Tick = section.Duration("tick"),
+            MinSessionTimeout = section.DurationOrAuto("min-session-timeout"),
+            MaxSessionTimeout = section.DurationOrAuto("max-session-timeout"),
+            DigestAlgorithm = section.Text("digest-algorithm"),
             CleanEvery = section.Duration("clean-every"),
             SuperDigest = section.Text("super-digest") is { Length: > 0 } digest ? digest : null,
             SaslUsers = section.Texts("sasl-users"),
@@ -169,6 +205,7 @@ public sealed record ZooKeeperOptions
             throw section.Wrong("enforce.auth.schemes", "is empty. Name the schemes with which clients may authenticate, such as digest");
         if (options.AuthSchemes.FirstOrDefault(scheme => !options.Knows(scheme)) is { } unknown)
             throw section.Wrong("enforce.auth.schemes", $"has '{unknown}'. Use digest, ip, sasl (with sasl-users) or x509 (with secure-address)");
+        options.Check();
         return address.Length == 0 && secureAddress.Length == 0 ? null : options;
     }
 }

@@ -12,9 +12,11 @@ public static class ZooKeeperSetup
 
     /// <summary>Lets the node serve ZooKeeper's clients. Call it on all nodes.</summary>
     /// <param name="admin">Answers the commands of ZooKeeper's admin server from then on.</param>
+    /// <exception cref="Actors.Exceptions.PaxosConfigurationException">An option is wrong.</exception>
     public static PaxosSetup WithZooKeeper(this PaxosSetup setup, ZooKeeperOptions? options = null, ZooKeeperAdmin? admin = null)
     {
         var chosen = options ?? new ZooKeeperOptions();
+        chosen.Check();
         var settings = new TreeSettings((uint)chosen.Tick.TotalMilliseconds, (uint)chosen.CleanEvery.TotalMilliseconds);
         return setup
             .WithMachine(Name, () => new ReplicatedTree(settings))

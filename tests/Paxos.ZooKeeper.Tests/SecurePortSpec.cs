@@ -32,8 +32,8 @@ public sealed class SecurePortSpec : IAsyncLifetime
         cluster = await PaxosCluster.StartAsync(
             nodes: 1,
             $$"""
-            akka.remote.dot-netty.tcp { enable-ssl = on, ssl.certificate.path = "{{PathOf("a.pem")}}" }
-            paxos.tls.authority = "{{PathOf("authority.pem")}}"
+            akka.remote.dot-netty.tcp { enable-ssl = on, ssl.certificate.path = "{{HoconPath.Of(PathOf("a.pem"))}}" }
+            paxos.tls.authority = "{{HoconPath.Of(PathOf("authority.pem"))}}"
             akka.loglevel = WARNING
             """,
             PaxosSetup.Empty.WithZooKeeper(new ZooKeeperOptions { Address = $"127.0.0.1:{ports[0]}", SecureAddress = $"127.0.0.1:{ports[1]}" }));

@@ -1,4 +1,5 @@
 using Paxos.Actors;
+using Paxos.Actors.Exceptions;
 using Paxos.TestKit.Clusters;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Tree;
@@ -146,6 +147,52 @@ public sealed class ServerSettingsSpec
         using var client = await Client.ConnectAsync(cluster, port);
         await client.SendAsync(1, RequestType.Sasl, new SaslToken(Requests.Bytes("username=\"bob\"")));
         Assert.Equal((ErrorCode.AuthFailed, new SaslToken(null)), await client.ReceiveAsync(SaslToken.Read));
+        Assert.Null(await client.ReceiveAsync());
+    }
+
+    [Theory]
+    [InlineData(2, 120, 60_000)]
+    [InlineData(2, 10, 10_000)]
+    [InlineData(90, 120, 90_000)]
+    public async Task A_client_that_asks_for_a_minute_gets_a_session_timeout_within_the_limits(int minSeconds, int maxSeconds, int expectedMs)
+    {
+        await using var cluster = await StartAsync(
+            new ZooKeeperOptions { MinSessionTimeout = TimeSpan.FromSeconds(minSeconds), MaxSessionTimeout = TimeSpan.FromSeconds(maxSeconds) });
+        using var client = await Client.ConnectAsync(cluster, port);
+        Assert.Equal(expectedMs, client.Session.Timeout);
+    }
+
+    [Fact]
+    public async Task The_scheme_digest_uses_the_chosen_hash()
+    {
+        await using var cluster = await StartAsync(new ZooKeeperOptions { DigestAlgorithm = "sha-256" });
+        using var client = await Client.ConnectAsync(cluster, port);
+        var digest = Convert.ToBase64String(System.Security.Cryptography.SHA256.HashData("ann:secret"u8));
+        await client.SendAsync(
+            (1, RequestType.Create, new CreateRequest("/n", [], [new(31, AccessRules.Digest, $"ann:{digest}")], 0)),
+            (2, RequestType.GetData, new PathAndWatch("/n", false)));
+        Assert.Equal((1, ErrorCode.Ok), await client.ReceiveAsync());
+        Assert.Equal((2, ErrorCode.NoAuth), await client.ReceiveAsync());
+        await client.SendAsync((-4, RequestType.Auth, new AuthRequest(0, AccessRules.Digest, Requests.Bytes("ann:secret"))), (3, RequestType.GetData, new PathAndWatch("/n", false)));
+        Assert.Equal((-4, ErrorCode.Ok), await client.ReceiveAsync());
+        Assert.Equal((3, ErrorCode.Ok), await client.ReceiveAsync());
+    }
+
+    [Theory]
+    [InlineData("digest-algorithm = SHA-999", "digest-algorithm")]
+    [InlineData("min-session-timeout = 1s", "min-session-timeout")]
+    [InlineData("min-session-timeout = 1m", "max-session-timeout")]
+    public void A_setting_that_cannot_work_is_named(string setting, string named) => Assert.Contains(
+        $"The setting paxos.zookeeper.{named} ",
+        Assert.Throws<PaxosConfigurationException>(() => ZooKeeperOptions.Read($"paxos.zookeeper.{setting}")).Message);
+
+    [Fact]
+    public async Task A_client_that_cannot_get_its_watches_back_loses_its_connection()
+    {
+        await using var cluster = await StartAsync(new ZooKeeperOptions { MaxWatchesPerConnection = 1 });
+        using var client = await Client.ConnectAsync(cluster, port);
+        await client.SendAsync(-8, RequestType.SetWatches, new SetWatchesRequest(0, [], ["/a", "/b"], []));
+        Assert.Equal((-8, ErrorCode.Throttled), await client.ReceiveAsync());
         Assert.Null(await client.ReceiveAsync());
     }
 

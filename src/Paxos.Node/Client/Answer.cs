@@ -1,5 +1,6 @@
 using Paxos.Actors;
 using Paxos.Node.Http;
+using Paxos.ZooKeeper.Apache;
 
 namespace Paxos.Node.Client;
 
@@ -33,6 +34,8 @@ internal abstract record Answer
     public sealed record Led(LeaderDocument Leader) : Settled;
 
     public sealed record Imported : Settled;
+
+    public sealed record Described(ImportTarget Target) : Settled;
 
     public sealed record Copied(BackupSummary Summary) : Settled;
 

@@ -1,5 +1,7 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Security.Cryptography;
+using System.Text.Json;
 using Paxos.Node.Http;
 using Paxos.ZooKeeper.Apache;
 using Paxos.ZooKeeper.Records;
@@ -33,6 +35,36 @@ internal sealed class ImportClient(NodeClient node, IReadOnlyList<Uri> endpoints
         }
         var end = new FinishImport(import, number, stored.Tree.Count, stored.NextZxid);
         return (await SendAsync(CommandKind.FinishImport, end, mustReach: false, ct), true);
+    }
+
+    /// <summary>Returns the settings of the first node that tells them, or null.</summary>
+    public async Task<ImportTarget?> TargetAsync(CancellationToken ct)
+    {
+        await foreach (var (_, answer) in SideBySide.AskAsync(endpoints, DescribeAsync, ct))
+        {
+            if (answer is Answer.Described described)
+                return described.Target;
+        }
+        return null;
+    }
+
+    private async Task<Answer?> DescribeAsync(Uri endpoint, CancellationToken ct)
+    {
+        try
+        {
+            return await node.SendAsync(
+                () => new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, ZooKeeperRoutes.Import)),
+                async (response, token) =>
+                    response.StatusCode == HttpStatusCode.OK && await response.Content.ReadFromJsonAsync(Json.Http.ImportTarget, token) is { SaslUsers: not null } target
+                        ? new Answer.Described(target)
+                        : null,
+                isWrite: false,
+                ct);
+        }
+        catch (Exception e) when (e is OperationCanceledException or JsonException)
+        {
+            return null;
+        }
     }
 
     private async Task<Outcome> SendAsync(CommandKind kind, IRecord record, bool mustReach, CancellationToken ct)

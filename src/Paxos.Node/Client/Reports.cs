@@ -12,7 +12,8 @@ internal sealed record WriteReport(string Key, bool Done, ulong? Version, string
 
 /// <param name="Snapshot">Null: there was none.</param>
 /// <param name="Ephemerals">The znodes that were left out, because they belong to sessions.</param>
-internal sealed record ImportReport(string? Snapshot, int Logs, string LastZxid, int Znodes, int Sessions, int Ephemerals);
+/// <param name="Warnings">What will not work as before.</param>
+internal sealed record ImportReport(string? Snapshot, int Logs, string LastZxid, int Znodes, int Sessions, int Ephemerals, IReadOnlyList<string> Warnings);
 
 /// <param name="Groups">The number of replicated logs.</param>
 internal sealed record BackupReport(string File, string Cluster, int Groups, int Decisions, long Bytes, IReadOnlyList<string> OmittedGroups);

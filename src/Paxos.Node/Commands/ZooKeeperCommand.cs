@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Paxos.Node.Client;
+using Paxos.ZooKeeper;
 using Paxos.ZooKeeper.Apache;
 
 namespace Paxos.Node.Commands;
@@ -14,7 +15,7 @@ internal static class ZooKeeperCommand
     {
         var directory = new Argument<string>("DIRECTORY") { Description = "The dataDir of a server that is stopped, or a copy" };
         var logs = new Option<string?>("--logs") { Description = "The dataLogDir, if zoo.cfg has one", HelpName = "DIRECTORY" };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Only read the directory, and print what it has" };
+        var dryRun = new Option<bool>("--dry-run") { Description = "Only read the directory, and print what it has and what will not work" };
         return new Command("zookeeper", "Move from Apache ZooKeeper")
         {
             ClientCommand.Create(
@@ -26,7 +27,8 @@ internal static class ZooKeeperCommand
                     var data = Checked("DIRECTORY", parsed.GetRequiredValue(directory));
                     if (await ReadAsync(run, data!, Checked("--logs", parsed.GetValue(logs))) is not { } stored)
                         return ExitCode.Refused;
-                    return parsed.GetValue(dryRun) ? ExitCode.Done : await SendAsync(run, stored, ct);
+                    var warnings = await ReportAsync(run, stored, ct);
+                    return parsed.GetValue(dryRun) ? ExitCode.Done : await SendAsync(run, stored, warnings, ct);
                 },
                 "zookeeper"),
         };
@@ -47,14 +49,7 @@ internal static class ZooKeeperCommand
                 throw new ImportException(
                     "A server is using this directory. Stop all servers of the ensemble first. Otherwise, later changes would be lost.");
             }
-            var stored = new DataDirectory(directory, logs, warning => run.Error.WriteLine($"{run.Name}: {warning}")).Read();
-            var report = new ImportReport(
-                stored.Snapshot, stored.Logs, $"0x{stored.LastZxid:x}", stored.Tree.Count, stored.Sessions, stored.Ephemerals);
-            await run.Output.WriteLineAsync(run.Json
-                ? JsonSerializer.Serialize(report, TerminalJson.Indented.ImportReport)
-                : $"Read {report.Snapshot ?? "no snapshot"} and {report.Logs} transaction logs, up to zxid {report.LastZxid}: "
-                    + $"{report.Znodes} znodes.\nLeft out {report.Sessions} sessions and their {report.Ephemerals} ephemeral znodes.");
-            return stored;
+            return new DataDirectory(directory, logs, warning => run.Error.WriteLine($"{run.Name}: {warning}")).Read();
         }
         catch (Exception e) when (e is ImportException or IOException or UnauthorizedAccessException)
         {
@@ -63,7 +58,26 @@ internal static class ZooKeeperCommand
         }
     }
 
-    private static async Task<int> SendAsync(ClientRun run, StoredEnsemble stored, CancellationToken ct)
+    // Returns the number of warnings.
+    private static async Task<int> ReportAsync(ClientRun run, StoredEnsemble stored, CancellationToken ct)
+    {
+        using var node = run.Connect();
+        var target = await new ImportClient(node, run.Endpoints).TargetAsync(ct);
+        var warnings = ImportCheck.Warnings(stored, target ?? ImportTarget.Of(new ZooKeeperOptions()));
+        var report = new ImportReport(
+            stored.Snapshot, stored.Logs, $"0x{stored.LastZxid:x}", stored.Tree.Count, stored.Sessions, stored.Ephemerals, warnings);
+        await run.Output.WriteLineAsync(run.Json
+            ? JsonSerializer.Serialize(report, TerminalJson.Indented.ImportReport)
+            : $"Read {report.Snapshot ?? "no snapshot"} and {report.Logs} transaction logs, up to zxid {report.LastZxid}: "
+                + $"{report.Znodes} znodes.\nLeft out {report.Sessions} sessions and their {report.Ephemerals} ephemeral znodes.");
+        foreach (var warning in warnings)
+            await run.Error.WriteLineAsync($"{run.Name}: warning: {warning}");
+        if (target is null && warnings.Count > 0)
+            await run.Error.WriteLineAsync($"{run.Name}: no node has told its settings, so these warnings assume the defaults.");
+        return warnings.Count;
+    }
+
+    private static async Task<int> SendAsync(ClientRun run, StoredEnsemble stored, int warnings, CancellationToken ct)
     {
         var told = 0L;
         using var node = run.Connect();
@@ -81,7 +95,7 @@ internal static class ZooKeeperCommand
         {
             case Answer.Imported:
                 if (!run.Json)
-                    await run.Output.WriteLineAsync("Done. Clients can use the znodes now.");
+                    await run.Output.WriteLineAsync($"Done. Clients can use the znodes now{(warnings > 0 ? ", except as the warnings above say" : "")}.");
                 return ExitCode.Done;
             case Answer.NotChanged refused:
                 await run.Error.WriteLineAsync($"{run.Name}: {refused.Detail} Nothing was imported.");

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Paxos.Actors.Users;
 using Paxos.TestKit.Animations;
+using Paxos.ZooKeeper.Apache;
 
 namespace Paxos.Node.Http;
 
@@ -19,6 +20,7 @@ namespace Paxos.Node.Http;
 [JsonSerializable(typeof(User))]
 [JsonSerializable(typeof(UsersDocument))]
 [JsonSerializable(typeof(ZNodeDocument))]
+[JsonSerializable(typeof(ImportTarget))]
 [JsonSerializable(typeof(ScenariosDocument))]
 [JsonSerializable(typeof(Animation))]
 internal sealed partial class Json : JsonSerializerContext

@@ -1,4 +1,5 @@
 using Paxos.ZooKeeper;
+using Paxos.ZooKeeper.Apache;
 using Paxos.ZooKeeper.Tree;
 
 namespace Paxos.Node.Http;
@@ -22,8 +23,13 @@ internal sealed class ZooKeeperRoutes(ZooKeeperAdmin admin)
 
     public async Task<Problem?> ImportAsync(HttpContext context)
     {
+        if (HttpMethods.IsGet(context.Request.Method) && admin.Server is { Options: var options })
+        {
+            await context.Response.WriteAsJsonAsync(ImportTarget.Of(options), Json.Http.ImportTarget, cancellationToken: context.RequestAborted);
+            return null;
+        }
         if (!HttpMethods.IsPost(context.Request.Method))
-            return Problem.MethodNotAllowed(context.Request.Method, "POST");
+            return Problem.MethodNotAllowed(context.Request.Method, "GET, POST");
         if (await RequestBody.ReadAsync(context, MaxImportBytes) is not { } command)
             return Problem.BadRequest($"The body has more than {MaxImportBytes} bytes.");
         if (admin.Server is not { } server)

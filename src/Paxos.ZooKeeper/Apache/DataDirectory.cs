@@ -9,7 +9,11 @@ namespace Paxos.ZooKeeper.Apache;
 /// <param name="LastZxid">The last zxid that the directory has.</param>
 /// <param name="NextZxid">Begins an epoch that no client has seen.</param>
 internal sealed record StoredEnsemble(
-    ZNodeTree Tree, string? Snapshot, int Logs, int Sessions, int Ephemerals, long LastZxid, long NextZxid);
+    ZNodeTree Tree, string? Snapshot, int Logs, int Sessions, int Ephemerals, long LastZxid, long NextZxid)
+{
+    /// <inheritdoc cref="ReplayedTree.TimeoutsMs"/>
+    public IReadOnlyCollection<int> TimeoutsMs { get; init; } = [];
+}
 
 /// <summary>
 /// Reads a data directory of Apache ZooKeeper: the newest snapshot, and the transactions that follow it.
@@ -84,7 +88,7 @@ internal sealed class DataDirectory
         var next = (Math.Max(last >> EpochBits, Math.Max(Epoch("currentEpoch"), Epoch("acceptedEpoch"))) + 1) << EpochBits;
         var ephemerals = tree.EndSessions(next);
         Quotas.RecountAll(tree.Nodes);
-        return new StoredEnsemble(tree.Nodes, snapshot?.Name, logs.Count - first, sessions, ephemerals, last, next);
+        return new StoredEnsemble(tree.Nodes, snapshot?.Name, logs.Count - first, sessions, ephemerals, last, next) { TimeoutsMs = tree.TimeoutsMs };
     }
 
     private static string FolderOf(string path)

@@ -28,10 +28,18 @@ internal sealed class ReplayedTree
 
     public int Sessions => sessions.Count;
 
+    /// <summary>The timeouts of all sessions that were read, also of ended ones, in milliseconds.</summary>
+    public HashSet<int> TimeoutsMs { get; } = [];
+
     /// <summary>The highest zxid in a node, except /zookeeper/config, which servers change without a transaction.</summary>
     public long NewestChange { get; private set; }
 
-    public void Open(long session) => sessions.Add(session);
+    public void Open(StoredSession session)
+    {
+        sessions.Add(session.Id);
+        if (session.TimeoutMs > 0)
+            TimeoutsMs.Add(session.TimeoutMs);
+    }
 
     /// <summary>Adds a node of the snapshot.</summary>
     /// <exception cref="FormatException">The node has no parent.</exception>
@@ -106,7 +114,7 @@ internal sealed class ReplayedTree
                 ApplyAll(header, MultiTransaction.Read(ref body).Parts ?? []);
                 break;
             case CreateSession:
-                sessions.Add(header.Session);
+                Open(new StoredSession(header.Session, body.Remaining >= sizeof(int) ? body.Int() : 0));
                 break;
             case RequestType.CloseSession:
                 Close(header, ref body);

@@ -27,7 +27,7 @@ internal static class Snapshot
             throw new FormatException("It is not a snapshot of ZooKeeper 3.5 to 3.8.");
         var tree = new ReplayedTree();
         for (var sessions = stream.Read(Int); sessions > 0; sessions--)
-            tree.Open(stream.Read(StoredSession.Read).Id);
+            tree.Open(stream.Read(StoredSession.Read));
         var acls = new Dictionary<long, AclEntry[]> { [OpenAcl] = AccessRules.OpenToAll };
         for (var lists = stream.Read(Int); lists > 0; lists--)
         {

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Tree;
@@ -9,9 +8,8 @@ internal static class Authentication
 {
     /// <summary>Checks a request of the type "auth". A wrong password is no error, because it only makes another user.</summary>
     /// <param name="subject">Of the client's certificate, which the connection has from the beginning. Null: there is none.</param>
-    /// <param name="superDigest">Of the user who passes every check. Null: there is none.</param>
     /// <param name="added">The new credentials of the connection.</param>
-    public static ErrorCode Check(AuthRequest request, string? subject, string? superDigest, out Credential[] added)
+    public static ErrorCode Check(AuthRequest request, string? subject, ZooKeeperOptions options, out Credential[] added)
     {
         added = [];
         if (request.Scheme == AccessRules.Ip || (request.Scheme == AccessRules.X509 && subject is not null))
@@ -19,11 +17,9 @@ internal static class Authentication
         if (request.Scheme != AccessRules.Digest)
             return ErrorCode.AuthFailed;
         var secret = Encoding.UTF8.GetString(request.Auth ?? []);
-#pragma warning disable CA5350 // ZooKeeper's clients compute the same digest.
-        var digest = $"{secret.Split(':')[0]}:{Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(secret)))}";
-#pragma warning restore CA5350
+        var digest = $"{secret.Split(':')[0]}:{Digests.Of(options.DigestAlgorithm, Encoding.UTF8.GetBytes(secret))}";
         var user = new Credential(AccessRules.Digest, digest);
-        added = digest == superDigest ? [Credential.Super, user] : [user];
+        added = digest == options.SuperDigest ? [Credential.Super, user] : [user];
         return ErrorCode.Ok;
     }
 }

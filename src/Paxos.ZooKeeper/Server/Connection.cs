@@ -277,7 +277,7 @@ internal sealed class Connection
 
     private ErrorCode Authenticate(AuthRequest request)
     {
-        var error = Authentication.Check(request, link.Subject, server.Options.SuperDigest, out var added);
+        var error = Authentication.Check(request, link.Subject, server.Options, out var added);
         return error == ErrorCode.Ok && !TryAdd(added) ? ErrorCode.AuthFailed : error;
     }
 

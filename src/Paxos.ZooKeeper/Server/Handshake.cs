@@ -27,8 +27,8 @@ internal sealed class Handshake(ZooKeeperServer server, LocalTree local)
                 return null;
             }
         }
-        var tickMs = (int)server.Options.Tick.TotalMilliseconds;
-        request = request with { Timeout = Math.Clamp(request.Timeout, 2 * tickMs, 20 * tickMs) };
+        var (minMs, maxMs) = server.Options.SessionTimeoutsMs;
+        request = request with { Timeout = Math.Clamp(request.Timeout, minMs, maxMs) };
         var beganAt = server.NowMs;
         var session = mode == ServingMode.Full ? await OpenAsync(request).ConfigureAwait(false) : OpenReadOnly(request);
         if (session is null)

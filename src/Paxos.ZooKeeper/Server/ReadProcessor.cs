@@ -33,6 +33,9 @@ internal sealed class ReadProcessor(Connection connection, LocalTree local)
             error = ErrorCode.MarshallingError;
         }
         connection.Reply(request, local.Zxid, error, result.Written.Span);
+        // Clients ignore this reply, and would wait for events that never come. They report a lost connection, and try another server.
+        if (error == ErrorCode.Throttled && request.Type is RequestType.SetWatches or RequestType.SetWatches2)
+            connection.CloseAfterReplies();
         // Otherwise an idle connection would keep its largest reply.
         result.Clear();
     }

@@ -82,8 +82,8 @@ internal sealed class ServerReport(ZooKeeperServer server, LocalTree local)
             yield return ("secureClientPort", JsonValue.Create(securePort));
         yield return ("tickTime", JsonValue.Create(tickMs));
         yield return ("maxClientCnxns", JsonValue.Create(server.Options.MaxConnectionsPerAddress));
-        yield return ("minSessionTimeout", JsonValue.Create(2 * tickMs));
-        yield return ("maxSessionTimeout", JsonValue.Create(20 * tickMs));
+        yield return ("minSessionTimeout", JsonValue.Create(server.Options.SessionTimeoutsMs.Min));
+        yield return ("maxSessionTimeout", JsonValue.Create(server.Options.SessionTimeoutsMs.Max));
         yield return ("serverId", JsonValue.Create(server.Ensemble.Number));
     }
 

@@ -80,7 +80,32 @@ internal sealed class WriteProcessor(Connection connection, ZooKeeperServer serv
         var command = ReplicatedTree.Encode(CommandKind.Requests, batch, pendingBytes + (pending.Count * LoggedHeaderBytes));
         pending.Clear();
         pendingBytes = 0;
-        lastLogged = LogAsync(lastBatch, command, lastLogged);
+        lastLogged = command.Length > LargeBatches.MaxCommandBytes
+            ? LogInPartsAsync(batch, command[1..], lastLogged)
+            : LogAsync(lastBatch, command, lastLogged);
+    }
+
+    private async Task LogInPartsAsync(RequestBatch batch, ReadOnlyMemory<byte> encoded, Task earlier)
+    {
+        try
+        {
+            // The caller holds the gate, and goes on using the connection.
+            await earlier.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            var isPossible = server.TakesParts();
+            if (!isPossible)
+                server.Troubles.OnLimit("max-request-bytes", $"{connection.Address} has sent more than 1 MiB at once, which needs this version on all nodes");
+            foreach (var part in LargeBatches.Split(batch, encoded).TakeWhile(_ => isPossible && !connection.IsClosed))
+                await server.AtomicBroadcast.ApplyAsync(ReplicatedTree.Encode(CommandKind.BatchPart, part, part.Bytes!.Length)).ConfigureAwait(false);
+            lock (local.Gate)
+            {
+                if (OldestBatch <= batch.Number)
+                    connection.Close();
+            }
+        }
+        catch (Exception e)
+        {
+            server.OnFailed(connection, e);
+        }
     }
 
     private async Task LogAsync(long batch, ReadOnlyMemory<byte> command, Task earlier)

@@ -53,7 +53,7 @@ internal static class AccessRules
     private const string Authenticated = "auth";
 
     // Each request goes through the whole list.
-    private const int MaxEntries = 1000;
+    public const int MaxEntries = 1000;
 
     public static readonly AclEntry[] OpenToAll = [new(31, World, Anyone)];
 
@@ -119,7 +119,7 @@ internal static class AccessRules
     /// <summary>Returns a shared array if everyone has all permissions, because most nodes have such a list.</summary>
     public static AclEntry[] Shared(AclEntry[] acl) => acl.Length == 1 && acl[0] == OpenToAll[0] ? OpenToAll : acl;
 
-    private static bool IsValid(AclEntry entry, RequestOptions options) => entry.Id is { } id && entry.Scheme switch
+    public static bool IsValid(AclEntry entry, RequestOptions options) => entry.Id is { } id && entry.Scheme switch
     {
         World => id == Anyone,
         Digest => PartsLikeJava(id) == 2,

@@ -15,6 +15,7 @@ internal enum CommandKind : byte
     SetMembers = 5,
     ImportPart = 6,
     FinishImport = 7,
+    BatchPart = 8,
 }
 
 /// <summary>Settings that change what a command does, so they must be the same on all nodes.</summary>
@@ -54,6 +55,9 @@ internal sealed class ReplicatedTree(TreeSettings settings)
     // Instead of HasLastBatches, if the end of a grace period follows.
     private const int HasGrace = -3;
 
+    // Instead of HasGrace, if the number of parts of large batches follows too. Each part has a frame after the nodes.
+    private const int HasParts = -4;
+
     // Stands for the last batch after an older snapshot, which does not contain it. Any batch may follow.
     private const long AnyBatch = long.MaxValue - 1;
 
@@ -65,6 +69,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
 
     // The number of the last batch that the current connection of each session had in the log.
     private readonly Dictionary<long, long> lastBatches = [];
+    private readonly LargeBatches large = new();
     private readonly List<TreeEvent> events = [];
     private readonly RecordWriter result = new();
     private ZNodeTree tree = new();
@@ -113,7 +118,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
     public override ulong DueMs =>
         (ulong)Math.Min(Math.Min(byDue.Count == 0 ? long.MaxValue : byDue.Min.DueMs, nextCheckMs), graceUntilMs > 0 ? graceUntilMs : long.MaxValue);
 
-    public long SizeBytes => tree.MemoryBytes + (import?.Tree.MemoryBytes ?? 0) + ((long)sessions.Count * SessionBytes);
+    public long SizeBytes => tree.MemoryBytes + (import?.Tree.MemoryBytes ?? 0) + ((long)sessions.Count * SessionBytes) + large.Bytes;
 
     // Each request and each part of an import is checked when it is executed, so that its client gets the error in its own protocol.
     public bool MayGrow(ReadOnlyMemory<byte> command) => false;
@@ -145,7 +150,6 @@ internal sealed class ReplicatedTree(TreeSettings settings)
             result.Clear();
             SkipZxids(context);
             local.OnCommand(command.Length);
-            Writer.LimitBytes = LimitBytes == 0 ? 0 : Math.Max(1, LimitBytes - (SizeBytes - tree.MemoryBytes));
             Writer.RefusedInGrace = graceUntilMs > 0 ? refusedInGrace : null;
             var reader = RecordReader.Sharing(command);
             switch ((CommandKind)reader.Take(1)[0])
@@ -163,6 +167,9 @@ internal sealed class ReplicatedTree(TreeSettings settings)
                     // The nodes compare their results.
                     if (TryExecute(RequestBatch.Read(ref reader), context))
                         result.Write(Zxid);
+                    break;
+                case CommandKind.BatchPart:
+                    Add(Records.BatchPart.Read(ref reader), context);
                     break;
                 case CommandKind.SetMembers:
                     var lines = Given(Records.SetMembers.Read(ref reader).Lines);
@@ -253,6 +260,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
         var attached = session with { Attachment = session.Attachment + 1, TimeoutMs = request.TimeoutMs };
         Renew(attached, context, ageMs: 0);
         lastBatches[attached.Id] = 0;
+        large.Remove(attached.Id);
         local.OnMoved(attached.Id, attached.Attachment);
         return new SessionResult(attached.Id, attached.Attachment, attached.TimeoutMs, attached.Password, Zxid);
     }
@@ -288,6 +296,16 @@ internal sealed class ReplicatedTree(TreeSettings settings)
         sessions[session.Id] = session with { DueMs = due };
     }
 
+    // A server sends the first part only after the connection's earlier batches were applied.
+    private void Add(BatchPart part, in Context context)
+    {
+        if (Session(part.Session)?.Attachment != part.Attachment || large.Add(part) is not { } whole)
+            return;
+        var reader = RecordReader.Sharing(whole);
+        TryExecute(RequestBatch.Read(ref reader), context);
+        result.Write(Zxid);
+    }
+
     // Returns false if the batch comes too early. A server sends several batches of a connection at once, and the log may order them
     // differently.
     private bool TryExecute(RequestBatch batch, in Context context)
@@ -306,6 +324,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
             lastBatches[batch.Session] = batch.Number;
             Renew(session, context, ageMs: 0);
         }
+        Writer.LimitBytes = LimitBytes == 0 ? 0 : Math.Max(1, LimitBytes - (SizeBytes - tree.MemoryBytes));
         var credentials = Given(batch.Credentials).Select(entry => new Credential(Given(entry.Scheme), Given(entry.Id))).ToArray();
         foreach (var request in Given(batch.Requests))
         {
@@ -332,6 +351,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
         var session = sessions[id];
         sessions.Remove(id);
         lastBatches.Remove(id);
+        large.Remove(id);
         byDue.Remove((session.DueMs, id));
         Writer.End(id, transaction, events);
     }
@@ -365,6 +385,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
             return "The nodes have not arrived as they were sent.";
         sessions.Clear();
         lastBatches.Clear();
+        large.Clear();
         byDue.Clear();
         (tree, writer, import) = (import.Tree, new TreeWriter(import.Tree) { Ensemble = Writer.Ensemble }, null);
         Zxid = Math.Max(Zxid, end.Zxid);
@@ -409,20 +430,28 @@ internal sealed class ReplicatedTree(TreeSettings settings)
         var state = new TreeState(tree.Count, Zxid, nextCheckMs, Writer.Ensemble, [.. sessions.Values]);
         var batches = new LastBatches([.. sessions.Keys.Select(id => lastBatches[id])]);
         var grace = graceUntilMs;
+        List<BatchPart> parts = [.. large.Parts];
         var (imported, importState) = (import?.Tree.Freeze() ?? [], import?.Freeze());
         return stream =>
         {
             // The last node of a frame usually fits into the other half, so the buffer can be used again.
             var frame = new RecordWriter(2 * FrameBytes);
-            frame.Write(grace > 0 ? HasGrace : HasLastBatches);
-            if (grace > 0)
+            frame.Write(parts.Count > 0 ? HasParts : grace > 0 ? HasGrace : HasLastBatches);
+            if (parts.Count > 0 || grace > 0)
                 frame.Write(grace);
+            if (parts.Count > 0)
+                frame.Write(parts.Count);
             state.Write(frame);
             batches.Write(frame);
             importState?.Write(frame);
             WriteFrame(stream, frame);
             WriteNodes(stream, nodes, frame);
             WriteNodes(stream, imported, frame);
+            foreach (var part in parts)
+            {
+                part.Write(frame);
+                WriteFrame(stream, frame);
+            }
             LastSnapshot = new SnapshotMark(state.Zxid, DateTimeOffset.UtcNow);
         };
     }
@@ -445,6 +474,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
         {
             sessions.Clear();
             lastBatches.Clear();
+            large.Clear();
             byDue.Clear();
             tree.Clear();
             try
@@ -452,8 +482,9 @@ internal sealed class ReplicatedTree(TreeSettings settings)
                 var state = new RecordReader(ReadFrame(snapshot));
                 var beginning = state;
                 var format = state.Int();
-                var hasLastBatches = format is HasLastBatches or HasGrace;
-                graceUntilMs = format == HasGrace ? state.Long() : 0;
+                var hasLastBatches = format is HasLastBatches or HasGrace or HasParts;
+                graceUntilMs = format is HasGrace or HasParts ? state.Long() : 0;
+                var parts = format == HasParts ? state.Int() : 0;
                 if (!hasLastBatches)
                     state = beginning;
                 var restored = TreeState.Read(ref state);
@@ -477,6 +508,11 @@ internal sealed class ReplicatedTree(TreeSettings settings)
                 import = importState is null ? null : TreeImport.Restore(importState);
                 if (import is not null)
                     ReadNodes(snapshot, import.Tree, importState!.Nodes);
+                for (; parts > 0; parts--)
+                {
+                    var part = new RecordReader(ReadFrame(snapshot));
+                    large.Add(Records.BatchPart.Read(ref part));
+                }
             }
             catch (FormatException e)
             {
