@@ -24,4 +24,7 @@ internal static class ExitCode
 
     /// <summary>The command was not found. Shells have the same code.</summary>
     public const int CommandNotFound = 127;
+
+    /// <summary>Nobody reads the output any more. A shell reports the same code for a program that SIGPIPE has ended.</summary>
+    public const int BrokenPipe = 141;
 }

@@ -14,6 +14,8 @@ internal static class LockCommand
 {
     public const string Name = "lock";
 
+    private const string WaitForChildren = "--wait-for-children";
+
     private const int MaxNameBytes = 512;
 
     private static readonly PosixSignal[] Signals = [PosixSignal.SIGHUP, PosixSignal.SIGINT, PosixSignal.SIGQUIT, PosixSignal.SIGTERM];
@@ -33,10 +35,14 @@ internal static class LockCommand
         var seconds = (int)new LockOptions().Timeout.TotalSeconds;
         var timeout = NumberOption.Create("--timeout", "If this process dies, the next one gets the lock after this time", seconds, 1, 86_400);
         timeout.HelpName = "SECONDS";
+        var children = new Option<bool>(WaitForChildren)
+        {
+            Description = "Keep the lock until the command's background processes have ended too (Linux only)",
+        };
         var clientOptions = new ClientOptions();
         var command = new Command(Name, "Run a command while holding a lock. Put -- before the command")
         {
-            name, run, wait, timeout,
+            name, run, wait, timeout, children,
         };
         foreach (var option in clientOptions.All)
             command.Add(option);
@@ -51,11 +57,18 @@ internal static class LockCommand
             if (lockName.Length == 0)
                 throw new UsageException("NAME is empty: give the lock a name.");
             ArgumentText.Value("NAME", lockName, MaxNameBytes);
+            if (parsed.GetValue(children) && !OperatingSystem.IsLinux())
+                throw new UsageException($"{WaitForChildren} works only on Linux.");
             try
             {
                 var options = new LockOptions { Timeout = TimeSpan.FromSeconds(parsed.GetRequiredValue(timeout)) };
                 var program = ProgramFile.Find(words[0]);
-                return await RunAsync(client, lockName, options, parsed.GetValue(wait), program, words[1..]);
+                var signals = new ConcurrentQueue<PosixSignal>();
+                var job = new Job(program, words[1..], parsed.GetValue(children));
+                var code = await RunAsync(client, lockName, options, parsed.GetValue(wait), job, signals);
+                if (code == UnixSignals.ExitCodeBase + UnixSignals.Interrupt && signals.Contains(PosixSignal.SIGINT) && !OperatingSystem.IsWindows())
+                    UnixSignals.DieOfInterrupt();
+                return code;
             }
             catch (CommandNotStartedException e)
             {
@@ -66,8 +79,9 @@ internal static class LockCommand
         return command;
     }
 
+    /// <param name="received">Gets all signals that this process receives meanwhile.</param>
     private static async Task<int> RunAsync(
-        ClientRun run, string name, LockOptions options, int? waitSeconds, string program, string[] arguments)
+        ClientRun run, string name, LockOptions options, int? waitSeconds, Job job, ConcurrentQueue<PosixSignal> received)
     {
         using var interrupted = new CancellationTokenSource();
         var signals = new ConcurrentQueue<PosixSignal>();
@@ -75,6 +89,7 @@ internal static class LockCommand
         {
             context.Cancel = true;
             signals.Enqueue(context.Signal);
+            received.Enqueue(context.Signal);
             interrupted.Cancel();
         })).ToList();
         try
@@ -84,9 +99,16 @@ internal static class LockCommand
             if (held is null)
                 return ExitCode.NotAcquired;
             interrupted.Token.ThrowIfCancellationRequested();
-            using var command = LockedCommand.Start(program, arguments, name, held.Token);
-            if (await command.RunAsync(held, options.Times.Interval, signals) is { } exitCode)
+            using var command = LockedCommand.Start(job.Program, job.Arguments, name, held.Token);
+            if (await command.RunAsync(held, options.Times.Interval, signals, job.AwaitsChildren) is { } exitCode)
+            {
+                if (command.IsAnyLeft())
+                {
+                    await run.Error.WriteLineAsync(
+                        $"{run.Name}: background processes of the command go on without the lock '{name}'. {WaitForChildren} keeps it for them.");
+                }
                 return exitCode;
+            }
             await run.Error.WriteLineAsync(
                 $"{run.Name}: the lock '{name}' was lost, so the command was ended. Does a majority of the nodes run ('paxos status')?");
             return ExitCode.LockLost;
@@ -189,4 +211,6 @@ internal static class LockCommand
 
     private static UsageException NoLocks() => new(
         "this cluster has no locks. Upgrade all nodes to this version, and remove the setting paxos.leases = off if they have it.");
+
+    private sealed record Job(string Program, string[] Arguments, bool AwaitsChildren);
 }

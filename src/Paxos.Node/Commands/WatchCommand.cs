@@ -32,18 +32,22 @@ internal static class WatchCommand
     private static async Task<int> RunAsync(ClientRun run, string what, bool isPrefix, ulong? from, CancellationToken ct)
     {
         using var node = run.Connect();
+        var output = new StandardOutput(run.Output);
         var client = new WatchClient(
             node,
             run.Endpoints,
             what,
             isPrefix,
             from,
-            e => run.Output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(e, TerminalJson.Line.WatchReport) : Line(e)),
+            e => output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(e, TerminalJson.Line.WatchReport) : Line(e)),
             (endpoint, why) => run.Error.WriteLineAsync(
                 $"{run.Name}: {endpoint.GetLeftPart(UriPartial.Authority)} has stopped sending changes ({why}). The watch continues at another node."));
         try
         {
-            var outcome = await client.RunAsync(ct);
+            var watching = client.RunAsync(ct);
+            if (await Task.WhenAny(watching, output.WhenClosed) != watching)
+                return ExitCode.BrokenPipe;
+            var outcome = await watching;
             return await run.FailAsync(
                 outcome, "the watch got no answer. Watching again is safe:", "no node can serve the watch now. Try again later, or another node:");
         }

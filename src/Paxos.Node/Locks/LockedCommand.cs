@@ -10,14 +10,11 @@ namespace Paxos.Node.Locks;
 /// <summary>A command that runs while this process holds a lock. It ends before another process can get the lock.</summary>
 internal sealed class LockedCommand : IDisposable
 {
-    private const int Hangup = 1;
-    private const int Interrupt = 2;
-    private const int Quit = 3;
-    private const int Kill = 9;
-    private const int Terminate = 15;
-
     // ENOENT
     private const int NoSuchFile = 2;
+
+    // ENOEXEC
+    private const int UnknownFormat = 8;
 
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
 
@@ -49,6 +46,8 @@ internal sealed class LockedCommand : IDisposable
         var start = new ProcessStartInfo(program, arguments);
         start.Environment["PAXOS_LOCK_NAME"] = name;
         start.Environment["PAXOS_LOCK_TOKEN"] = token.ToString(CultureInfo.InvariantCulture);
+        if (!OperatingSystem.IsWindows())
+            UnixSignals.RestoreBrokenPipeForChildren();
         Process? guard = null;
         if (OperatingSystem.IsLinux())
         {
@@ -57,7 +56,7 @@ internal sealed class LockedCommand : IDisposable
         }
         try
         {
-            var process = Process.Start(start)!;
+            var process = StartProgram(start);
             guard?.StandardInput.WriteLine(process.Id);
             return new LockedCommand(guard, process);
         }
@@ -72,16 +71,19 @@ internal sealed class LockedCommand : IDisposable
     /// <summary>Waits until the command has ended. If the lock is lost, ends the command.</summary>
     /// <param name="margin">The time from the loss of the lock until another process can get it.</param>
     /// <param name="signals">Signals that this process has received. They are passed on to the command.</param>
+    /// <param name="awaitsChildren">True: also waits for the processes that the command leaves behind.</param>
     /// <returns>The exit code of the command. Null: the lock was lost.</returns>
-    public async Task<int?> RunAsync(IHeldLock held, TimeSpan margin, ConcurrentQueue<PosixSignal> signals)
+    public async Task<int?> RunAsync(IHeldLock held, TimeSpan margin, ConcurrentQueue<PosixSignal> signals, bool awaitsChildren)
     {
         var pause = margin / 20 < LongestPause ? margin / 20 : LongestPause;
         var exited = process.WaitForExitAsync();
         var heldAt = Stopwatch.GetTimestamp();
         // The first process may end before the others. If the command is to end, the lock is held until all of them have ended.
         var (isEnding, isTerminated) = (false, false);
-        while (!process.HasExited || (isEnding && IsAnyLeft()))
+        while (!process.HasExited || ((isEnding || awaitsChildren) && IsAnyLeft()))
         {
+            if (OperatingSystem.IsLinux())
+                ProcessTree.ReapOrphans(process.Id, guard?.Id);
             while (signals.TryDequeue(out var signal))
             {
                 isEnding = true;
@@ -94,16 +96,19 @@ internal sealed class LockedCommand : IDisposable
             if (!isTerminated && (!isHeld || (isEnding && process.HasExited)))
             {
                 (isEnding, isTerminated) = (true, true);
-                Signal(Terminate);
+                Signal(UnixSignals.Terminate);
             }
             // This process may have slept since it last held the lock. Then there is no time left for the command to end by itself.
             if (!isHeld && Stopwatch.GetElapsedTime(heldAt, now) > margin / 2)
-                Signal(Kill);
+                Signal(UnixSignals.Kill);
             await (process.HasExited ? Task.Delay(pause) : Task.WhenAny(exited, Task.Delay(pause)));
         }
         guard?.StandardInput.WriteLine();
         return held.IsHeld ? process.ExitCode : null;
     }
+
+    /// <summary>True if the command or a process that it has started is running. Only Linux knows the latter.</summary>
+    public bool IsAnyLeft() => OperatingSystem.IsLinux() && ProcessTree.Find(guard?.Id).Count > 0;
 
     public void Dispose()
     {
@@ -125,7 +130,20 @@ internal sealed class LockedCommand : IDisposable
         }
     }
 
-    private bool IsAnyLeft() => OperatingSystem.IsLinux() && ProcessTree.Find(guard?.Id).Count > 0;
+    // A shell runs a script without a #! line itself, and so does flock.
+    private static Process StartProgram(ProcessStartInfo start)
+    {
+        try
+        {
+            return Process.Start(start)!;
+        }
+        catch (Win32Exception e) when (e.NativeErrorCode == UnknownFormat && !OperatingSystem.IsWindows())
+        {
+            start.ArgumentList.Insert(0, start.FileName);
+            start.FileName = "/bin/sh";
+            return Process.Start(start)!;
+        }
+    }
 
     private void Pass(PosixSignal signal)
     {
@@ -134,10 +152,10 @@ internal sealed class LockedCommand : IDisposable
             return;
         Signal(signal switch
         {
-            PosixSignal.SIGHUP => Hangup,
-            PosixSignal.SIGINT => Interrupt,
-            PosixSignal.SIGQUIT => Quit,
-            _ => Terminate,
+            PosixSignal.SIGHUP => UnixSignals.Hangup,
+            PosixSignal.SIGINT => UnixSignals.Interrupt,
+            PosixSignal.SIGQUIT => UnixSignals.Quit,
+            _ => UnixSignals.Terminate,
         });
     }
 

@@ -9,6 +9,12 @@ internal static class ProcessTree
     // PR_SET_CHILD_SUBREAPER
     private const int SetChildSubreaper = 36;
 
+    // WEXITED | WNOHANG | WNOWAIT
+    private const int EndedWithoutWaiting = 4 | 1 | 0x1000000;
+
+    // The size of siginfo_t.
+    private const int SignalInfoInts = 32;
+
     // The fields of /proc/PID/stat behind the name of the program.
     private const int State = 0;
     private const int Parent = 1;
@@ -38,6 +44,17 @@ internal static class ProcessTree
         return found;
     }
 
+    /// <summary>Collects the exit codes of ended orphans, as init would. Until then, a script that tests for them finds them alive.</summary>
+    /// <param name="own">The children whose exit codes .NET collects.</param>
+    public static void ReapOrphans(params ReadOnlySpan<int?> own)
+    {
+        var info = new int[SignalInfoInts];
+        // The id follows three numbers, at the alignment of a pointer.
+        var idAt = Environment.Is64BitProcess ? 4 : 3;
+        while (PeekAtChild(0, 0, info, EndedWithoutWaiting) == 0 && info[idAt] is > 0 and var id && !own.Contains(id) && WaitFor(id, 0, 0) == id)
+            Array.Clear(info);
+    }
+
     public static void Signal(List<int> processes, int signal)
     {
         foreach (var process in processes)
@@ -64,4 +81,10 @@ internal static class ProcessTree
 
     [DllImport("libc", EntryPoint = "prctl")]
     private static extern int Control(int option, nuint value, nuint unused3, nuint unused4, nuint unused5);
+
+    [DllImport("libc", EntryPoint = "waitid")]
+    private static extern int PeekAtChild(int kind, int process, [Out] int[] info, int options);
+
+    [DllImport("libc", EntryPoint = "waitpid")]
+    private static extern int WaitFor(int process, nint status, int options);
 }

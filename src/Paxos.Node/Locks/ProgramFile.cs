@@ -10,13 +10,23 @@ internal static class ProgramFile
     public static string Find(string program)
     {
         if (OperatingSystem.IsWindows())
-            return program;
+            return FindOnWindows(program) ?? program;
         string[] folders = program.Contains('/') ? [""] : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
         var files = folders.Select(folder => Path.Combine(folder, program)).Where(File.Exists).Select(Path.GetFullPath).ToList();
         if (files.Count == 0)
             throw new CommandNotStartedException(ExitCode.CommandNotFound, $"there is no command '{program}'.");
         return files.Find(IsExecutable)
             ?? throw new CommandNotStartedException(ExitCode.CannotExecute, $"{files[0]} is not executable.");
+    }
+
+    // .NET adds only .exe, so it would miss commands such as npm.cmd.
+    private static string? FindOnWindows(string program)
+    {
+        var extensions = (Environment.GetEnvironmentVariable("PATHEXT") ?? ".COM;.EXE;.BAT;.CMD").Split(';', StringSplitOptions.RemoveEmptyEntries);
+        string[] folders = Path.GetFileName(program) != program ? [""] : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(';');
+        return Path.HasExtension(program)
+            ? null
+            : folders.SelectMany(folder => extensions.Select(extension => Path.Combine(folder, program + extension))).FirstOrDefault(File.Exists);
     }
 
     private static bool IsExecutable(string file) => OperatingSystem.IsWindows() || (File.GetUnixFileMode(file) & Executable) != 0;

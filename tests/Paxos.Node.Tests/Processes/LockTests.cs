@@ -88,6 +88,75 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
         await Eventually.HoldsAsync(() => Task.FromResult(!Numbers(holder, "processes").Any(IsRunning)), () => "the command goes on");
     }
 
+    [Theory]
+    [InlineData("grep -E '^Sig(Ign|Blk)' /proc/self/status")]
+    [InlineData("while :; do echo line; done | head -n 1")]
+    [InlineData("kill -USR1 $$")]
+    [InlineData("umask; pwd; exit 42")]
+    public async Task A_script_without_a_first_line_behaves_as_under_flock(string text)
+    {
+        var script = Path.GetTempFileName();
+        await File.WriteAllTextAsync(script, text + "\n");
+        var underFlock = await ShellAsync($"chmod +x {script}; flock {Path.GetTempPath()} {script}; echo $?");
+        var underPaxos = await ShellAsync($"paxos lock flock --timeout 60 -- {script}; echo $?");
+        File.Delete(script);
+        Assert.Equal(underFlock, underPaxos);
+    }
+
+    [Fact]
+    public async Task A_script_sees_that_an_orphan_has_ended() => Assert.Equal(
+        "gone\n",
+        await ShellAsync("""paxos lock orphan --timeout 60 -- sh -c 'p=$(sleep 0.2 >/dev/null & echo $!); while kill -0 $p 2>/dev/null; do sleep 0.1; done; echo gone'"""));
+
+    [Fact]
+    public async Task Ctrl_C_also_ends_the_loop_of_the_calling_shell() => Assert.Equal(
+        "1\n",
+        await ShellAsync("""setsid -w bash -c 'for n in 1 2; do paxos lock loop --timeout 60 -- sh -c "echo $n; kill -INT 0; sleep 1000"; done'"""));
+
+    [Fact]
+    public async Task Background_processes_are_reported_or_awaited()
+    {
+        await using var careless = Lock("children", "sleep 1000 >/dev/null 2>&1 & echo \"processes $!\"");
+        Assert.Equal(0, await careless.ExitAsync());
+        using (var left = Process.GetProcessById(Numbers(careless, "processes")[0]))
+            left.Kill();
+        Assert.Contains("go on without the lock", careless.Printed, StringComparison.Ordinal);
+
+        await using var holder = new NodeProcess(
+            "lock", "children", "--wait-for-children", "--timeout", "60", "--endpoints", cluster.Endpoints, "--",
+            "sh", "-c", "sleep 1000 & echo \"processes $$ $!\"; exit 5");
+        await holder.WaitForLineAsync("processes ");
+        var processes = Numbers(holder, "processes");
+        await Eventually.HoldsAsync(() => Task.FromResult(!IsRunning(processes[0])), () => "the script goes on");
+        await using var impatient = Lock("children", "true", wait: 0);
+        Assert.Equal(124, await impatient.ExitAsync());
+        using (var child = Process.GetProcessById(processes[1]))
+            child.Kill();
+        Assert.Equal(5, await holder.ExitAsync());
+    }
+
+    [Fact]
+    public async Task A_watch_ends_with_its_reader_although_nothing_changes()
+    {
+        await ProcessCluster.RunAsync(cluster.Endpoints, "set", "lamp", "on");
+        Assert.Matches(@"lamp on\n141\n$", await ShellAsync("paxos watch lamp | head -n 1; echo ${PIPESTATUS[0]}"));
+    }
+
+    // Runs bash with the signals that a terminal would give it. The function paxos calls this cluster.
+    private async Task<string> ShellAsync(string script)
+    {
+        var function = $$"""paxos() { dotnet exec '{{NodeProcess.Built}}' "$1" --endpoints {{cluster.Endpoints}} "${@:2}"; }; export -f paxos""";
+        using var shell = Process.Start(new ProcessStartInfo("env", ["--default-signal", "bash", "-c", $"{function}; {script}"]) { RedirectStandardOutput = true })!;
+        try
+        {
+            return await shell.StandardOutput.ReadToEndAsync().WaitAsync(Eventually.Bound);
+        }
+        finally
+        {
+            shell.Kill(entireProcessTree: true);
+        }
+    }
+
     // The timeout is so long that a busy machine loses no lock.
     private NodeProcess Lock(string name, string script, int timeout = 60, int wait = 60) => new(
     [
