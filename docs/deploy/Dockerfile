@@ -11,7 +11,7 @@ RUN install -d -o $APP_UID -m 700 /data
 USER $APP_UID
 VOLUME /data
 EXPOSE 4053 8080
-# Without DOTNET_GCgen0size, the node starts its program twice, which takes 60 ms.
+# DOTNET_GCgen0size: the garbage collector runs after each 64 MiB of new objects. docs/performance.md says why.
 ENV PAXOS__DATA_DIR=/data PAXOS__BOOTSTRAP=on PAXOS__LOG_FORMAT=json DOTNET_GCgen0size=0x4000000
 ENTRYPOINT ["/app/paxos", "node"]
 CMD ["--bind", "0.0.0.0:4053", "--http", "0.0.0.0:8080"]

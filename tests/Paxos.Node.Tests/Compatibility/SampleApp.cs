@@ -50,7 +50,7 @@ internal sealed class SampleApp(ActorSystem system, IReadOnlyList<ISampleData> d
               node = a
               bootstrap = on
               members.a.address = "127.0.0.1:{{port}}"
-              data-dir = "{{directory}}"
+              data-dir = "{{HoconPath.Of(directory)}}"
               operation-timeout = 2m
               # Sessions outlast the hours by which the tests move the clock.
               log.session-timeout = 240h

@@ -131,7 +131,7 @@ public sealed class BrowserGuardTests : IAsyncLifetime, IDisposable
         await File.WriteAllTextAsync(file, $$"""
             paxos {
               node = "a"
-              data-dir = "{{data.FullName}}/a"
+              data-dir = "{{HoconPath.Of(data.FullName)}}/a"
               http-address = "http://announced:{{ports[1]}}"
               http-hosts = ["listed.example.com"]
               members.a.address = "localhost:{{ports[0]}}"

@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary>Checks how the process of a node starts. tests/bench/cold-start.sh measures the time.</summary>
@@ -21,13 +23,18 @@ public sealed class ColdStartTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_starts_itself_with_our_setting_for_the_garbage_collector_and_keeps_its_arguments()
+    public async Task The_diagnostic_tools_of_dotnet_can_attach_to_a_node()
     {
         await using var node = Start();
         await node.WaitForLineAsync("ready:");
 
-        var environment = (await File.ReadAllTextAsync($"/proc/{node.Id}/environ")).Split('\0');
-        Assert.Contains("DOTNET_GCgen0size=0x4000000", environment);
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint(Directory.GetFiles(Path.GetTempPath(), $"dotnet-diagnostic-{node.Id}-*-socket").MaxBy(File.GetCreationTimeUtc)!));
+        // The request ProcessInfo of the diagnostic protocol.
+        await socket.SendAsync((byte[])[.. "DOTNET_IPC_V1\0"u8, 20, 0, 4, 0, 0, 0]);
+        var answer = new byte[13];
+        await new NetworkStream(socket).ReadExactlyAsync(answer).AsTask().WaitAsync(Eventually.Bound);
+        Assert.Equal("DOTNET_IPC_V1"u8.ToArray(), answer);
         Assert.Equal(0, await node.SignalAsync("TERM"));
     }
 

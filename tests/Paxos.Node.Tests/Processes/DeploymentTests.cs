@@ -28,7 +28,7 @@ public sealed class DeploymentTests : IDisposable
             paxos {
               node = "a"
               bootstrap = on
-              data-dir = "{{data}}/a"
+              data-dir = "{{HoconPath.Of(data)}}/a"
               http-address = "http://127.0.0.1:{{ports[1]}}"
               members.a.address = "127.0.0.1:{{ports[0]}}"
             }

@@ -53,7 +53,7 @@ public sealed class QuarantineTests : IDisposable
         paxos {
           node = {{id}}
           bootstrap = on
-          data-dir = "{{data}}/{{id}}"
+          data-dir = "{{HoconPath.Of(data)}}/{{id}}"
           members.a.address = "127.0.0.1:{{ports[0]}}"
           members.b.address = "127.0.0.1:{{ports[1]}}"
         }

@@ -62,8 +62,8 @@ public sealed class TlsTests : IDisposable
 
     private string Settings(string name) => $"""
         akka.remote.dot-netty.tcp.enable-ssl = on
-        akka.remote.dot-netty.tcp.ssl.certificate.path = "{Path.Combine(directory, $"{name}.pem")}"
-        paxos.tls.authority = "{Path.Combine(directory, "authority.pem")}"
+        akka.remote.dot-netty.tcp.ssl.certificate.path = "{HoconPath.Of(Path.Combine(directory, $"{name}.pem"))}"
+        paxos.tls.authority = "{HoconPath.Of(Path.Combine(directory, "authority.pem"))}"
         """;
 
     /// <summary>Writes registers without a pause, like an app that is not a member.</summary>

@@ -67,8 +67,8 @@ public sealed class UserTests : IDisposable
         var file = Path.Combine(directory, $"{id}.conf");
         File.WriteAllText(file, $"""
             akka.remote.dot-netty.tcp.enable-ssl = on
-            akka.remote.dot-netty.tcp.ssl.certificate.path = "{PathOf(id)}"
-            paxos.tls.authority = "{PathOf("authority")}"
+            akka.remote.dot-netty.tcp.ssl.certificate.path = "{HoconPath.Of(PathOf(id))}"
+            paxos.tls.authority = "{HoconPath.Of(PathOf("authority"))}"
             {more}
             """);
         return file;
