@@ -19,6 +19,8 @@ internal sealed record CertificateFile(string Path, byte[] Content)
     private const string EncryptedKey = "ENCRYPTED PRIVATE KEY";
     private const string PasswordSetting = "akka.remote.dot-netty.tcp.ssl.certificate.password";
 
+    private static readonly string[] Extensions = [".pem", ".crt", ".cer", ".key", ".pfx", ".p12"];
+
     /// <summary>Reads a file, or the files of a directory such as a secret of Kubernetes.</summary>
     public static List<CertificateFile> ReadAll(string path)
     {
@@ -32,13 +34,15 @@ internal sealed record CertificateFile(string Path, byte[] Content)
             .OfType<CertificateFile>()];
     }
 
-    /// <summary>Returns the certificates that have a private key. Valid ones come first, and among them the newest.</summary>
+    /// <summary>Returns the certificates that have a private key. The newest comes first.</summary>
+    /// <param name="skipped">Is told of each file of a directory that looks like a certificate, but cannot be used.</param>
     /// <exception cref="CryptographicException">There is none, a file is damaged, or the password is wrong.</exception>
-    public static List<OwnCertificate> OwnIn(IReadOnlyList<CertificateFile> files, string? password, X509KeyStorageFlags storage)
+    public static List<OwnCertificate> OwnIn(
+        IReadOnlyList<CertificateFile> files, string? password, X509KeyStorageFlags storage, Action<string>? skipped = null)
     {
         List<(X509Certificate2 Certificate, string Path)> found = [];
         List<string> keys = [];
-        string? mistake = null;
+        List<string> mistakes = [];
         foreach (var file in files)
         {
             try
@@ -51,20 +55,27 @@ internal sealed record CertificateFile(string Path, byte[] Content)
             catch (CryptographicException e) when (files.Count > 1)
             {
                 // A directory may hold other files too.
-                mistake ??= $" {System.IO.Path.GetFileName(file.Path)}: {e.Message}";
+                if (file.Pem() is not null || Extensions.Contains(System.IO.Path.GetExtension(file.Path), StringComparer.OrdinalIgnoreCase))
+                    mistakes.Add($"{file.Path}: {e.Message}");
             }
         }
         X509Certificate2Collection all = [.. found.Select(each => each.Certificate)];
-        var now = DateTime.Now;
         var own = found
             .Select(each => WithKey(each.Certificate, keys, password, storage) is { } keyed ? new OwnCertificate(keyed, all, $"the file {each.Path}") : null)
             .OfType<OwnCertificate>()
-            .OrderBy(each => each.Certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(constraints => constraints.CertificateAuthority))
-            .ThenBy(each => now < each.Certificate.NotBefore || now > each.Certificate.NotAfter)
-            .ThenByDescending(each => each.Certificate.NotBefore)
+            .OrderByDescending(each => each.Certificate.NotBefore)
             .ThenByDescending(each => each.Certificate.NotAfter)
             .ToList();
-        return own.Count > 0 ? own : throw new CryptographicException(Missing(all, keys) + mistake);
+        if (own.Count == 0)
+            throw new CryptographicException(string.Join(' ', [Missing(all, keys), .. mistakes]));
+        // The key of a CA that lies in the same directory is not this system's.
+        own = own.TrueForAll(each => IsAuthority(each.Certificate)) ? own : own.FindAll(each => !IsAuthority(each.Certificate));
+        mistakes.AddRange(
+            from each in found
+            where !IsAuthority(each.Certificate) && each.Certificate.NotBefore > own[0].Certificate.NotBefore
+            select $"{each.Path}: The certificate {Tls.Name(each.Certificate)} has no matching private key.");
+        mistakes.ForEach(mistake => skipped?.Invoke(mistake));
+        return own;
     }
 
     /// <exception cref="CryptographicException">The file has no certificate.</exception>
@@ -73,6 +84,9 @@ internal sealed record CertificateFile(string Path, byte[] Content)
         var all = Pem() is { } text ? CertificatesIn(text) : Binary(password: null, X509KeyStorageFlags.DefaultKeySet);
         return all.Count > 0 ? all : throw new CryptographicException("It has no certificate.");
     }
+
+    private static bool IsAuthority(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(constraints => constraints.CertificateAuthority);
 
     private static byte[]? TryRead(string file)
     {
@@ -85,8 +99,8 @@ internal sealed record CertificateFile(string Path, byte[] Content)
         }
         catch (UnauthorizedAccessException)
         {
-            // It may be the key of another service.
-            return null;
+            // It may be the key of another service, so it is only reported.
+            return [];
         }
     }
 
@@ -169,7 +183,8 @@ internal sealed record CertificateFile(string Path, byte[] Content)
         {
             X509ContentType.Pkcs12 => X509CertificateLoader.LoadPkcs12Collection(Content, password, storage),
             X509ContentType.Cert => [X509CertificateLoader.LoadCertificate(Content)],
-            _ => throw new CryptographicException(Content.Length == 0 ? "It is empty." : "It is neither PEM, nor PKCS#12 (PFX), nor a certificate in DER."),
+            _ => throw new CryptographicException(
+                Content.Length == 0 ? "It is empty, or this user may not read it." : "It is neither PEM, nor PKCS#12 (PFX), nor a certificate in DER."),
         };
     }
 }

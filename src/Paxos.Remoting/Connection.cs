@@ -250,10 +250,10 @@ internal sealed class Connection : AssociationHandle
                 while (input.Next() is { } frame)
                 {
                     tls?.Check(frame.Span);
+                    silence.OnFrame(frame.Span);
                     if (isNew)
                     {
                         isNew = false;
-                        silence.Peer ??= MessageGuard.AddressIn(frame.Span);
                         transport.Welcome(this);
                     }
                     var withTicket = DetachedMessages.Shared.Detach(frame, Environment.TickCount64);

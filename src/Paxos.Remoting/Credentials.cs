@@ -22,9 +22,6 @@ internal sealed record TlsIdentity(OwnCertificate Own, Trust Trust)
 /// </summary>
 internal sealed class Credentials
 {
-    // A refused renewal is tried again, because its validity may begin later.
-    private const long RetryMs = 1000;
-
     private static readonly TimeSpan WarnBeforeExpiry = TimeSpan.FromDays(30);
 
     private readonly Lock gate = new();
@@ -35,10 +32,9 @@ internal sealed class Credentials
 
     private Func<X509Certificate2, string?> wrongOwner = _ => null;
     private Func<TlsIdentity, string?> refusedByPeers = _ => null;
-    private (IReadOnlyList<OwnCertificate> Certificates, Trust Trust)? offered;
+    private (IReadOnlyList<OwnCertificate> Certificates, Trust Trust, int DatesPassed)? offered;
     private TlsIdentity? current;
     private string? refusal;
-    private long retryAtMs = long.MaxValue;
     private DateTime warnAt;
 
     public Credentials(TlsSettings settings, ILoggingAdapter log)
@@ -70,10 +66,10 @@ internal sealed class Credentials
         {
             lock (gate)
             {
-                var trust = authorities?.Current ?? Trust.OfMachine;
-                var now = (certificates(), trust);
-                if (now != offered || Environment.TickCount64 >= retryAtMs)
-                    Choose(now.Item1, trust);
+                var (offers, trust) = (certificates(), authorities?.Current ?? Trust.OfMachine);
+                var now = (offers, trust, DatesPassed(offers, trust));
+                if (now != offered)
+                    Choose([.. offers.OrderBy(own => !Trust.IsInDate(own.Certificate))], trust);
                 offered = now;
                 return current!;
             }
@@ -125,6 +121,14 @@ internal sealed class Credentials
         }
     }
 
+    // The choice can change whenever a certificate becomes valid or expires, for example with a renewal that was staged early.
+    private static int DatesPassed(IReadOnlyList<OwnCertificate> offers, Trust trust)
+    {
+        var now = DateTime.Now;
+        return offers.Select(own => own.Certificate).Concat(offers[0].Others).Concat(trust.Authorities)
+            .Sum(certificate => (certificate.NotBefore <= now ? 1 : 0) + (certificate.NotAfter < now ? 1 : 0));
+    }
+
     private static List<X509Certificate2> ChainOf(TlsIdentity identity)
     {
         using var chain = new X509Chain();
@@ -136,14 +140,15 @@ internal sealed class Credentials
 
     private static Func<IReadOnlyList<OwnCertificate>> FromPath(string path, string? password, X509KeyStorageFlags storage, ILoggingAdapter log)
     {
-        var file = new RenewedFile<IReadOnlyList<OwnCertificate>>(path, files => CertificateFile.OwnIn(files, password, storage), log);
+        var file = new RenewedFile<IReadOnlyList<OwnCertificate>>(
+            path, files => CertificateFile.OwnIn(files, password, storage, skipped => log.Warning("A file is not used for TLS. {0}", skipped)), log);
         return () => file.Current;
     }
 
     private static Func<IReadOnlyList<OwnCertificate>> FromSetup(Func<X509Certificate2> read)
     {
         IReadOnlyList<OwnCertificate> last = [];
-        return () => read() is var now && last is [var known] && ReferenceEquals(known.Certificate, now)
+        return () => read() is var now && last is [var known] && known.Certificate.RawDataMemory.Span.SequenceEqual(now.RawDataMemory.Span)
             ? last
             : last = [new OwnCertificate(now, [], "the app's setup or certificate store")];
     }
@@ -172,7 +177,6 @@ internal sealed class Credentials
             log.Error("Peers would refuse this system after the change of its TLS files, because {0}. {1}", problem, outcome);
         }
         refusal = problem;
-        retryAtMs = problem is null ? long.MaxValue : Environment.TickCount64 + RetryMs;
     }
 
     // The certificate and the CAs may be renewed together, one after the other, or only one of them wrongly.
@@ -182,22 +186,31 @@ internal sealed class Credentials
             from anchor in new[] { trust, old.Trust }.Distinct()
             from own in offers.Append(old.Own).Distinct()
             select own == old.Own && anchor == old.Trust ? old : new TlsIdentity(own, anchor);
-        return pairs.Skip(1).FirstOrDefault(pair => Problem(pair) is null)
-            ?? new TlsIdentity(offers.FirstOrDefault(own => wrongOwner(own.Certificate) is null) ?? old.Own, trust);
+        if (pairs.Skip(1).FirstOrDefault(pair => Problem(pair) is null) is { } accepted)
+            return accepted;
+        // Peers with the same CAs refuse the old one too. It may still serve others, such as browsers, and so may its renewal.
+        return offers.Where(own => wrongOwner(own.Certificate) is null && Trust.IsInDate(own.Certificate))
+            .Select(own => new TlsIdentity(own, trust))
+            .FirstOrDefault(identity => Unusable(identity) is null) ?? new TlsIdentity(old.Own, trust);
     }
 
     private string? Problem(TlsIdentity identity)
     {
         if (wrongOwner(identity.Own.Certificate) is { } owner)
             return $"{owner} ({identity.Own.Source})";
+        return (Unusable(identity) ?? refusedByPeers(identity)) is { } reason ? $"the certificate {identity.Name} {reason}" : null;
+    }
+
+    private static string? Unusable(TlsIdentity identity)
+    {
         try
         {
             _ = identity.Context;
-            return refusedByPeers(identity) is { } reason ? $"the certificate {identity.Name} {reason}" : null;
+            return null;
         }
         catch (Exception e) when (e is CryptographicException or NotSupportedException)
         {
-            return $"the certificate {identity.Name} cannot be used for TLS: {e.Message.TrimEnd('.')}";
+            return $"cannot be used for TLS: {e.Message.TrimEnd('.')}";
         }
     }
 }

@@ -4,29 +4,52 @@ using Akka.Actor;
 namespace Paxos.Remoting;
 
 /// <summary>
-/// Ends a connection to a member of the cluster if nothing arrives on it. After lost packets, TCP would retransmit ever more rarely, so a
-/// new connection heals sooner. The app's other connections keep Akka's limit.
+/// Ends a connection of Paxos if nothing arrives on it. After lost packets, TCP would retransmit ever more rarely, so a new connection heals
+/// sooner. A connection belongs to Paxos if it leads to a member, or has carried a message of Paxos. The others keep Akka's limit.
 /// </summary>
-internal sealed class SilenceLimit(ActorSystem system)
+internal sealed class SilenceLimit
 {
-    // Longer than the 4 s between the heartbeats of a system with Akka's defaults.
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan AkkasPause = TimeSpan.FromSeconds(120);
+    private const string Detector = "akka.remote.transport-failure-detector";
 
-    // If the app has chosen a limit, Akka.Remote applies it to all connections.
-    private readonly bool isOn =
-        system.Settings.Config.GetTimeSpan("akka.remote.transport-failure-detector.acceptable-heartbeat-pause") == AkkasPause;
+    private static readonly TimeSpan AkkasInterval = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan AkkasPause = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan Margin = TimeSpan.FromSeconds(1);
+
+    private readonly ActorSystem system;
+    private readonly TimeSpan limit;
+    private readonly bool isOn;
+    private bool hasCarriedOurs;
+
+    public SilenceLimit(ActorSystem system)
+    {
+        this.system = system;
+        // The peer has either our interval of heartbeats, or Akka's.
+        var interval = system.Settings.Config.GetTimeSpan($"{Detector}.heartbeat-interval");
+        limit = (interval > AkkasInterval ? interval : AkkasInterval) + Margin;
+        // If the app has chosen a limit, Akka.Remote applies it to all connections.
+        isOn = system.Settings.Config.GetTimeSpan($"{Detector}.acceptable-heartbeat-pause") == AkkasPause && limit < AkkasPause;
+    }
 
     /// <summary>The address at which the other system listens. Null: it has not said yet.</summary>
     public (string Host, int Port)? Peer { get; set; }
 
+    /// <exception cref="InvalidDataException">The frame is invalid.</exception>
+    public void OnFrame(ReadOnlySpan<byte> frame)
+    {
+        if (hasCarriedOurs || !isOn)
+            return;
+        Peer ??= MessageGuard.AddressIn(frame);
+        MessageGuard.MessageIn(frame, out var serializer, out _);
+        hasCarriedOurs = serializer is not null && serializer == DetachedMessages.Shared.SerializerId;
+    }
+
     /// <summary>Waits until the socket can be read. A pause of this process does not count, because the bytes then wait in the socket.</summary>
-    /// <exception cref="SocketException">A member has been silent for too long.</exception>
+    /// <exception cref="SocketException">A peer of Paxos has been silent for too long.</exception>
     public void AwaitBytes(Socket socket)
     {
-        while (!socket.Poll(Limit, SelectMode.SelectRead))
+        while (!socket.Poll(isOn ? limit : Timeout.InfiniteTimeSpan, SelectMode.SelectRead))
         {
-            if (isOn && Peer is var (host, port) && PeerLinks.AnyTo(system, host, port))
+            if (hasCarriedOurs || (Peer is var (host, port) && PeerLinks.AnyTo(system, host, port)))
                 throw new SocketException((int)SocketError.TimedOut);
         }
     }

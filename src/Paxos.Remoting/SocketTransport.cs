@@ -30,6 +30,7 @@ internal sealed class SocketTransport : Transport
     private readonly Tls? tls;
     private readonly bool opensTls;
     private readonly FailureLog failures;
+    private readonly PeriodicTimer certificateChecks = new(CertificateCheckInterval);
     private readonly ConnectionLimit limit;
     private readonly Newcomers newcomers;
     private readonly TimeSpan handshakeTimeout;
@@ -77,7 +78,7 @@ internal sealed class SocketTransport : Transport
         if (tls is not null)
         {
             await tls.CheckFilesAsync().ConfigureAwait(false);
-            System.Scheduler.Advanced.ScheduleRepeatedly(TimeSpan.Zero, CertificateCheckInterval, tls.Credentials.Check);
+            _ = CheckCertificatesAsync(tls.Credentials);
         }
         if (tls is { AcceptsBoth: true })
             Log.Warning("Connections without TLS are accepted too. Turn off paxos.tls.accept-both when all nodes and clients use TLS.");
@@ -135,6 +136,7 @@ internal sealed class SocketTransport : Transport
     public override Task<bool> Shutdown()
     {
         isShutDown = true;
+        certificateChecks.Dispose();
         server?.Dispose();
         foreach (var connection in connections.Keys)
             connection.Close();
@@ -162,6 +164,24 @@ internal sealed class SocketTransport : Transport
         // Garbage contains different numbers each time.
         var key = which + string.Concat(reason.Where(character => !char.IsAsciiDigit(character)));
         failures.Warn($"A connection {which} has failed, because {reason.TrimEnd('.')}.", key);
+    }
+
+    // Not with Akka's scheduler, whose only thread must not wait for files.
+    private async Task CheckCertificatesAsync(Credentials credentials)
+    {
+        await Task.Yield();
+        do
+        {
+            try
+            {
+                credentials.Check();
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                failures.Warn($"The TLS certificate cannot be checked: {e.Message}");
+            }
+        }
+        while (await certificateChecks.WaitForNextTickAsync().ConfigureAwait(false));
     }
 
     private void Warn(string warning) => Log.Warning("{0}", warning);

@@ -45,21 +45,23 @@ internal sealed class Trust(X509Certificate2Collection authorities)
             var above = Join(elements.Skip(anchor + 1).SelectMany(element => element.ChainElementStatus));
             elements = elements[..(anchor + 1)];
             status = ((status & ~above) | Join(elements.SelectMany(element => element.ChainElementStatus))) & ~X509ChainStatusFlags.PartialChain;
-            if (status == X509ChainStatusFlags.NoError)
-                return null;
         }
-        var now = DateTime.Now;
-        if (elements.FindIndex(element => now < element.Certificate.NotBefore || now > element.Certificate.NotAfter) is >= 0 and var late)
+        // OpenSSL does not check the dates of the last certificate of a partial chain.
+        if (elements.FindIndex(element => !IsInDate(element.Certificate)) is >= 0 and var late)
         {
             var certificate = elements[late].Certificate;
             return (late == 0 ? "" : $"has the authority {Tls.Name(certificate)} in its chain, which ")
                 + $"is valid only from {certificate.NotBefore.ToUniversalTime():u} to {certificate.NotAfter.ToUniversalTime():u}. Renew it, or correct the clock";
         }
+        if (status == X509ChainStatusFlags.NoError && anchor > 0)
+            return null;
         return status.HasFlag(X509ChainStatusFlags.NotValidForUsage)
             ? $"is not valid for {(isClient ? "client authentication (clientAuth)" : "server authentication (serverAuth)")}. "
                 + "Its extended key usage, and that of its authorities, must allow it"
             : $"is not valid: {status}";
     }
+
+    public static bool IsInDate(X509Certificate2 certificate) => DateTime.Now is var now && certificate.NotBefore <= now && now <= certificate.NotAfter;
 
     private static X509ChainStatusFlags Join(IEnumerable<X509ChainStatus> all) =>
         all.Aggregate(X509ChainStatusFlags.NoError, (joined, each) => joined | each.Status);

@@ -11,6 +11,8 @@ public sealed record ZooKeeperOptions
 {
     // Each node holds a request in memory several times.
     internal const int MaxMaxRequestBytes = 64 * 1024 * 1024;
+    internal const int DefaultRequestBytes = 1_048_575;
+    internal const int DefaultWatchBytes = 1024 * 1024 * 1024;
 
     /// <summary>The address on which the node listens, as HOST:PORT, for example "0.0.0.0:2181". Empty: it only listens with TLS.</summary>
     public string Address { get; init; } = "127.0.0.1:2181";
@@ -79,8 +81,8 @@ public sealed record ZooKeeperOptions
     /// <summary>The maximum number of watches of one connection. 0: no limit.</summary>
     public int MaxWatchesPerConnection { get; init; } = 10_000_000;
 
-    /// <summary>The maximum size of the watches of all connections, in bytes. At most 1/8 of the process's memory is used.</summary>
-    public int MaxWatchBytes { get; init; } = 1024 * 1024 * 1024;
+    /// <summary>The maximum size of the watches of all connections, in bytes. The default is at most 1/4 of the process's memory.</summary>
+    public int MaxWatchBytes { get; init; } = DefaultWatchBytes;
 
     /// <summary>
     /// The maximum size of the requests, replies and events that wait in all connections, in bytes. At most 1/16 of the process's memory is
@@ -93,7 +95,7 @@ public sealed record ZooKeeperOptions
     public TimeSpan FirstRequestWithin { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The maximum size of a request in bytes (jute.maxbuffer), at most 64 MiB.</summary>
-    public int MaxRequestBytes { get; init; } = 1_048_575;
+    public int MaxRequestBytes { get; init; } = DefaultRequestBytes;
 
     /// <summary>
     /// Writes wait to share a disk write only if the node expects a group of at least this many. 0: they never wait.

@@ -28,6 +28,8 @@ public sealed class NewDirectoryTests : IAsyncLifetime
     public async Task The_root_of_a_file_system_is_filled_in_place()
     {
         var kept = Directory.CreateDirectory(Path.Combine(Target, "lost+found"));
+        // The service manager has started the node on the new disk.
+        Assert.Throws<PaxosConfigurationException>(() => DataDirectory.Open(Target, "shop", new NodeId("a"), bootstrap: false));
         await RecoverAsync(Target);
         Assert.True(Directory.Exists(kept.FullName));
         Assert.Equal(["old", "target"], parent.EnumerateFileSystemInfos().Select(entry => entry.Name).Order());

@@ -39,6 +39,7 @@ public sealed class ImportCheckTests
     {
         var stored = Stored(new ZNode("/n", ZNodeKind.Persistent, 0, 1, 1) { Acl = AccessRules.OpenToAll, Data = new byte[2_000_000] });
         AssertWarns("at least 2000022. This concerns /n.", stored, new ZooKeeperOptions());
+        Assert.Contains("paxos.quota-bytes", Assert.Single(ImportCheck.Warnings(stored, ImportTarget.Of(Generous) with { QuotaBytes = 1_000_000 })));
         AssertWarns(null, stored, Generous);
     }
 

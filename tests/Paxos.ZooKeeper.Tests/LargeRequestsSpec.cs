@@ -7,7 +7,7 @@ namespace Paxos.ZooKeeper.Tests;
 
 public sealed class LargeRequestsSpec
 {
-    private static readonly byte[] Data = [.. Enumerable.Range(0, 3_000_000).Select(at => (byte)(at % 251))];
+    private static readonly byte[] Data = [.. Enumerable.Range(0, 3_500_000).Select(at => (byte)(at % 251))];
 
     [Fact]
     public async Task A_request_of_several_MiB_is_applied_in_order_with_the_others()

@@ -72,7 +72,7 @@ internal sealed class DataDirectory : IDisposable
         var directory = new DataDirectory(full, new DurableFile(sync), protocols ?? ImmutableDictionary<string, string>.Empty);
         try
         {
-            directory.Open(cluster, node, bootstrap, registerGroups);
+            directory.Open(cluster, node, bootstrap, registerGroups, isBeingFilled);
             return directory;
         }
         catch (Exception e)
@@ -102,7 +102,7 @@ internal sealed class DataDirectory : IDisposable
 
     public void Dispose() => held?.Dispose();
 
-    private void Open(string cluster, NodeId node, bool bootstrap, int registerGroups)
+    private void Open(string cluster, NodeId node, bool bootstrap, int registerGroups, bool isBeingFilled)
     {
         if (!Directory.Exists(path))
         {
@@ -111,6 +111,9 @@ internal sealed class DataDirectory : IDisposable
             files.CreateDirectory(path);
         }
         held = DirectoryLock.Take(path);
+        // Again, because a restore may have begun meanwhile.
+        if (!isBeingFilled)
+            NewDirectory.RefuseUnfinished(path);
         if (File.Exists(identityFile))
             Read(cluster, node, registerGroups);
         else if (File.Exists(JournalFile))

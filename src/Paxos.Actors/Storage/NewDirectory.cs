@@ -22,7 +22,7 @@ internal static class NewDirectory
     [
         DataDirectory.IdentityName, DataDirectory.JournalName, $"{DataDirectory.JournalName}-wal", $"{DataDirectory.JournalName}-shm",
         $"{DataDirectory.JournalName}-journal", DataDirectory.Snapshots, DataDirectory.AddressesName, ProtocolsFile.Name, RegisterGroupsFile.Name,
-        DirectoryLock.Name, DirectoryLock.PidName, Scratch,
+        Scratch,
     ];
 
     /// <exception cref="IOException">The directory is not empty.</exception>
@@ -37,7 +37,7 @@ internal static class NewDirectory
             return;
         var isInterrupted = File.Exists(Path.Combine(target, Marker));
         var other = Directory.EnumerateFileSystemEntries(target).Select(Path.GetFileName)
-            .FirstOrDefault(name => !Harmless.Contains(name) && !(isInterrupted && (name == Marker || IsOurs(name!))));
+            .FirstOrDefault(name => !Harmless.Contains(name) && !IsLock(name!) && !(isInterrupted && (name == Marker || IsOurs(name!))));
         if (other is not null)
             throw new IOException($"{target} is not empty: it has '{other}'. Use a new directory, because the old data would be lost.");
     }
@@ -81,7 +81,9 @@ internal static class NewDirectory
         if (Path.GetDirectoryName(full) is not { } parent)
             return full;
         var entry = new DirectoryInfo(Path.Combine(RealPath(parent), Path.GetFileName(full)));
-        return entry.LinkTarget is null ? entry.FullName : RealPath(entry.ResolveLinkTarget(returnFinalTarget: true)!.FullName);
+        var resolved = entry.LinkTarget is null ? entry.FullName : FullPath(entry.ResolveLinkTarget(returnFinalTarget: true)!.FullName);
+        // On Windows, a mount point is a link to itself.
+        return resolved.Equals(entry.FullName, StringComparison.OrdinalIgnoreCase) ? resolved : RealPath(resolved);
     }
 
     private static async Task FillMarkedAsync(string target, DurableFile files, Func<string, Task> fill)
@@ -89,11 +91,12 @@ internal static class NewDirectory
         var marker = Path.Combine(target, Marker);
         var isInterrupted = File.Exists(marker);
         using var held = Hold(marker, isInterrupted);
-        // Another command may have completed the directory since it was checked.
-        if (!isInterrupted && Directory.EnumerateFileSystemEntries(target).Any(entry => IsOurs(Path.GetFileName(entry))))
+        // A node or another command may have taken the directory since it was checked. A node that comes later sees the marker.
+        if (IsLocked(target) || (!isInterrupted && Directory.EnumerateFileSystemEntries(target).Any(entry => IsOurs(Path.GetFileName(entry)))))
         {
-            Remove(held);
-            throw new IOException($"{target} is not empty. Use a new directory, because the old data would be lost.");
+            if (!isInterrupted)
+                Remove(held);
+            throw new IOException($"{target} is in use by a node or another command. Stop that one, or use a new directory.");
         }
         try
         {
@@ -136,12 +139,28 @@ internal static class NewDirectory
     private static void Empty(string target)
     {
         File.Delete(Path.Combine(target, DataDirectory.IdentityName));
-        foreach (var entry in new DirectoryInfo(target).GetFileSystemInfos().Where(entry => IsOurs(entry.Name)))
+        foreach (var entry in new DirectoryInfo(target).GetFileSystemInfos().Where(entry => IsOurs(entry.Name) || IsLock(entry.Name)))
         {
             if (entry is DirectoryInfo directory)
                 directory.Delete(recursive: true);
             else
                 entry.Delete();
+        }
+    }
+
+    // A node leaves these behind if it is started on an empty directory, and refuses it.
+    private static bool IsLock(string name) => name is DirectoryLock.Name or DirectoryLock.PidName;
+
+    private static bool IsLocked(string target)
+    {
+        try
+        {
+            DirectoryLock.Hold(target)?.Dispose();
+            return false;
+        }
+        catch (PaxosConfigurationException)
+        {
+            return true;
         }
     }
 

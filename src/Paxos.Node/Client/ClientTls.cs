@@ -17,7 +17,8 @@ internal static class ClientTls
         return new SslClientAuthenticationOptions
         {
             ClientCertificateContext = tls.Certificate is null ? null : Read("--certificate", tls.Certificate, files =>
-                new TlsIdentity(CertificateFile.OwnIn(files, password: null, X509KeyStorageFlags.DefaultKeySet)[0], trust).Context),
+                new TlsIdentity(CertificateFile.OwnIn(files, password: null, X509KeyStorageFlags.DefaultKeySet)
+                    .OrderBy(own => !Trust.IsInDate(own.Certificate)).First(), trust).Context),
             CertificateChainPolicy = trust.NewPolicy(),
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
             RemoteCertificateValidationCallback = (stream, certificate, chain, errors) =>

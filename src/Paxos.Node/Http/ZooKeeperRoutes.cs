@@ -23,9 +23,10 @@ internal sealed class ZooKeeperRoutes(ZooKeeperAdmin admin)
 
     public async Task<Problem?> ImportAsync(HttpContext context)
     {
-        if (HttpMethods.IsGet(context.Request.Method) && admin.Server is { Options: var options })
+        if (HttpMethods.IsGet(context.Request.Method) && admin.Server is { } started)
         {
-            await context.Response.WriteAsJsonAsync(ImportTarget.Of(options), Json.Http.ImportTarget, cancellationToken: context.RequestAborted);
+            var target = ImportTarget.Of(started.Options) with { QuotaBytes = started.QuotaBytes };
+            await context.Response.WriteAsJsonAsync(target, Json.Http.ImportTarget, cancellationToken: context.RequestAborted);
             return null;
         }
         if (!HttpMethods.IsPost(context.Request.Method))

@@ -80,8 +80,15 @@ internal sealed class LockedCommand : IDisposable
         var heldAt = Stopwatch.GetTimestamp();
         // The first process may end before the others. If the command is to end, the lock is held until all of them have ended.
         var (isEnding, isTerminated) = (false, false);
+        var isGuarded = true;
         while (!process.HasExited || ((isEnding || awaitsChildren) && IsAnyLeft()))
         {
+            // The command's id may be given to another process, which the guard must not kill.
+            if (isGuarded && process.HasExited)
+            {
+                isGuarded = false;
+                guard?.StandardInput.WriteLine();
+            }
             if (OperatingSystem.IsLinux())
                 ProcessTree.ReapOrphans(process.Id, guard?.Id);
             while (signals.TryDequeue(out var signal))
@@ -103,7 +110,8 @@ internal sealed class LockedCommand : IDisposable
                 Signal(UnixSignals.Kill);
             await (process.HasExited ? Task.Delay(pause) : Task.WhenAny(exited, Task.Delay(pause)));
         }
-        guard?.StandardInput.WriteLine();
+        if (isGuarded)
+            guard?.StandardInput.WriteLine();
         return held.IsHeld ? process.ExitCode : null;
     }
 

@@ -61,7 +61,7 @@ internal static class ProcessTree
             _ = Kill(process, signal);
     }
 
-    // Returns null if the process is gone.
+    // Returns null if the process is gone, or is hidden from this user.
     private static string[]? Read(string process)
     {
         try
@@ -70,7 +70,7 @@ internal static class ProcessTree
             // The name is in brackets, and may contain spaces and brackets.
             return stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return null;
         }

@@ -11,6 +11,9 @@ namespace Paxos.ZooKeeper.Apache;
 internal sealed record ImportTarget(
     int MaxRequestBytes, string DigestAlgorithm, IReadOnlyList<string> SaslUsers, bool HasTls, int MinSessionTimeoutMs, int MaxSessionTimeoutMs)
 {
+    /// <summary>The most that this node can hold. 0: unknown.</summary>
+    public long QuotaBytes { get; init; }
+
     public static ImportTarget Of(ZooKeeperOptions options) => new(
         options.MaxRequestBytes,
         options.DigestAlgorithm,
@@ -51,7 +54,10 @@ internal static class ImportCheck
         }
         if (large.Count > 0)
             paths.Add($"Data that is too large for a request can be read, but not written again. {LargerRequests(largest)}", large);
-        return [.. paths.Select(problem => $"{problem.Key} {Named(problem.Value)}"), .. Timeouts(stored.TimeoutsMs, target)];
+        List<string> warnings = [.. paths.Select(problem => $"{problem.Key} {Named(problem.Value)}"), .. Timeouts(stored.TimeoutsMs, target)];
+        if (target.QuotaBytes > 0 && stored.Tree.MemoryBytes > target.QuotaBytes)
+            warnings.Add($"The tree needs {stored.Tree.MemoryBytes} bytes, so it cannot be imported with a quota of {target.QuotaBytes} (paxos.quota-bytes).");
+        return warnings;
     }
 
     private static string LargerRequests(int bytes) => bytes <= ZooKeeperOptions.MaxMaxRequestBytes

@@ -57,6 +57,7 @@ internal sealed class ClientListener : IAsyncDisposable
             TimeProvider.System)
         {
             DataDirectory = new DirectoryInfo(paxos.Settings.DataDirectory),
+            QuotaBytes = paxos.Settings.QuotaBytes,
             TakesParts = () => paxos.TakesParts(ZooKeeperSetup.Name),
             AtomicBroadcast = ((ReplicatedMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>)machine).WithInlineContinuations(),
             SecureAddress = await ResolveAsync(options.SecureAddress, ct).ConfigureAwait(false),

@@ -14,9 +14,10 @@ internal sealed class ClientMemory(ZooKeeperOptions options, TroubleLog troubles
     private const int CloseAtLoad = 2;
 
     /// <summary>Requests that are not answered yet, and replies and events that are not sent yet.</summary>
-    public SharedBuffer Buffers { get; } = new(MemoryBudget.Share(options.MaxBufferedBytes, 16));
+    public SharedBuffer Buffers { get; } = new(Math.Max(MemoryBudget.Share(options.MaxBufferedBytes, 16), RoomForLargeRequest(options)));
 
-    public SharedBuffer WatchBytes { get; } = new(MemoryBudget.Share(options.MaxWatchBytes, 8));
+    public SharedBuffer WatchBytes { get; } =
+        new(options.MaxWatchBytes == ZooKeeperOptions.DefaultWatchBytes ? MemoryBudget.Share(options.MaxWatchBytes, 4) : options.MaxWatchBytes);
 
     /// <summary>Sets the bytes of a connection. Returns false, and releases them, if the caller must close the connection.</summary>
     /// <param name="part">A part of <see cref="Buffers"/>.</param>
@@ -30,4 +31,8 @@ internal sealed class ClientMemory(ZooKeeperOptions options, TroubleLog troubles
         troubles.OnLimit("max-buffered-bytes", $"Too many bytes wait in all connections. The one of {client} has {bytes}, and is closed");
         return false;
     }
+
+    // A request counts twice: in the buffer that has received it, and until it is answered.
+    private static long RoomForLargeRequest(ZooKeeperOptions options) =>
+        options.MaxRequestBytes > ZooKeeperOptions.DefaultRequestBytes ? 2L * options.MaxRequestBytes : 0;
 }

@@ -95,7 +95,13 @@ internal sealed class WriteProcessor(Connection connection, ZooKeeperServer serv
             if (!isPossible)
                 server.Troubles.OnLimit("max-request-bytes", $"{connection.Address} has sent more than 1 MiB at once, which needs this version on all nodes");
             foreach (var part in LargeBatches.Split(batch, encoded).TakeWhile(_ => isPossible && !connection.IsClosed))
+            {
+                var sentAt = server.NowMs;
                 await server.AtomicBroadcast.ApplyAsync(ReplicatedTree.Encode(CommandKind.BatchPart, part, part.Bytes!.Length)).ConfigureAwait(false);
+                // The client's pings wait behind this request, so each part renews the session instead.
+                lock (local.Gate)
+                    (connection.HeardAt, connection.LoggedAt) = (Math.Max(connection.HeardAt, sentAt), Math.Max(connection.LoggedAt, sentAt));
+            }
             lock (local.Gate)
             {
                 if (OldestBatch <= batch.Number)

@@ -62,6 +62,9 @@ internal sealed class ZooKeeperServer
     /// <summary>Returns true if all members know <see cref="LargeBatches"/>.</summary>
     public Func<bool> TakesParts { get; init; } = () => true;
 
+    /// <summary>The size of the state that this node can hold. 0: no limit.</summary>
+    public long QuotaBytes { get; init; }
+
     public TroubleLog Troubles { get; }
 
     public FourLetterWords Words { get; }

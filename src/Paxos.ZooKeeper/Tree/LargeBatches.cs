@@ -4,14 +4,14 @@ namespace Paxos.ZooKeeper.Tree;
 
 /// <summary>
 /// Joins the batches that pass through the log in parts, because a request is larger than a command may be. So large requests need no
-/// larger messages between the nodes, and do not delay their heartbeats. Each session has at most one incomplete batch.
+/// larger messages between the nodes. Each session has at most one incomplete batch.
 /// </summary>
 internal sealed class LargeBatches
 {
     /// <summary>A larger command is split. It has room for a request of 1 MiB and the users of its connection.</summary>
     public const int MaxCommandBytes = (1024 + 16) * 1024;
 
-    private const int PartBytes = 256 * 1024;
+    private const int PartBytes = 1024 * 1024;
 
     private readonly SortedDictionary<long, List<BatchPart>> bySession = [];
 

@@ -299,7 +299,10 @@ internal sealed class ReplicatedTree(TreeSettings settings)
     // A server sends the first part only after the connection's earlier batches were applied.
     private void Add(BatchPart part, in Context context)
     {
-        if (Session(part.Session)?.Attachment != part.Attachment || large.Add(part) is not { } whole)
+        if (Session(part.Session) is not { } session || session.Attachment != part.Attachment)
+            return;
+        Renew(session, context, ageMs: 0);
+        if (large.Add(part) is not { } whole)
             return;
         var reader = RecordReader.Sharing(whole);
         TryExecute(RequestBatch.Read(ref reader), context);

@@ -10,7 +10,7 @@ internal static class CompanyCa
     public const string Server = "1.3.6.1.5.5.7.3.1";
     public const string Client = "1.3.6.1.5.5.7.3.2";
 
-    private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;
+    private static DateTimeOffset Now => DateTimeOffset.UtcNow;
 
     /// <param name="issuer">Null: it is a root.</param>
     public static X509Certificate2 Authority(string name, X509Certificate2? issuer = null, int untilDays = 1000) => Make(
@@ -21,7 +21,7 @@ internal static class CompanyCa
         X509BasicConstraintsExtension.CreateForCertificateAuthority(),
         new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
 
-    public static X509Certificate2 Leaf(string node, X509Certificate2 issuer, int fromDays = -5, int untilDays = 100, string[]? usages = null)
+    public static X509Certificate2 Leaf(string node, X509Certificate2 issuer, double fromDays = -5, int untilDays = 100, string[]? usages = null)
     {
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName($"{node}.paxos.example");
@@ -36,7 +36,7 @@ internal static class CompanyCa
 
     public static string Key(X509Certificate2 certificate) => certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem() + "\n";
 
-    private static X509Certificate2 Make(string name, X509Certificate2? issuer, int fromDays, int untilDays, params X509Extension[] extensions)
+    private static X509Certificate2 Make(string name, X509Certificate2? issuer, double fromDays, int untilDays, params X509Extension[] extensions)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);

@@ -129,6 +129,29 @@ public sealed class CredentialsTests : IDisposable
     }
 
     [Fact]
+    public void A_trusted_intermediate_must_be_valid_itself()
+    {
+        var late = Authority("late", root, untilDays: -1);
+        var own = Leaf("a", late);
+        Write("ca.crt", Pem(late));
+        Assert.Contains("has the authority CN=late in its chain", ProblemOf(Pem(own, late) + Key(own)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_renewal_that_is_staged_in_a_directory_is_used_when_it_becomes_valid_and_a_damaged_one_is_named()
+    {
+        Write("tls/old.pem", Pem(leaf, issuing) + Key(leaf));
+        var credentials = Open("tls");
+        Write("tls/damaged.pfx", "half");
+        var staged = Leaf("a", issuing, fromDays: TimeSpan.FromSeconds(2).TotalDays);
+        Write("tls/new.pem", Pem(staged, issuing) + Key(staged));
+
+        await Eventually.HoldsAsync(() => credentials.Current.Own.Certificate.Thumbprint == staged.Thumbprint, () => string.Join('\n', log.All));
+        Assert.True(Trust.IsInDate(staged));
+        Assert.Single(log.All, line => line.Contains("damaged.pfx", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void A_new_CA_takes_effect_together_with_its_certificate()
     {
         var credentials = Open("a.pem");

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
+using Akka.Remote;
+using Paxos.Actors.Decisions;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Tests.Remoting;
@@ -33,4 +35,25 @@ public sealed class SilenceSpec
             return await listener.AcceptTcpClientAsync().WaitAsync(TimeSpan.FromSeconds(60));
         }
     }
+
+    [Fact]
+    public async Task A_silent_connection_of_a_caller_is_closed()
+    {
+        await using var member = new Party();
+        await using var caller = new Party("akka.remote.transport-failure-detector.heartbeat-interval = 1h");
+        var ended = new TaskCompletionSource();
+        var asked = new TaskCompletionSource();
+        member.System.EventStream.Subscribe(member.Start("ends", Completes(ended)), typeof(DisassociatedEvent));
+        member.Start("desk", Completes(asked));
+
+        caller.System.ActorSelection($"{member.Address}/user/desk").Tell(new Decision.Read("color"));
+        // Akka.Remote itself would wait for 120 s.
+        await Task.WhenAll(asked.Task, ended.Task).WaitAsync(TimeSpan.FromSeconds(90));
+    }
+
+    private static Func<object, object?> Completes(TaskCompletionSource source) => _ =>
+    {
+        source.TrySetResult();
+        return null;
+    };
 }
