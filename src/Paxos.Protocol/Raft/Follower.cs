@@ -5,8 +5,11 @@ namespace Paxos.Protocol.Raft;
 /// with an empty log.
 /// </summary>
 /// <param name="next">A guess of the first slot that the member lacks.</param>
-internal sealed class Follower(Member member, ulong next)
+internal sealed class Follower(Member member, ulong next, RetryDelays retry)
 {
+    // Each member has its own. With the timeout of a fast member, copies of unanswered entries would fill the link to a slow one.
+    private readonly AnswerTimes answers = new(retry);
+
     // True until the end of the common log is found. Meanwhile, there is only one message at a time.
     private bool isProbing = true;
 
@@ -41,23 +44,23 @@ internal sealed class Follower(Member member, ulong next)
         return Next <= log.Last ? Next - Match <= (ulong)window : toldCommitted < log.Committed;
     }
 
-    public void OnSent(ulong last, ulong committed, Now now, TimeSpan patience)
+    public void OnSent(ulong last, ulong committed, Now now)
     {
         toldCommitted = committed;
         if (!isProbing)
             Next = last + 1;
-        request ??= new Unanswered(now, patience);
+        request ??= new Unanswered(now, answers.Wait());
         timed ??= (last, now.MonotonicMs);
     }
 
     /// <summary>The member must first get a snapshot.</summary>
-    public void OnOffered(Now now, TimeSpan patience)
+    public void OnOffered(Now now)
     {
         GoBack();
-        request ??= new Unanswered(now, patience);
+        request ??= new Unanswered(now, answers.Wait());
     }
 
-    public void OnMatch(Appended answer, Now now, AnswerTimes answers)
+    public void OnMatch(Appended answer, Now now)
     {
         if (timed is var (slot, sentMs) && answer.Slot >= slot)
         {
@@ -85,7 +88,7 @@ internal sealed class Follower(Member member, ulong next)
     }
 
     /// <summary>Returns true if the unanswered entries must be sent again now.</summary>
-    public bool OnRetry(Now now, RetryDelays retry)
+    public bool OnRetry(Now now)
     {
         if (request?.TryRepeat(now, retry) != true)
             return false;
@@ -121,11 +124,12 @@ internal sealed class Follower(Member member, ulong next)
         writer.Flag(timed is not null);
         writer.Number(timed?.Slot ?? 0);
         writer.Number(timed?.SentMs ?? 0);
+        answers.Write(writer);
     }
 
-    public static Follower Read(ref CanonicalReader reader)
+    public static Follower Read(ref CanonicalReader reader, RetryDelays retry)
     {
-        var follower = new Follower(new Member(reader.Node(), reader.Incarnation()), 0)
+        var follower = new Follower(new Member(reader.Node(), reader.Incarnation()), 0, retry)
         {
             Match = reader.Number(),
             Next = reader.Number(),
@@ -137,6 +141,7 @@ internal sealed class Follower(Member member, ulong next)
         var isTimed = reader.Flag();
         var (slot, sentMs) = (reader.Number(), reader.Number());
         follower.timed = isTimed ? (slot, sentMs) : null;
+        follower.answers.Read(ref reader);
         return follower;
     }
 }

@@ -11,7 +11,6 @@ internal sealed class Replication(ulong term, ServerLog log, LeaderContext conte
     private readonly GroupView group = context.Group;
     private readonly LogOptions options = context.Options;
     private readonly SortedDictionary<NodeId, Follower> followers = [];
-    private readonly AnswerTimes answers = new(context.Options.Retry);
 
     // This server's own disk has the log up to this slot. The entries are sent before that (T 10.2.1).
     private ulong durableThrough;
@@ -65,7 +64,7 @@ internal sealed class Replication(ulong term, ServerLog log, LeaderContext conte
         foreach (var node in group.Configuration.Everyone.AsSpan())
         {
             if (node != self && !followers.ContainsKey(node))
-                followers.Add(node, new Follower(group.Configuration.Find(node)!.Value, log.Last + 1));
+                followers.Add(node, new Follower(group.Configuration.Find(node)!.Value, log.Last + 1, options.Retry));
         }
     }
 
@@ -81,7 +80,7 @@ internal sealed class Replication(ulong term, ServerLog log, LeaderContext conte
         {
             if (answer.IsMatch)
             {
-                follower.OnMatch(answer, now, answers);
+                follower.OnMatch(answer, now);
                 Progress.Add(from, follower.Match, isInMemory: false);
             }
             else if (follower.OnRefusal(answer, log))
@@ -105,7 +104,7 @@ internal sealed class Replication(ulong term, ServerLog log, LeaderContext conte
     {
         foreach (var follower in followers.Values)
         {
-            if (follower.OnRetry(now, options.Retry) || IsForgotten(follower))
+            if (follower.OnRetry(now) || IsForgotten(follower))
                 Send(follower, now, effects);
         }
     }
@@ -126,13 +125,13 @@ internal sealed class Replication(ulong term, ServerLog log, LeaderContext conte
         if (previous < log.TrimmedThrough)
         {
             effects.SendNow(follower.Member.Id, new InstallSnapshot(term, log.TrimmedThrough, log.TrimmedTerm));
-            follower.OnOffered(now, answers.Wait());
+            follower.OnOffered(now);
             return;
         }
         EquatableArray<Written> entries = previous < log.Last ? log.From(follower.Next, options.PageBytes) : default;
         var message = new AppendEntries(term, previous, log.TermAt(previous), entries, log.Committed);
         effects.SendNow(follower.Member.Id, message);
-        follower.OnSent(message.Last, log.Committed, now, answers.Wait());
+        follower.OnSent(message.Last, log.Committed, now);
     }
 
     // LeaderService forgets the progress of nodes that join too slowly, and waits for their next answer.
@@ -144,7 +143,6 @@ internal sealed class Replication(ulong term, ServerLog log, LeaderContext conte
         foreach (var follower in followers.Values)
             follower.Write(writer);
         Progress.Write(writer);
-        answers.Write(writer);
         writer.Number(durableThrough);
     }
 
@@ -152,11 +150,10 @@ internal sealed class Replication(ulong term, ServerLog log, LeaderContext conte
     {
         for (var count = reader.Number(); count > 0; count--)
         {
-            var follower = Follower.Read(ref reader);
+            var follower = Follower.Read(ref reader, options.Retry);
             followers.Add(follower.Member.Id, follower);
         }
         Progress.Read(ref reader);
-        answers.Read(ref reader);
         durableThrough = reader.Number();
     }
 }

@@ -10,6 +10,7 @@ public abstract class RaftRig
     private protected readonly List<Event> journal = [];
     private protected Configuration first = Three.Voters;
     private protected Server server;
+    private protected Now now;
     private Effects last = new();
 
     protected RaftRig() => server = new Server(Three.A, first, LogOptions.Default);
@@ -44,19 +45,19 @@ public abstract class RaftRig
     private protected void Hear(params NodeId[] nodes)
     {
         var pong = new Pong(0, 1, 1, first.Everyone, default);
-        Do(effects => server.On(new Connectivity(nodes.ToImmutableSortedDictionary(node => node, _ => pong)), default, effects));
+        Do(effects => server.On(new Connectivity(nodes.ToImmutableSortedDictionary(node => node, _ => pong)), now, effects));
     }
 
     /// <summary>Returns the messages to other nodes.</summary>
-    private protected string[] On(NodeId from, Message message) => Do(effects => server.On(from, message, default, effects));
+    private protected string[] On(NodeId from, Message message) => Do(effects => server.On(from, message, now, effects));
 
     /// <summary>The role stops, but its process goes on.</summary>
     private protected string[] Stop() => Do(server.OnStopped);
 
     /// <summary>The election timeout is over.</summary>
-    private protected void Stand() => Do(effects => server.OnTimer(Protocol.Timer.Stand, default, effects));
+    private protected void Stand() => Do(effects => server.OnTimer(Protocol.Timer.Stand, now, effects));
 
-    private protected string[] Retry() => Do(effects => server.OnTimer(Protocol.Timer.Retry, default, effects));
+    private protected string[] Retry() => Do(effects => server.OnTimer(Protocol.Timer.Retry, now, effects));
 
     /// <summary>The node is elected with the vote of b, and its disk has written its first entry.</summary>
     private protected void Lead()

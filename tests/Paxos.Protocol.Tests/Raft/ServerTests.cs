@@ -134,6 +134,30 @@ public sealed class ServerTests : RaftRig
     }
 
     [Fact]
+    public void The_answers_of_a_fast_follower_do_not_shorten_the_timeout_of_a_slow_one()
+    {
+        Start(term: 1, 1);
+        Lead();
+        On(Three.B, new Appended(2, IsMatch: true, 2, 0, 0, 0));
+        now = new Now(400, 400);
+        On(Three.C, new Appended(2, IsMatch: true, 2, 0, 0, 0));
+
+        // The leader sends a message to each node that it hears again.
+        for (var round = 0; round < 30; round++)
+        {
+            Hear(Three.C);
+            Hear(Three.B, Three.C);
+            On(Three.B, new Appended(2, IsMatch: true, 2, 0, 0, 2));
+        }
+        Hear(Three.B);
+        Hear(Three.B, Three.C);
+        now = new Now(800, 800);
+        Assert.DoesNotContain(Retry(), sent => sent.EndsWith("to c", StringComparison.Ordinal));
+        now = new Now(1300, 1300);
+        Assert.Contains(Retry(), sent => sent.EndsWith("to c", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void The_members_change_by_one_vote_at_a_time()
     {
         Start(term: 1, 1);
