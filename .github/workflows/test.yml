@@ -16,7 +16,6 @@ jobs:
       matrix:
         os: [ubuntu-latest, windows-latest, macos-latest]
     runs-on: ${{ matrix.os }}
-    # On Windows, a node cannot write snapshots, see docs/testing.md.
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@v4

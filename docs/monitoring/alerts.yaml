@@ -3,7 +3,7 @@
 groups:
   - name: paxos
     rules:
-      # The alert ends after a day. If Prometheus watches no other cluster, the next one goes on.
+      # This alert ends after a day. PaxosNoMetrics keeps firing if Prometheus watches no other cluster.
       - alert: PaxosClusterDown
         expr: count by (paxos_cluster) (last_over_time(paxos_node_running[1d])) unless count by (paxos_cluster) (paxos_node_running)
         for: 1m

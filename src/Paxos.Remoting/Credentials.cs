@@ -99,7 +99,7 @@ internal sealed class Credentials
         }
     }
 
-    /// <summary>Looks for a renewal, and warns if a certificate of the chain expires soon: once a day, and each hour on its last day.</summary>
+    /// <summary>Looks for a renewal, and warns if a certificate of the chain expires soon: once a day, and each hour at the very end.</summary>
     public void Check()
     {
         lock (gate)
@@ -110,7 +110,9 @@ internal sealed class Credentials
                 return;
             var first = ChainOf(identity).MinBy(certificate => certificate.NotAfter)!;
             var left = first.NotAfter - now;
-            warnAt = now + (left > TimeSpan.FromDays(2) ? TimeSpan.FromDays(1) : TimeSpan.FromHours(1));
+            // A certificate that is valid only for hours or days is healthy until late in its life.
+            var urgent = TimeSpan.FromTicks(Math.Min(TimeSpan.TicksPerDay, (first.NotAfter - first.NotBefore).Ticks / 4));
+            warnAt = now + (left > urgent ? TimeSpan.FromTicks(Math.Min(TimeSpan.TicksPerDay, (left - urgent).Ticks)) : TimeSpan.FromHours(1));
             if (left >= WarnBeforeExpiry)
                 return;
             var whose = ReferenceEquals(first, identity.Own.Certificate) ? "this system" : "this system's chain";
@@ -172,7 +174,7 @@ internal sealed class Credentials
         if (problem is not null && problem != refusal)
         {
             var outcome = current.Trust != trust ? $"The earlier content of {authorityFile} stays in use."
-                : current.Own != wanted.Own ? "Its earlier content stays in use."
+                : current.Own != wanted.Own ? $"The earlier certificate {Tls.Name(current.Own.Certificate)} stays in use."
                 : "There is no better one.";
             log.Error("Peers would refuse this system after the change of its TLS files, because {0}. {1}", problem, outcome);
         }

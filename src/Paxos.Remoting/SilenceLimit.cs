@@ -33,14 +33,20 @@ internal sealed class SilenceLimit
     /// <summary>The address at which the other system listens. Null: it has not said yet.</summary>
     public (string Host, int Port)? Peer { get; set; }
 
-    /// <exception cref="InvalidDataException">The frame is invalid.</exception>
     public void OnFrame(ReadOnlySpan<byte> frame)
     {
         if (hasCarriedOurs || !isOn)
             return;
-        Peer ??= MessageGuard.AddressIn(frame);
-        MessageGuard.MessageIn(frame, out var serializer, out _);
-        hasCarriedOurs = serializer is not null && serializer == DetachedMessages.Shared.SerializerId;
+        try
+        {
+            Peer ??= MessageGuard.AddressIn(frame);
+            MessageGuard.MessageIn(frame, out var serializer, out _);
+            hasCarriedOurs = serializer is not null && serializer == DetachedMessages.Shared.SerializerId;
+        }
+        catch (InvalidDataException)
+        {
+            // Akka.Remote reports the invalid frame.
+        }
     }
 
     /// <summary>Waits until the socket can be read. A pause of this process does not count, because the bytes then wait in the socket.</summary>

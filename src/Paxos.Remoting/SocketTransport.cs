@@ -74,7 +74,7 @@ internal sealed class SocketTransport : Transport
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
         if (System.Settings.Setup.Get<ListenGuard>() is { HasValue: true, Value: var guard } && !guard.MayListen(System))
-            return (new Address(SchemeIdentifier, System.Name, HostIn(settings.PublicHost), settings.Port), listener);
+            return (new Address(SchemeIdentifier, System.Name, "not-listening", 0), listener);
         if (tls is not null)
         {
             await tls.CheckFilesAsync().ConfigureAwait(false);

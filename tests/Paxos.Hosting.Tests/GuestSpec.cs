@@ -119,6 +119,7 @@ public sealed class GuestSpec : IAsyncLifetime
     [InlineData("paxos.node = \"\"", "paxos.node is not set")]
     [InlineData("paxos.operation-timeout = soon", "paxos.operation-timeout")]
     [InlineData("akka.remote.artery.enabled = on", "akka.remote.artery.enabled is on")]
+    [InlineData("akka.remote.dot-netty.tcp { hostname = \"0.0.0.0\", public-hostname = \"127.0.0.1\" }", "Everyone who reaches 0.0.0.0")]
     public async Task A_wrong_setting_is_reported_before_remoting_opens_its_port(string setting, string says)
     {
         // An attempt to open the port would fail with another error.

@@ -69,7 +69,8 @@ public sealed class HoconTests
         Assert.Equal("10.0.0.2:4054", ListensAt(config));
         Assert.Equal("remote", config.GetString("akka.actor.provider"));
         Assert.Equal("Paxos.Remoting.SocketTransport, Paxos.Remoting", config.GetString("akka.remote.dot-netty.tcp.transport-class"));
-        Assert.Equal("Paxos.Remoting.SameThreadExecutor, Paxos.Remoting", config.GetString("akka.actor.default-dispatcher.executor"));
+        Assert.Equal("Paxos.Remoting.SameThreadExecutor, Paxos.Remoting", config.GetString("paxos-dispatcher.executor"));
+        Assert.False(config.HasPath("akka.actor.default-dispatcher"));
     }
 
     [Theory]

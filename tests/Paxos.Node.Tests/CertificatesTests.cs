@@ -27,6 +27,8 @@ public sealed class CertificatesTests : IDisposable
             chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
             Assert.True(chain.Build(certificate), string.Join(", ", chain.ChainStatus.Select(status => status.StatusInformation)));
             Assert.True(certificate.HasPrivateKey);
+            // The limit of Apple's systems.
+            Assert.True(certificate.NotAfter.ToUniversalTime() - certificate.NotBefore.ToUniversalTime() <= TimeSpan.FromDays(825));
             Assert.Equal(name == "a", certificate.MatchesHostname("10.0.0.1"));
         }
     }

@@ -30,7 +30,6 @@ public sealed class CommandLineTests
     [InlineData("--http: '::1:80': put an IPv6 address in brackets", "node", "--id", "a", "--data", "d", "--members", "a=h:1", "--http", "::1:80")]
     [InlineData("HTTPS needs a certificate", "node", "--id", "a", "--data", "d", "--members", "a=h:1", "--http", "https://h:80")]
     [InlineData("tokens need HTTPS", "node", "--id", "a", "--data", "d", "--members", "a=h:1", "--users")]
-    [InlineData("would get the token without encryption", "status", "--endpoints", "http://h:80", "--token-file", "/proc/sys/kernel/ostype")]
     [InlineData("The user has no permission", "users", "add", "ann")]
     [InlineData("No key can begin with", "users", "add", "ann", "--read", "/a")]
     [InlineData("The user admin is built in", "users", "add", "admin", "--read", "")]
@@ -105,13 +104,28 @@ public sealed class CommandLineTests
     [Theory]
     [InlineData(127, "there is no command 'no-such-command'", "no-such-command")]
     [InlineData(127, "there is no command './no-such-file'", "./no-such-file")]
-    [InlineData(126, "/etc/passwd is not executable", "/etc/passwd")]
     public async Task Lock_names_a_command_that_cannot_run_before_it_waits(int exitCode, string says, string command)
     {
         var run = await CommandLineRun.Of("lock", "reports", "--", command);
 
         Assert.Equal(exitCode, run.ExitCode);
         Assert.Contains(says, run.Error);
+    }
+
+    [UnixFact]
+    public Task Lock_names_a_file_that_is_not_executable() =>
+        Lock_names_a_command_that_cannot_run_before_it_waits(126, "/etc/passwd is not executable", "/etc/passwd");
+
+    [Fact]
+    public async Task A_token_is_not_sent_without_encryption()
+    {
+        var file = Path.GetTempFileName();
+        await File.WriteAllTextAsync(file, "secret");
+        var run = await CommandLineRun.Of("status", "--endpoints", "http://h:80", "--token-file", file);
+        File.Delete(file);
+
+        Assert.Equal((2, ""), (run.ExitCode, run.Output));
+        Assert.Contains("would get the token without encryption", run.Error);
     }
 
     [Fact]
@@ -255,8 +269,8 @@ internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
 {
     public static async Task<CommandLineRun> Of(params string[] args)
     {
-        using var output = new StringWriter();
-        using var error = new StringWriter();
+        using var output = new StringWriter { NewLine = "\n" };
+        using var error = new StringWriter { NewLine = "\n" };
         var exitCode = await CommandLine.RunAsync(args, TextWriter.Synchronized(output), TextWriter.Synchronized(error));
         return new CommandLineRun(exitCode, output.ToString(), error.ToString());
     }

@@ -187,6 +187,18 @@ public sealed class ServerSettingsSpec
         Assert.Throws<PaxosConfigurationException>(() => ZooKeeperOptions.Read($"paxos.zookeeper.{setting}")).Message);
 
     [Fact]
+    public async Task By_default_a_connection_gets_the_watches_of_a_cache_of_52_001_znodes()
+    {
+        await using var cluster = await StartAsync(new ZooKeeperOptions());
+        using var client = await Client.ConnectAsync(cluster, port);
+        foreach (var paths in Enumerable.Range(0, 2 * 52_001).Select(number => $"/services/{number}").Chunk(10_000))
+        {
+            await client.SendAsync(-8, RequestType.SetWatches, new SetWatchesRequest(0, [], paths, []));
+            Assert.Equal((-8, ErrorCode.Ok), await client.ReceiveAsync());
+        }
+    }
+
+    [Fact]
     public async Task A_client_that_cannot_get_its_watches_back_loses_its_connection()
     {
         await using var cluster = await StartAsync(new ZooKeeperOptions { MaxWatchesPerConnection = 1 });

@@ -127,7 +127,8 @@ internal static class NewDirectory
         }
     }
 
-    // Elsewhere than on Windows, the name goes first, so that no other command can take the complete data for an interrupted attempt.
+    // Deletes the marker before closing it, so that no other command can lock it and erase the complete data. Windows cannot delete an
+    // open file.
     private static void Remove(FileStream marker)
     {
         if (OperatingSystem.IsWindows())

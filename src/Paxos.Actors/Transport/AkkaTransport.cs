@@ -116,6 +116,9 @@ internal sealed class AkkaTransport : ITransport
         }
         if (own != actual)
         {
+            // This refusal comes first, because it may be the reason why remoting does not listen (StartCheck).
+            if (actual.Port == 0)
+                OpenPort.Check(settings, StartCheck.OpenPortOf(system, system.Settings.Config));
             throw new PaxosConfigurationException(
                 $"The setting paxos.members.{settings.Node}.address means {own}, but this actor system has the address {actual}. The other "
                 + "nodes could not reach it. Set akka.remote.dot-netty.tcp.hostname and .port to the member's address.");

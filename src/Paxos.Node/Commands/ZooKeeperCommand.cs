@@ -72,8 +72,8 @@ internal static class ZooKeeperCommand
                 + $"{report.Znodes} znodes.\nLeft out {report.Sessions} sessions and their {report.Ephemerals} ephemeral znodes.");
         foreach (var warning in warnings)
             await run.Error.WriteLineAsync($"{run.Name}: warning: {warning}");
-        if (target is null && warnings.Count > 0)
-            await run.Error.WriteLineAsync($"{run.Name}: no node has told its settings, so these warnings assume the defaults.");
+        if (target is null)
+            await run.Error.WriteLineAsync($"{run.Name}: no node has told its settings, so the check assumed the defaults, and left out the quota.");
         return warnings.Count;
     }
 

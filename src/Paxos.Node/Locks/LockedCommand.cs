@@ -115,7 +115,7 @@ internal sealed class LockedCommand : IDisposable
         return held.IsHeld ? process.ExitCode : null;
     }
 
-    /// <summary>True if the command or a process that it has started is running. Only Linux knows the latter.</summary>
+    /// <summary>Returns true if the command or one of its descendants is running. Always false on systems other than Linux.</summary>
     public bool IsAnyLeft() => OperatingSystem.IsLinux() && ProcessTree.Find(guard?.Id).Count > 0;
 
     public void Dispose()

@@ -10,23 +10,26 @@ internal static class ProgramFile
     public static string Find(string program)
     {
         if (OperatingSystem.IsWindows())
-            return FindOnWindows(program) ?? program;
+            return FindOnWindows(program) ?? throw NotFound(program);
         string[] folders = program.Contains('/') ? [""] : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
         var files = folders.Select(folder => Path.Combine(folder, program)).Where(File.Exists).Select(Path.GetFullPath).ToList();
         if (files.Count == 0)
-            throw new CommandNotStartedException(ExitCode.CommandNotFound, $"there is no command '{program}'.");
+            throw NotFound(program);
         return files.Find(IsExecutable)
             ?? throw new CommandNotStartedException(ExitCode.CannotExecute, $"{files[0]} is not executable.");
     }
 
-    // .NET adds only .exe, so it would miss commands such as npm.cmd.
+    private static CommandNotStartedException NotFound(string program) => new(ExitCode.CommandNotFound, $"there is no command '{program}'.");
+
+    // As cmd.exe does. .NET adds only .exe, so it would miss commands such as npm.cmd.
     private static string? FindOnWindows(string program)
     {
         var extensions = (Environment.GetEnvironmentVariable("PATHEXT") ?? ".COM;.EXE;.BAT;.CMD").Split(';', StringSplitOptions.RemoveEmptyEntries);
-        string[] folders = Path.GetFileName(program) != program ? [""] : (Environment.GetEnvironmentVariable("PATH") ?? "").Split(';');
-        return Path.HasExtension(program)
-            ? null
-            : folders.SelectMany(folder => extensions.Select(extension => Path.Combine(folder, program + extension))).FirstOrDefault(File.Exists);
+        string[] names = [.. Path.HasExtension(program) ? [program] : (string[])[], .. extensions.Select(extension => program + extension)];
+        string[] folders = Path.GetFileName(program) != program
+            ? [""]
+            : ["", .. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(';').Select(folder => folder.Trim('"')), Environment.SystemDirectory];
+        return folders.SelectMany(folder => names.Select(name => Path.Combine(folder, name))).Where(File.Exists).Select(Path.GetFullPath).FirstOrDefault();
     }
 
     private static bool IsExecutable(string file) => OperatingSystem.IsWindows() || (File.GetUnixFileMode(file) & Executable) != 0;

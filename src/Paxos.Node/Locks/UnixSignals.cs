@@ -18,7 +18,7 @@ internal static class UnixSignals
     private const nint DefaultAction = 0;
 
     /// <summary>
-    /// .NET ignores SIGPIPE, and a child would inherit that. It does not inherit a handler, so this process gets one that does nothing.
+    /// .NET ignores SIGPIPE, and a child would inherit that. exec resets a handled signal, so getpid serves as a harmless handler.
     /// </summary>
     public static void RestoreBrokenPipeForChildren() => _ = Handle(BrokenPipe, NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "getpid"));
 

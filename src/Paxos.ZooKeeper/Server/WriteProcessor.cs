@@ -93,7 +93,7 @@ internal sealed class WriteProcessor(Connection connection, ZooKeeperServer serv
             await earlier.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             var isPossible = server.TakesParts();
             if (!isPossible)
-                server.Troubles.OnLimit("max-request-bytes", $"{connection.Address} has sent more than 1 MiB at once, which needs this version on all nodes");
+                server.Troubles.OnLimit("max-request-bytes", $"{connection.Address} has sent more than 1 MiB at once, which needs log rules 5 (docs/upgrade.md)");
             foreach (var part in LargeBatches.Split(batch, encoded).TakeWhile(_ => isPossible && !connection.IsClosed))
             {
                 var sentAt = server.NowMs;
@@ -104,6 +104,7 @@ internal sealed class WriteProcessor(Connection connection, ZooKeeperServer serv
             }
             lock (local.Gate)
             {
+                // The batch was not applied, so its requests get no reply. The client tries again on a new connection.
                 if (OldestBatch <= batch.Number)
                     connection.Close();
             }

@@ -47,7 +47,7 @@ public sealed class SocketTransportSpec
     public async Task A_receiver_that_blocks_does_not_hold_up_what_comes_behind_it()
     {
         await using var one = new Party();
-        await using var other = new Party();
+        await using var other = new Party("""akka.actor.deployment."/blocking".dispatcher = paxos-dispatcher""");
         using var release = new ManualResetEventSlim();
         var blocks = new TaskCompletionSource();
         other.Start("blocking", message =>

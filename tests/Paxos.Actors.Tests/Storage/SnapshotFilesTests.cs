@@ -220,7 +220,9 @@ public sealed class SnapshotFilesTests : IDisposable
         var files = new SnapshotFiles(Path.Combine(directory.FullName, "snapshots"), "c", new GroupId("g"), new NodeId("a"), time, Sync);
         synced.Clear();
         files.Write(1, new View(Pattern(200_000)));
-        Assert.Equal(["g-1.snapshot.new, and there is g-1.snapshot.new", "snapshots, and there is g-1.snapshot"], synced);
+        // Windows syncs a name with its file.
+        var (first, second) = OperatingSystem.IsWindows() ? ("g-1.snapshot", "h-7.snapshot") : ("snapshots", "other");
+        Assert.Equal(["g-1.snapshot.new, and there is g-1.snapshot.new", $"{first}, and there is g-1.snapshot"], synced);
 
         // A snapshot from another node.
         var other = Files("h");
@@ -229,7 +231,7 @@ public sealed class SnapshotFilesTests : IDisposable
         synced.Clear();
         received.Receive(0, other.Read(other.Newest, 0, 1000)!.Value.Bytes);
         Assert.True(received.Accept(7, Restore, Damaged));
-        Assert.Equal(["h.incoming, and there is h.incoming", "other, and there is h-7.snapshot"], synced);
+        Assert.Equal(["h.incoming, and there is h.incoming", $"{second}, and there is h-7.snapshot"], synced);
 
         void Sync(SafeFileHandle handle, string path)
         {

@@ -163,7 +163,9 @@ public sealed class AccessTests : IAsyncLifetime
         Assert.Contains("User app has no permission 'write' for 'b'", forbidden.Error);
         var listed = await RunAsync("admin", "users", "list");
         Assert.Matches("app +read ''  write 'app/'", listed.Output);
-        Assert.Equal(1, (await RunAsync("node-admin", "users", "list")).ExitCode);
+        var stranger = await RunAsync("node-admin", "users", "list");
+        Assert.Equal(1, stranger.ExitCode);
+        Assert.Contains("CN=admin names no user. A user's certificate needs the URI paxos://client/admin", stranger.Error);
 
         Assert.Equal(0, (await RunAsync("admin", "users", "remove", "app")).ExitCode);
         var removed = await RunAsync(null, "get", "app/x", "--token-file", token);

@@ -17,6 +17,7 @@ public sealed class BackupTests(CalmCluster cluster) : IClassFixture<CalmCluster
         await counters.MoreAnswersAsync(30);
         var acknowledged = counters.Acknowledged;
         Assert.Contains("3 decisions", await ProcessCluster.RunAsync(cluster.Endpoints, "backup", file));
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, new FileInfo(file).UnixFileMode);
         await counters.MoreAnswersAsync(30);
         await counters.StopAsync();
         await cluster.KillAsync(cluster.Ids);
