@@ -6,7 +6,6 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Paxos.Actors;
 using Paxos.Actors.Registers;
-using Paxos.Actors.Settings;
 
 namespace Paxos.Hosting;
 
@@ -25,7 +24,7 @@ public static class PaxosHostingExtensions
             builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("hostname", own.Host), ("port", own.Port)), HoconAddMode.Append);
         if (options.Setup is { } setup)
             builder.AddSetup(setup);
-        return builder.AddSetup(StartCheck.BeforeRemoting).WithDefaults().WithExtension<PaxosExtensionProvider>();
+        return builder.AddSetup(NodeListenGuard.Setup).WithDefaults().WithExtension<PaxosExtensionProvider>();
     }
 
     /// <inheritdoc cref="WithPaxos(AkkaConfigurationBuilder, PaxosOptions)"/>

@@ -116,7 +116,7 @@ internal sealed class AkkaTransport : ITransport
         }
         if (own != actual)
         {
-            // This refusal comes first, because it may be the reason why remoting does not listen (StartCheck).
+            // This refusal comes first, because it may be the reason why remoting does not listen (NodeListenGuard).
             if (actual.Port == 0)
                 OpenPort.Check(settings, StartCheck.OpenPortOf(system, system.Settings.Config));
             throw new PaxosConfigurationException(
