@@ -13,6 +13,9 @@ cd "$work" || exit 1
 wine wineboot -i >wineboot.log 2>&1 || { cat wineboot.log; exit 1; }
 # .NET's assemblies need mscoree. It was only turned off so that Wine does not ask for Mono.
 unset WINEDLLOVERRIDES
+# Under Wine, .NET can die with "SuspendThread failed" if it pauses all threads while one of them ends. It pauses them to collect garbage and
+# to optimize methods, so both are put off.
+export DOTNET_GCgen0size=0x40000000 DOTNET_TC_CallCounting=0
 export PAXOS__LOG__SNAPSHOT_EVERY_SLOTS=50 PAXOS__LOG__SNAPSHOT_SOONEST_SLOTS=10 PAXOS__LOG__RETAIN_SLOTS=10 PAXOS__HEARING__PATIENCE=50
 members=a=127.0.0.1:24700,b=127.0.0.1:24701,c=127.0.0.1:24702
 declare -A url=([a]=http://127.0.0.1:24710 [b]=http://127.0.0.1:24711 [c]=http://127.0.0.1:24712) pid

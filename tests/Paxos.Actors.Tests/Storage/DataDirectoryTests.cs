@@ -79,7 +79,7 @@ public sealed class DataDirectoryTests : IDisposable
         Refused(() => DataDirectory.Open(Path.Combine(data, "below"), Cluster, Node, bootstrap: true), data, "cannot be used");
     }
 
-    [Fact]
+    [UnixFact]
     public void A_directory_in_which_nobody_may_write_is_refused()
     {
         // Not even the superuser may write there.
@@ -164,18 +164,21 @@ public sealed class DataDirectoryTests : IDisposable
         {
             if (!File.Exists(identity))
                 return "none";
-            return IdentityFile.Decode(File.ReadAllBytes(identity))!.Value.IsFormed ? "formed" : "forming";
+            using var file = new BinaryReader(File.Open(identity, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+            return IdentityFile.Decode(file.ReadBytes((int)file.BaseStream.Length))!.Value.IsFormed ? "formed" : "forming";
         }
 
         using var directory = DataDirectory.Open(data, Cluster, Node, bootstrap: true, Sync);
         directory.MarkFormed();
 
         Assert.Equal(
-            [$"{Path.GetFileName(temporary.Path)}: none", "identity.new: none", "data: forming", "identity.new: forming", "data: formed"],
+            OperatingSystem.IsWindows()
+                ? ["identity.new: none", "identity: forming", "identity.new: forming", "identity: formed"]
+                : [$"{Path.GetFileName(temporary.Path)}: none", "identity.new: none", "data: forming", "identity.new: forming", "data: formed"],
             synced);
     }
 
-    [Fact]
+    [UnixFact]
     public void The_real_sync_takes_files_and_directories()
     {
         var files = new DurableFile();
@@ -192,7 +195,7 @@ public sealed class DataDirectoryTests : IDisposable
     public void A_crash_at_any_sync_of_the_birth_leaves_a_directory_that_opens(int at)
     {
         var syncs = 0;
-        Refused(() => DataDirectory.Open(data, Cluster, Node, bootstrap: true, (_, _) => FailAt(at, ref syncs)), data, "cannot be used");
+        Refused(() => DataDirectory.Open(data, Cluster, Node, bootstrap: true, (_, _) => FailAt(Math.Min(at, ParentSyncs + 1), ref syncs)), data, "cannot be used");
         using var directory = Open(bootstrap: true);
         Assert.False(directory.IsFormed);
     }
@@ -202,7 +205,7 @@ public sealed class DataDirectoryTests : IDisposable
     {
         var syncs = 0;
         Identity born;
-        using (var directory = DataDirectory.Open(data, Cluster, Node, bootstrap: true, (_, _) => FailAt(3, ref syncs)))
+        using (var directory = DataDirectory.Open(data, Cluster, Node, bootstrap: true, (_, _) => FailAt(ParentSyncs + 2, ref syncs)))
         {
             born = directory.Identity;
             Assert.Throws<PaxosConfigurationException>(directory.MarkFormed);
@@ -249,7 +252,7 @@ public sealed class DataDirectoryTests : IDisposable
     {
         // The number of groups is written first, and the third sync belongs to the identity.
         var syncs = 0;
-        Refused(() => DataDirectory.Open(data, Cluster, Node, bootstrap: true, (_, _) => FailAt(3, ref syncs), registerGroups: 4), "cannot be used");
+        Refused(() => DataDirectory.Open(data, Cluster, Node, bootstrap: true, (_, _) => FailAt(ParentSyncs + 2, ref syncs), registerGroups: 4), "cannot be used");
         Assert.True(File.Exists(Path.Combine(data, "register-groups")));
         Assert.False(File.Exists(identity));
         OpenWith(1).Dispose();
@@ -290,6 +293,9 @@ public sealed class DataDirectoryTests : IDisposable
         data, Cluster, Node, bootstrap: true, protocols: protocols.ToDictionary(each => each.Group, each => each.Protocol));
 
     private DataDirectory OpenWith(int groups) => DataDirectory.Open(data, Cluster, Node, bootstrap: true, registerGroups: groups);
+
+    // Windows cannot sync the parent of a new directory.
+    private static int ParentSyncs => OperatingSystem.IsWindows() ? 0 : 1;
 
     private static void FailAt(int at, ref int syncs)
     {

@@ -9,7 +9,8 @@ public sealed class SqliteFilesTests : IDisposable
     private readonly TemporaryDirectory temporary = new();
     private readonly string file;
 
-    public SqliteFilesTests() => file = temporary["a 'journal'; of \"mine\".db"];
+    // Windows allows no double quotes in a name.
+    public SqliteFilesTests() => file = temporary[OperatingSystem.IsWindows() ? "a 'journal'; of mine.db" : "a 'journal'; of \"mine\".db"];
 
     public void Dispose() => temporary.Dispose();
 
