@@ -8,7 +8,9 @@ namespace Paxos.Samples.Cluster;
 /// </summary>
 internal sealed class FencedStore(string directory)
 {
-    private readonly string place = new SqliteConnectionStringBuilder { DataSource = Path.Combine(directory, "store.db") }.ToString();
+    // On Windows, a pooled connection would keep the directory from being deleted.
+    private readonly string place =
+        new SqliteConnectionStringBuilder { DataSource = Path.Combine(directory, "store.db"), Pooling = !OperatingSystem.IsWindows() }.ToString();
 
     public void Create() => Run(
         """

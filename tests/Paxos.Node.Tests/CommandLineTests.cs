@@ -241,7 +241,7 @@ public sealed class CommandLineTests
     [InlineData("decide", "color", "blue")]
     [InlineData("status")]
     [InlineData("watch", "color")]
-    [InlineData("lock", "reports", "true")]
+    [InlineData("lock", "reports", "dotnet")]
     public async Task When_no_endpoint_can_be_reached_the_option_is_named(params string[] command)
     {
         var nobody = $"http://127.0.0.1:{FreePorts.Take(1)[0]}";

@@ -1,5 +1,3 @@
-using Akka.Actor;
-
 namespace Paxos.Actors.Tests.Remoting;
 
 // The test blocks the thread pool of the whole process.
