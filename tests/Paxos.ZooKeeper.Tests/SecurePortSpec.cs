@@ -91,7 +91,7 @@ public sealed class SecurePortSpec : IAsyncLifetime
         await LoggedAsync("It has no certificate");
         var foreign = CertificateAuthority.Create(Now.AddDays(-1), Now.AddDays(1));
         Assert.Null(await ConnectAsync(foreign.SignClient("shop", Now, Now.AddHours(1)), ports[1]));
-        await LoggedAsync("Its certificate is from another authority or has expired");
+        await LoggedAsync("Its certificate (CN=shop) is from another authority");
     }
 
     private string PathOf(string file) => Path.Combine(directory, file);
