@@ -41,11 +41,13 @@ internal sealed class RenewedFile<T>(string path, Func<IReadOnlyList<Certificate
 
     private string Kind => Directory.Exists(path) ? "directory" : "file";
 
+    private static bool IsSame(CertificateFile one, CertificateFile other) => one.Content.AsSpan().SequenceEqual(other.Content);
+
     // Compares the contents and not the times. If the path contains a link, as in Kubernetes, a new file may have the same time.
     private void Refresh()
     {
         var now = CertificateFile.ReadAll(path);
-        if (parsed is not null && now.Count == files.Count && now.Zip(files).All(pair => pair.First.Content.AsSpan().SequenceEqual(pair.Second.Content)))
+        if (parsed is not null && now.Count == files.Count && now.Zip(files, IsSame).All(isSame => isSame))
             return;
         files = now;
         parsed = parse(now);
