@@ -13,7 +13,7 @@ public sealed class NamespaceTests
     {
         { "Paxos.Protocol", "Paxos.Protocol", OutputKind.DynamicallyLinkedLibrary },
         { "Paxos.Actors", "Paxos.Actors", OutputKind.DynamicallyLinkedLibrary },
-        { "Paxos.TestKit", "Paxos.TestKit", OutputKind.DynamicallyLinkedLibrary },
+        { "Paxos.Verification", "Paxos.Verification", OutputKind.DynamicallyLinkedLibrary },
         { "Paxos.Node", "paxos", OutputKind.ConsoleApplication },
     };
 

@@ -39,12 +39,12 @@ internal sealed class Core : IDisposable
     };
 
     private readonly Context context;
-    private readonly Assembly testKit;
+    private readonly Assembly verification;
 
     public Core(SeededBug? bug)
     {
         context = new Context(PatchedSources.Emit(Right.With(bug)));
-        testKit = context.LoadFromAssemblyName(typeof(ExhaustiveCheck).Assembly.GetName());
+        verification = context.LoadFromAssemblyName(typeof(ExhaustiveCheck).Assembly.GetName());
     }
 
     /// <returns>A <see cref="CheckResult"/> from the patched assemblies.</returns>
@@ -72,7 +72,7 @@ internal sealed class Core : IDisposable
 
     private object Check(Type optionsType, Type check, IReadOnlyDictionary<string, int> options, params (string Name, object Value)[] others)
     {
-        var type = testKit.GetType(optionsType.FullName!)!;
+        var type = verification.GetType(optionsType.FullName!)!;
         var its = Activator.CreateInstance(type);
         foreach (var (name, value) in options.Select(option => (option.Key, (object)option.Value)).Concat(others))
         {
@@ -113,7 +113,7 @@ internal sealed class Core : IDisposable
     {
         try
         {
-            return testKit.GetType(type.FullName!)!.GetMethod(method)!.Invoke(null, arguments)!;
+            return verification.GetType(type.FullName!)!.GetMethod(method)!.Invoke(null, arguments)!;
         }
         catch (TargetInvocationException e) when (e.InnerException is not null)
         {
@@ -127,7 +127,7 @@ internal sealed class Core : IDisposable
         protected override Assembly? Load(AssemblyName assemblyName) => assemblyName.Name switch
         {
             "Paxos.Protocol" => LoadFromStream(new MemoryStream(protocol)),
-            "Paxos.TestKit" => LoadFromStream(new MemoryStream(File.ReadAllBytes(typeof(ExhaustiveCheck).Assembly.Location))),
+            "Paxos.Verification" => LoadFromStream(new MemoryStream(File.ReadAllBytes(typeof(ExhaustiveCheck).Assembly.Location))),
             "Paxos.Actors" => LoadFromStream(new MemoryStream(File.ReadAllBytes(typeof(PaxosExtension).Assembly.Location))),
             _ => null,
         };

@@ -10,7 +10,7 @@ namespace Paxos.TestKit.Tests.SeededBugs;
 [Trait("Tier", "ci")]
 public sealed class RecordedBugTests
 {
-    private static readonly string Folder = Path.Combine(Repository.Root, "tests", "Paxos.Protocol.Tests", "Scenarios", "Mistakes");
+    private static readonly string Folder = Path.Combine(Repository.Root, "src", "Paxos.Verification", "Scenarios", "Library", "Mistakes");
 
     public static TheoryData<string> Bugs => [.. SeededBug.All.Where(bug => bug.Scenario is not null).Select(bug => bug.Name).Order()];
 

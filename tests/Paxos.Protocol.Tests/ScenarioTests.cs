@@ -1,10 +1,10 @@
 using System.Runtime.CompilerServices;
 using Paxos.TestKit.Scenarios;
 
-namespace Paxos.Protocol.Tests.Scenarios;
+namespace Paxos.Protocol.Tests;
 
 /// <summary>
-/// Plays every scenario in this folder. <c>PAXOS_REWRITE=1</c> writes the actual courses into the files, except with <c>CI=true</c>.
+/// Plays every scenario of the library. <c>PAXOS_REWRITE=1</c> writes the actual courses into the files, except with <c>CI=true</c>.
 /// </summary>
 public sealed class ScenarioTests
 {
@@ -34,5 +34,5 @@ public sealed class ScenarioTests
         Assert.InRange(scenario.Introduction.Count, 3, 10);
     }
 
-    private static string Folder([CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
+    private static string Folder([CallerFilePath] string file = "") => Path.Combine(file, "../../../src/Paxos.Verification/Scenarios/Library");
 }
