@@ -30,7 +30,7 @@ query() { jq -r -L tests/compatibility "include \"assets\"; $1" "$2/obj/project.
 references() { { dirname "$2"; query assemblies "$1"; echo "$runtime"; } | paste -sd,; }
 
 declare -A projects
-for project in src/*/; do
+for project in src/Paxos.*/; do
   [ -e "$project/obj/project.assets.json" ] || abort "$project is not built. Run dotnet build."
   projects[$(query id "$project")]=${project%/}
 done

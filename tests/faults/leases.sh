@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests the lease with an Akka.Cluster of four processes (src/Paxos.Samples.Cluster). The split brain resolver, a singleton and shards use
+# Tests the lease with an Akka.Cluster of four processes (src/Samples/Cluster). The split brain resolver, a singleton and shards use
 # it. Three of the nodes vote in Paxos. In each round, two nodes must go on and the other two must end:
 #   split    The network splits two against two.
 #   leader   As before, and the leader of Paxos is on the side that must end.
@@ -9,7 +9,7 @@
 #   KIND    the kinds of rounds. Default: all.
 # Prints one row per round. Exits with 1 if a round goes wrong, or if two holders of a lease wrote at the same time.
 . "$(dirname "$0")/../bench/common.sh"
-sample=$(cd "$(dirname "$0")/../../src/Paxos.Samples.Cluster" && pwd)
+sample=$(cd "$(dirname "$0")/../../src/Samples/Cluster" && pwd)
 rounds=${1:-20}
 kinds=("${@:2}")
 [[ ${#kinds[@]} -gt 0 ]] || kinds=(split leader crashes)

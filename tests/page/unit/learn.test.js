@@ -1,10 +1,10 @@
-/** @import { Animation, Frame } from '../../../src/Paxos.Node/Page/views/learn/run.js' */
+/** @import { Animation, Frame } from '../../../src/Paxos.Node/WebUi/views/learn/run.js' */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import test from 'node:test';
-import { edge, layOut, onTheWay } from '../../../src/Paxos.Node/Page/views/learn/geometry.js';
-import { byTopic, playgrounds } from '../../../src/Paxos.Node/Page/views/learn/lessons.js';
-import { introductionOf, parsePlace, Run, textUntil, together, withoutIdleEnd, writePlace } from '../../../src/Paxos.Node/Page/views/learn/run.js';
+import { edge, layOut, onTheWay } from '../../../src/Paxos.Node/WebUi/views/learn/geometry.js';
+import { byTopic, playgrounds } from '../../../src/Paxos.Node/WebUi/views/learn/lessons.js';
+import { introductionOf, parsePlace, Run, textUntil, together, withoutIdleEnd, writePlace } from '../../../src/Paxos.Node/WebUi/views/learn/run.js';
 
 /**
  * An animation with a frame for each of these steps.

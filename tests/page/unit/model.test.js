@@ -1,7 +1,7 @@
-/** @import { Status } from '../../../src/Paxos.Node/Page/nodes.js' */
+/** @import { Status } from '../../../src/Paxos.Node/WebUi/nodes.js' */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { clusterOf, cutsOf, summaryOf } from '../../../src/Paxos.Node/Page/model.js';
+import { clusterOf, cutsOf, summaryOf } from '../../../src/Paxos.Node/WebUi/model.js';
 
 const ids = ['a', 'b', 'c'];
 

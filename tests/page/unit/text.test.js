@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { commandOf, effectOf } from '../../../src/Paxos.Node/Page/changes.js';
-import { ceilingOf, sumOf } from '../../../src/Paxos.Node/Page/chart.js';
-import { mergeEvents } from '../../../src/Paxos.Node/Page/events.js';
-import { eventsIn } from '../../../src/Paxos.Node/Page/sse.js';
-import { encodePath, preview, valueOf } from '../../../src/Paxos.Node/Page/values.js';
+import { commandOf, effectOf } from '../../../src/Paxos.Node/WebUi/changes.js';
+import { ceilingOf, sumOf } from '../../../src/Paxos.Node/WebUi/chart.js';
+import { mergeEvents } from '../../../src/Paxos.Node/WebUi/events.js';
+import { eventsIn } from '../../../src/Paxos.Node/WebUi/sse.js';
+import { encodePath, preview, valueOf } from '../../../src/Paxos.Node/WebUi/values.js';
 
 /** @param {number} voters */
 const clusterWith = (voters) => /** @type {Parameters<typeof effectOf>[2]} */ (/** @type {unknown} */ (
@@ -76,7 +76,7 @@ test('Values are text if they can be', () => {
 });
 
 test('Text has enough contrast on every ground, in light and in dark', () => {
-  const css = readFileSync(new URL('../../../src/Paxos.Node/Page/style.css', import.meta.url), 'utf8');
+  const css = readFileSync(new URL('../../../src/Paxos.Node/WebUi/style.css', import.meta.url), 'utf8');
   const [light, dark] = [...css.matchAll(/:root \{([^}]*)\}/g)].map(([, block]) => Object.fromEntries(
     [...block.matchAll(/--([a-z-]+): (#[0-9a-f]{6})/g)].map(([, name, colour]) => [name, colour])));
   const luminance = (/** @type {string} */ colour) => [1, 3, 5]

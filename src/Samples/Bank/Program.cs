@@ -1,7 +1,7 @@
 using System.Globalization;
 using Paxos.Samples.Bank;
 
-// dotnet run --project src/Paxos.Samples.Bank
+// dotnet run --project src/Samples/Bank
 // The program starts itself three more times, once for each node: bank node ID DIRECTORY PORT PORT PORT
 if (args is ["node", var id, var directory, .. var ports])
 {

@@ -3,7 +3,7 @@ using Paxos.Samples.Cluster;
 
 const string Commands = "Commands: split ab cd | heal | kill a | check | quit";
 
-// dotnet run --project src/Paxos.Samples.Cluster
+// dotnet run --project src/Samples/Cluster
 // The program starts itself four more times, once for each node: cluster node ID DIRECTORY PORT SEEDS
 switch (args)
 {
