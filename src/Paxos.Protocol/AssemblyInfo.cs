@@ -10,5 +10,6 @@ using System.Runtime.CompilerServices;
 [assembly: InternalsVisibleTo("Paxos.Protocol.Tests")]
 [assembly: InternalsVisibleTo("Paxos.Actors.Tests")]
 [assembly: InternalsVisibleTo("Paxos.TestKit.Tests")]
+[assembly: InternalsVisibleTo("Paxos.Verification.Tests")]
 [assembly: InternalsVisibleTo("Paxos.Node.Tests")]
 [assembly: InternalsVisibleTo("Paxos.ZooKeeper.Tests")]

@@ -5,7 +5,7 @@ namespace Paxos.Samples.Cluster;
 
 /// <summary>
 /// Splits the network or kills nodes, again and again, and checks each time that exactly the side with two voters goes on.
-/// tests/faults/leases.sh runs it.
+/// tests/External/Faults/leases.sh runs it.
 /// </summary>
 internal sealed class Trial : IDisposable
 {

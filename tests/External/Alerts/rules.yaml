@@ -1,0 +1,199 @@
+# Unit tests of the alert rules, for promtool.
+rule_files: [../../../docs/monitoring/alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - name: a healthy cluster
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x60'
+      - series: 'paxos_log_leader{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '1x60'
+      - series: 'paxos_log_quorum_connected{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '1x60'
+      - series: 'paxos_log_silent_voters{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0x60'
+      - series: 'paxos_log_chosen_slot{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0+600x60'
+      - series: 'paxos_log_applied_slot{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0+600x60'
+      - series: 'paxos_log_trimmed_slot{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0x60'
+      - series: 'paxos_disk_free_space_bytes{paxos_cluster="shop", paxos_node="a"}'
+        values: '9000000000x60'
+      - series: 'paxos_port_refusals_total{paxos_cluster="shop", paxos_node="a", paxos_port="http", paxos_limit="max-connections"}'
+        values: '0x60'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples: []
+  - name: the only cluster goes down
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x10 stale'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples:
+          - { labels: '{alertname="PaxosClusterDown", paxos_cluster="shop"}', value: 1 }
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="PaxosClusterDown", paxos_cluster="shop"}', value: 1 }
+          - { labels: '{alertname="PaxosNoMetrics"}', value: 1 }
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 25h
+        exp_samples:
+          - { labels: '{alertname="PaxosNoMetrics"}', value: 1 }
+  - name: one of two clusters goes down, and comes back
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x10 stale _x18 1x20'
+      - series: 'paxos_node_running{paxos_cluster="bank", paxos_node="a"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="PaxosClusterDown", paxos_cluster="shop"}', value: 1 }
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples: []
+  - name: one node goes down
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x60'
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="b"}'
+        values: '1x10 stale'
+      - series: 'paxos_log_silent_voters{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0x10 1x50'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="PaxosVoterSilent", paxos_cluster="shop"}', value: 1 }
+  - name: the majority is lost
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x60'
+      - series: 'paxos_log_leader{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0x60'
+      - series: 'paxos_log_quorum_connected{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0x60'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="PaxosNoLeader", paxos_cluster="shop"}', value: 1 }
+          - { labels: '{alertname="PaxosNoQuorum", paxos_cluster="shop"}', value: 1 }
+  - name: a node is refused
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '0x60'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="PaxosNodeNotRunning", paxos_cluster="shop"}', value: 1 }
+  - name: a slow node
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x60'
+      - series: 'paxos_log_leader_changes_total{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0+1x60'
+      - series: 'paxos_log_chosen_slot{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0+600x60'
+      - series: 'paxos_log_applied_slot{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0x60'
+      - series: 'paxos_journal_persist_duration_seconds_bucket{paxos_cluster="shop", paxos_node="a", le="0.1"}'
+        values: '0x60'
+      - series: 'paxos_journal_persist_duration_seconds_bucket{paxos_cluster="shop", paxos_node="a", le="5"}'
+        values: '0+100x60'
+      - series: 'paxos_journal_persist_duration_seconds_bucket{paxos_cluster="shop", paxos_node="a", le="+Inf"}'
+        values: '0+100x60'
+      - series: 'paxos_log_stage_duration_seconds_bucket{paxos_cluster="shop", paxos_node="a", paxos_group="default", paxos_stage="call", le="0.1"}'
+        values: '0x60'
+      - series: 'paxos_log_stage_duration_seconds_bucket{paxos_cluster="shop", paxos_node="a", paxos_group="default", paxos_stage="call", le="5"}'
+        values: '0+100x60'
+      - series: 'paxos_log_stage_duration_seconds_bucket{paxos_cluster="shop", paxos_node="a", paxos_group="default", paxos_stage="call", le="+Inf"}'
+        values: '0+100x60'
+      - series: 'paxos_log_commands_total{paxos_cluster="shop", paxos_node="a", paxos_group="default", paxos_outcome="overloaded"}'
+        values: '0+5x60'
+      - series: 'paxos_log_reads_total{paxos_cluster="shop", paxos_node="a", paxos_group="default", paxos_outcome="overloaded"}'
+        values: '0x60'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="PaxosLeaderChanges", paxos_cluster="shop"}', value: 1 }
+          - { labels: '{alertname="PaxosNodeLags", paxos_cluster="shop"}', value: 1 }
+          - { labels: '{alertname="PaxosSlowJournal", paxos_cluster="shop"}', value: 1 }
+          - { labels: '{alertname="PaxosSlowCommands", paxos_cluster="shop"}', value: 1 }
+          - { labels: '{alertname="PaxosOverload", paxos_cluster="shop"}', value: 1 }
+  - name: a full disk
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x60'
+      - series: 'paxos_log_problem{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '1x60'
+      - series: 'paxos_disk_free_space_bytes{paxos_cluster="shop", paxos_node="a"}'
+        values: '1000x60'
+      - series: 'paxos_snapshot_failures_total{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0+1x60'
+      - series: 'paxos_log_applied_slot{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '300000x60'
+      - series: 'paxos_log_trimmed_slot{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0x60'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="PaxosProblem", paxos_cluster="shop"}', value: 1 }
+          - { labels: '{alertname="PaxosDiskAlmostFull", paxos_cluster="shop"}', value: 1 }
+          - { labels: '{alertname="PaxosSnapshotFails", paxos_cluster="shop"}', value: 1 }
+          - { labels: '{alertname="PaxosJournalNotTrimmed", paxos_cluster="shop"}', value: 1 }
+  - name: little memory
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x60'
+      - series: 'paxos_state_size_bytes{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '90x60'
+      - series: 'paxos_state_quota_bytes{paxos_cluster="shop", paxos_node="a"}'
+        values: '100x60'
+      - series: 'paxos_log_idempotency_evictions_total{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0+1x60'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="PaxosQuotaAlmostReached", paxos_cluster="shop"}', value: 1 }
+          - { labels: '{alertname="PaxosIdempotencyKeysForgotten", paxos_cluster="shop"}', value: 1 }
+  - name: a counter appears with its first refusal
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x60'
+      - series: 'paxos_port_refusals_total{paxos_cluster="shop", paxos_node="a", paxos_port="zookeeper", paxos_limit="max-watch-bytes"}'
+        values: '_x20 1x40'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 22m
+        exp_samples:
+          - { labels: '{alertname="PaxosLimitReached", paxos_cluster="shop"}', value: 1 }
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples: []

@@ -1,0 +1,102 @@
+/** @import { Animation, Frame } from '../../../../src/Paxos.Node/WebUi/views/learn/run.js' */
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import test from 'node:test';
+import { edge, layOut, onTheWay } from '../../../../src/Paxos.Node/WebUi/views/learn/geometry.js';
+import { byTopic, playgrounds } from '../../../../src/Paxos.Node/WebUi/views/learn/lessons.js';
+import { introductionOf, parsePlace, Run, textUntil, together, withoutIdleEnd, writePlace } from '../../../../src/Paxos.Node/WebUi/views/learn/run.js';
+
+/**
+ * An animation with a frame for each of these steps.
+ * @param {(Partial<Frame> & { step: number, line: string })[]} frames
+ * @returns {Animation}
+ */
+const animationOf = (frames) => ({
+  title: '',
+  introduction: [],
+  nodes: [{ id: 'a', votes: true }, { id: 'b', votes: true }],
+  steps: frames.filter((frame, at) => frame.step > 0 && frames[at + 1]?.step !== frame.step).map((frame) => frame.line),
+  frames: frames.map((frame) => (
+    { comments: [], sentences: [], arrived: [], lost: [], delayed: [], sent: [], nodes: [], majority: [], cut: [], isIdle: false, ...frame })),
+});
+
+/** @param {number} id */
+const message = (id, ballot = '1.a') => ({ id, from: 'a', to: 'b', label: 'Prepare', ballot, text: '', selector: '' });
+
+test('A message is visible from the frame in which it leaves until it arrives or is lost', () => {
+  const run = new Run(animationOf([
+    { step: 0, line: 'nodes a b' },
+    { step: 1, line: 'decide a x', sent: [message(1), message(2)] },
+    { step: 2, line: 'drop', lost: [2] },
+    { step: 3, line: 'wait', arrived: [1] },
+  ]));
+  assert.deepEqual(run.scenes.map((scene) => [...scene.inFlight.keys()]), [[], [1, 2], [1], []]);
+  assert.deepEqual([...run.flights.values()].map(({ left, ended, isLost }) => [left, ended, isLost]), [[1, 3, false], [1, 2, true]]);
+});
+
+test('Each ballot has its own colour', () => {
+  const run = new Run(animationOf([{ step: 0, line: '', sent: [message(1, '1.a'), message(2, '1.b'), message(3, '1.a')] }]));
+  assert.equal(run.toneOf('1.a'), 'tone tone-0');
+  assert.equal(run.toneOf('1.b'), 'tone tone-1');
+  assert.equal(run.toneOf('9.c'), 'tone');
+});
+
+test('No run begins a step before the others have ended the last one', () => {
+  const short = new Run(animationOf([{ step: 0, line: 'log a b' }, { step: 1, line: 'run' }, { step: 2, line: 'crash a' }]));
+  const long = new Run(animationOf([{ step: 0, line: 'log a b' }, { step: 1, line: 'wait' }, { step: 1, line: 'run' }, { step: 2, line: 'crash a' }]));
+  assert.deepEqual(together([short, long]), [[0, 0], [1, 1], [1, 2], [2, 3]]);
+  assert.deepEqual(together([long]), [[0], [1], [2], [3]]);
+});
+
+test('A visitor goes on from the lines of all frames so far, and with two protocols from whole steps', () => {
+  const run = new Run(animationOf([{ step: 0, line: 'log a b' }, { step: 1, line: 'wait' }, { step: 1, line: 'run' }, { step: 2, line: 'crash a' }]));
+  assert.equal(textUntil([run], [1]), 'log a b\nwait');
+  assert.equal(textUntil([run, run], [1, 1]), 'log a b\nrun');
+});
+
+test('Only idle frames at the end are left out', () => {
+  const frames = [{ step: 0, line: '' }, { step: 1, line: '', isIdle: true }, { step: 2, line: '' }, { step: 3, line: '', isIdle: true }];
+  assert.equal(withoutIdleEnd(animationOf(frames)).frames.length, 3);
+});
+
+test('The list has every lesson once, and begins with the first one', () => {
+  const names = readdirSync(new URL('../../../../src/Paxos.Verification/Scenarios/Library', import.meta.url)).filter((file) => file.endsWith('.txt')).map((file) => file.slice(0, -4));
+  const listed = byTopic(names.map((name) => ({ name, title: name, protocols: [] }))).flatMap(([, lessons]) => lessons.map((lesson) => lesson.name));
+  assert.equal(listed[0], '01-all-goes-well');
+  assert.deepEqual(listed.toSorted(), [...names, ...playgrounds.map((lesson) => lesson.name)].toSorted());
+});
+
+test('The lines of an introduction become paragraphs that end with a sentence', () => {
+  const introduction = ['One. Two goes', 'on here.', 'Three.', 'Source: a paper.'];
+  assert.deepEqual(introductionOf({ ...animationOf([]), introduction }), ['One. Two goes on here.', 'Three.']);
+  assert.deepEqual(introductionOf(animationOf([])), []);
+});
+
+test('An address leads back to the same moment of the same run', () => {
+  const place = { name: '17-the-second-proposer', mode: '', at: 6, own: ['drop Promise(1.b, accepted 1.a blue) c->b', 'decide a x/y~z'] };
+  assert.deepEqual(parsePlace(writePlace(place)), place);
+  assert.deepEqual(parsePlace('#learn'), { name: '', mode: '', at: 0, own: [] });
+  assert.deepEqual(parsePlace('#learn/25~both/x'), { name: '25', mode: 'both', at: 0, own: [] });
+});
+
+for (const width of [330, 800]) {
+  for (const count of [1, 2, 3, 4, 5, 7]) {
+    test(`${count} nodes fit a stage of ${width} pixels, and none hides another one`, () => {
+      const { card, centers, height } = layOut(width, count, 130);
+      for (const { x, y } of centers) {
+        assert.ok(x - card.width / 2 >= 0 && x + card.width / 2 <= width, `x=${x}`);
+        assert.ok(y - card.height / 2 >= 0 && y + card.height / 2 <= height, `y=${y}`);
+      }
+      centers.forEach((a, i) => centers.slice(i + 1).forEach((b) =>
+        assert.ok(Math.abs(a.x - b.x) >= card.width || Math.abs(a.y - b.y) >= card.height, `${JSON.stringify([a, b])}`)));
+    });
+  }
+}
+
+test('A message leaves at the edge of its sender, and two on the same way do not hide each other', () => {
+  const layout = layOut(800, 3, 130);
+  const from = edge(layout, 2, 1);
+  assert.equal(Math.round(from.x - layout.centers[2].x), layout.card.width / 2);
+  const [one, other] = [onTheWay(layout, 2, 1, .4, 0), onTheWay(layout, 2, 1, .4, 1)];
+  assert.ok(Math.hypot(one.x - other.x, one.y - other.y) > 15);
+});

@@ -1,0 +1,109 @@
+/** @import { Status } from '../../../../src/Paxos.Node/WebUi/nodes.js' */
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { clusterOf, cutsOf, summaryOf } from '../../../../src/Paxos.Node/WebUi/model.js';
+
+const ids = ['a', 'b', 'c'];
+
+/**
+ * The nodes as the page knows them. Each node hears all others that are up, except those in `deaf`.
+ * @param {{ up?: string[], deaf?: Record<string, string[]>, leader?: string | null, round?: number, learners?: string[] }} [options]
+ */
+function nodesOf({ up = ids, deaf = {}, leader = 'a', round = 1, learners = [] } = {}) {
+  const address = (/** @type {string} */ id) => ({ id, address: `${id}:4053`, http: `http://${id}:8080` });
+  const hears = (/** @type {string} */ from) => ids.filter((id) => id !== from && up.includes(id) && !deaf[from]?.includes(id));
+  const status = (/** @type {string} */ id) => /** @type {Status} */ ({
+    cluster: 'shop',
+    node: id,
+    state: 'running',
+    reason: null,
+    groups: [{
+      group: 'default', reason: null, leader, ballot: { round, node: leader ?? 'a' }, chosen: 10, applied: id === 'c' ? 7 : 10, quorumConnected: true,
+      lags: {}, journalBytes: 1000,
+      configuration: { epoch: 1, voters: ids.filter((one) => !learners.includes(one)).map(address), learners: learners.map(address) },
+    }],
+    peers: ids.filter((other) => other !== id).map((other) => (
+      { id: other, heardMsAgo: 1, isHeard: hears(id).includes(other), hears: hears(id).includes(other) ? hears(other) : null })),
+  });
+  return new Map(ids.map((id) => [id, { address: `http://${id}:8080`, hasAnswered: true, missed: 0, status: up.includes(id) ? status(id) : undefined }]));
+}
+
+/** @param {Parameters<typeof nodesOf>[0]} [options] */
+const cluster = (options) => /** @type {NonNullable<ReturnType<typeof clusterOf>>} */ (clusterOf(nodesOf(options)));
+
+test('A healthy cluster has a leader and no cut link', () => {
+  const model = cluster();
+  assert.deepEqual(cutsOf(model), []);
+  assert.deepEqual(model.members.map((member) => [member.id, member.state, member.isLeader, member.behind]),
+    [['a', 'up', true, 0], ['b', 'up', false, 0], ['c', 'up', false, 3]]);
+  assert.deepEqual(summaryOf(model), { level: 'good', title: 'a leads', text: 'All 3 voters are connected. The cluster serves reads and writes as long as 2 of them are.' });
+});
+
+test('A cut link is named, in one direction or in both', () => {
+  assert.deepEqual(cutsOf(cluster({ deaf: { b: ['c'], c: ['b'] } })), [{ from: 'b', to: 'c', isOneWay: false }]);
+  assert.deepEqual(cutsOf(cluster({ deaf: { c: ['b'] } })), [{ from: 'c', to: 'b', isOneWay: true }]);
+  for (const [one, other, connected] of [['a', 'c', 2], ['b', 'c', 3]]) {
+    const { title, text } = summaryOf(cluster({ deaf: { [one]: [`${other}`], [other]: [`${one}`] } }));
+    assert.equal(title, 'a leads, but not all nodes hear each other');
+    assert.match(text, new RegExp(`connected to ${connected} of 3 voters`));
+  }
+});
+
+test('A cut link is seen through another node if the browser cannot reach its ends', () => {
+  const nodes = nodesOf({ deaf: { b: ['c'], c: ['b'] } });
+  for (const id of ['b', 'c'])
+    Object.assign(/** @type {object} */ (nodes.get(id)), { status: undefined, hasAnswered: false, missed: 1 });
+  const model = /** @type {NonNullable<ReturnType<typeof clusterOf>>} */ (clusterOf(nodes));
+  assert.deepEqual(cutsOf(model), [{ from: 'b', to: 'c', isOneWay: false }]);
+  assert.deepEqual(model.members.map((member) => member.state), ['up', 'elsewhere', 'elsewhere']);
+});
+
+test('A node that has not been asked yet is as the others say', () => {
+  const nodes = nodesOf();
+  Object.assign(/** @type {object} */ (nodes.get('b')), { status: undefined, hasAnswered: false });
+  assert.equal(clusterOf(nodes)?.members[1].state, 'up');
+});
+
+test('A node that is down is away, and is no cut link', () => {
+  const model = cluster({ up: ['a', 'b'] });
+  assert.deepEqual(cutsOf(model), []);
+  assert.deepEqual(summaryOf(model), { level: 'warn', title: 'a leads, c is away', text: 'The cluster still serves reads and writes, but stops if it loses another voter.' });
+});
+
+test('Without a majority the cluster does not serve, whatever the last ballot says', () => {
+  const summary = summaryOf(cluster({ up: ['b'], leader: 'a' }));
+  assert.deepEqual([summary.level, summary.title], ['bad', 'The cluster does not serve reads or writes']);
+  assert.match(summary.text, /^1 of 3 voters is up, but a majority needs 2\..* Start a and c again\.$/);
+});
+
+test('Between two leaders there is an election', () => {
+  assert.equal(summaryOf(cluster({ up: ['b', 'c'], leader: 'a' })).title, 'The nodes elect a leader');
+  assert.equal(summaryOf(cluster({ leader: null })).title, 'The nodes elect a leader');
+});
+
+test('A leader that has just ended does not lead, although the others have not noticed it yet', () => {
+  const nodes = nodesOf();
+  Object.assign(/** @type {object} */ (nodes.get('a')), { status: undefined, missed: 1 });
+  const model = /** @type {NonNullable<ReturnType<typeof clusterOf>>} */ (clusterOf(nodes));
+  assert.deepEqual([model.leader, model.members[0].state, summaryOf(model).title], [null, 'away', 'The nodes elect a leader']);
+});
+
+test('If one group has no leader, the page does not say that everything is served', () => {
+  const model = cluster();
+  model.groups.push({ ...model.groups[0], name: 'bank', leader: null });
+  assert.equal(summaryOf(model).title, 'The nodes elect a leader');
+});
+
+test('The newest ballot names the leader', () => {
+  const nodes = nodesOf();
+  const newer = nodesOf({ leader: 'b', round: 2 }).get('c');
+  nodes.set('c', /** @type {NonNullable<typeof newer>} */ (newer));
+  assert.equal(clusterOf(nodes)?.leader, 'b');
+});
+
+test('A learner has no vote', () => {
+  const model = cluster({ learners: ['c'] });
+  assert.deepEqual([model.voters, model.needed, model.members[2].role], [2, 2, 'learner']);
+});
+
+test('If no node answers, there is nothing to show', () => assert.equal(clusterOf(nodesOf({ up: [] })), null));

@@ -1,9 +1,0 @@
-namespace Paxos.Node.Tests.Compatibility;
-
-/// <summary>The files that tests/compatibility/record.sh has recorded from earlier releases.</summary>
-internal static class Releases
-{
-    public static readonly string Folder = Path.Combine(Repository.Root, "tests", "compatibility", "releases");
-
-    public static IEnumerable<string> All => Directory.GetDirectories(Folder).Select(folder => Path.GetFileName(folder)).Order(StringComparer.Ordinal);
-}

@@ -1,0 +1,82 @@
+// record.sh compiles this program with an earlier release. SERVICES is defined if the release has backups, leases, users and ZooKeeper.
+using System.Reflection.Metadata;
+using System.Reflection.Metadata.Ecma335;
+using System.Reflection.PortableExecutable;
+using System.Text.RegularExpressions;
+using Paxos.Node.Tests.Compatibility;
+using Paxos.Node.Tests.Processes;
+
+ISampleData[] kinds =
+[
+    new SampleRegisters(), new SampleDecisions(), new SampleMachine(),
+#if SERVICES
+    new SampleLeases(), new SampleUsers(), new SampleTree(),
+#endif
+];
+
+switch (args)
+{
+    case ["surface", var scratch, var folder]:
+        Save($"{folder}/commands.txt", await ProgramSurface.CommandsAsync());
+        Save($"{folder}/settings.txt", await ProgramSurface.SettingsAsync(scratch));
+#if SERVICES
+        Save($"{folder}/node.txt", await NodeSurface.ListAsync(scratch, Paths()));
+        Save($"{folder}/app.txt", await AppSurface.ListAsync(scratch));
+#else
+        Save($"{folder}/node.txt", await NodeSurface.ListAsync(scratch, Paths(), hasServices: false));
+#endif
+        break;
+
+    case [SampleApp.InSnapshot, var data, var settings]:
+        {
+            const string Often = "paxos.log { snapshot-every-slots = 10, snapshot-soonest-slots = 1, retain-slots = 1, retain-bytes = 1 }";
+            var app = await SampleApp.StartAsync(data, $"{settings}\n{Often}", kinds);
+            await app.WriteAsync(SampleApp.InSnapshot);
+            // The status may lag behind the writes by a few slots.
+            var written = app.Paxos.Status.Groups.ToDictionary(group => group.Group, group => group.Applied + 20);
+            await Eventually.HoldsAsync(
+                async () =>
+                {
+                    await app.PadAsync();
+                    return app.Paxos.Status.Groups.All(group => group.Trimmed > written[group.Group]);
+                },
+                () => "The journal was not compacted.");
+            break;
+        }
+
+    case [SampleApp.InJournal, var data, var settings, var fixture]:
+        {
+            var app = await SampleApp.StartAsync(data, settings, kinds);
+            await app.WriteAsync(SampleApp.InJournal);
+            File.WriteAllLines($"{fixture}.txt", await app.ReadAsync(SampleApp.InSnapshot, SampleApp.InJournal));
+#if SERVICES
+        // A backup does not depend on the journal plugin.
+        if (fixture.EndsWith(".sqlite-journal", StringComparison.Ordinal))
+        {
+            using var backup = File.Create($"{fixture}.backup");
+            await app.Paxos.BackupAsync(backup);
+        }
+#endif
+            break;
+        }
+
+    default:
+        throw new ArgumentException("Run tests/System/Compatibility/record.sh instead of this program.");
+}
+// The node is not stopped, so its directory is left as after a crash.
+Environment.Exit(0);
+
+static void Save(string file, List<string> lines) => File.WriteAllLines(file, lines.Distinct().Order(StringComparer.Ordinal));
+
+// Every string in the program that looks like a path. A prefix or a route parameter gets a name that exists.
+static IEnumerable<string> Paths()
+{
+    var names = new Dictionary<string, string> { ["/page/"] = "app.js", ["/commands/"] = "ruok", ["/v1/scenarios/"] = "01-all-goes-well" };
+    using var program = new PEReader(File.OpenRead(NodeProcess.Built));
+    var metadata = program.GetMetadataReader();
+    for (var text = MetadataTokens.UserStringHandle(1); !text.IsNil; text = metadata.GetNextHandle(text))
+    {
+        if (Regex.Match(metadata.GetUserString(text), @"^(/[a-z0-9/-]*)(\{[^}]+\})?$") is { Success: true } match && match.Groups[1].Value is var path)
+            yield return path.Length > 1 && path.EndsWith('/') ? path + names.GetValueOrDefault(path, "sample") : path;
+    }
+}

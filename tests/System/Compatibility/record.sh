@@ -1,0 +1,62 @@
+#!/usr/bin/env bash
+# Records the commands, flags, settings, routes and metrics of an earlier commit, and lets it write data directories and backups.
+# usage: tests/System/Compatibility/record.sh COMMIT
+# Replaces the folder tests/System/Compatibility/releases/COMMIT. See docs/compatibility.md.
+set -euo pipefail
+trap 'echo "record.sh: line $LINENO failed: $BASH_COMMAND" >&2' ERR
+[ $# -eq 1 ] || { echo "usage: tests/System/Compatibility/record.sh COMMIT" >&2; exit 2; }
+cd "$(dirname "$0")/../../.."
+
+release=$(tests/System/Compatibility/build.sh "$1")
+tests=$PWD/tests/System/Paxos.Node.Tests
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+
+sources="$PWD/tests/System/Compatibility/Recorder.cs;$PWD/tests/Support/Ports/*.cs;$tests/Processes/NodeProcess.cs;$tests/Processes/Eventually.cs"
+shared=(ProgramSurface NodeSurface SampleApp SampleData) protocols=(paxos) symbols=
+if [ -d "$release/src/Paxos.ZooKeeper" ]; then
+  shared+=(AppSurface SampleServices SampleTree) protocols+=(raft) symbols=SERVICES
+fi
+for name in "${shared[@]}"; do sources+=";$tests/Compatibility/$name.cs"; done
+
+mkdir -p "$release/recorder"
+cat >"$release/recorder/recorder.csproj" <<PROJECT
+<Project Sdk="Microsoft.NET.Sdk">
+  <PropertyGroup>
+    <OutputType>Exe</OutputType>
+    <!-- The release shows its internal types to this assembly. Users have no public API. -->
+    <AssemblyName>Paxos.Node.Tests</AssemblyName>
+    <DefineConstants>$symbols</DefineConstants>
+    <TreatWarningsAsErrors>false</TreatWarningsAsErrors>
+    <GenerateDocumentationFile>false</GenerateDocumentationFile>
+    <RestorePackagesWithLockFile>false</RestorePackagesWithLockFile>
+  </PropertyGroup>
+  <ItemGroup>
+    <ProjectReference Include="../src/Paxos.Node/Paxos.Node.csproj" />
+    <PackageReference Include="xunit" />
+    <Using Include="Xunit;Paxos.Ports" />
+    <Compile Include="$sources" />
+  </ItemGroup>
+</Project>
+PROJECT
+dotnet build "$release/recorder" --no-dependencies --nologo -v q -p:RunAnalyzers=false -p:NuGetAudit=false
+record() { dotnet "$release"/recorder/bin/Debug/*/Paxos.Node.Tests.dll "$@"; }
+
+recorded=$scratch/recorded
+mkdir "$recorded" "$scratch/surface"
+record surface "$scratch/surface" "$recorded"
+for protocol in "${protocols[@]}"; do
+  for journal in journal sqlite-journal; do
+    settings="paxos { protocol = $protocol, journal-plugin = \"paxos.$journal\" }"
+    record snapshot "$scratch/data" "$settings"
+    record journal "$scratch/data" "$settings" "$recorded/$protocol.$journal"
+    tar -C "$scratch" --sort=name --owner=0 --group=0 --numeric-owner -czf "$recorded/$protocol.$journal.tar.gz" data
+    rm -r "$scratch/data"
+  done
+done
+
+target=tests/System/Compatibility/releases/$(basename "$release")
+rm -rf "$target"
+mkdir -p "$(dirname "$target")"
+mv "$recorded" "$target"
+echo "Recorded $target."

@@ -1,0 +1,35 @@
+using System.Reflection;
+using PublicApiGenerator;
+
+namespace Paxos.Packages.Tests;
+
+/// <summary>
+/// The folder PublicApi has the approved public API of each package. <c>PAXOS_REWRITE=1</c> writes the current one. Review the difference:
+/// a removed or changed line breaks applications that use the package.
+/// </summary>
+public sealed class PublicApiTests
+{
+    private static readonly ApiGeneratorOptions Options = new() { IncludeAssemblyAttributes = false };
+
+    public static readonly string[] Names =
+        ["Paxos.Actors", "Paxos.Coordination", "Paxos.Hosting", "Paxos.Protocol", "Paxos.Remoting", "Paxos.TestKit", "Paxos.Verification", "Paxos.ZooKeeper"];
+
+    public static TheoryData<string> Libraries => [.. Names];
+
+    [Theory]
+    [MemberData(nameof(Libraries))]
+    public void The_public_API_is_the_approved_one(string library)
+    {
+        var api = Assembly.Load(library).GeneratePublicApi(Options).ReplaceLineEndings("\n");
+        var file = Path.Combine(Repository.Root, "tests", "System", "Paxos.Packages.Tests", "PublicApi", $"{library}.txt");
+        if (Environment.GetEnvironmentVariable("PAXOS_REWRITE") == "1" && Environment.GetEnvironmentVariable("CI") is not "true")
+            File.WriteAllText(file, api);
+        var approved = File.Exists(file) ? File.ReadAllText(file).Split('\n') : [];
+        var current = api.Split('\n');
+        string[] difference = [.. approved.Except(current).Select(line => $"- {line.Trim()}"), .. current.Except(approved).Select(line => $"+ {line.Trim()}")];
+        Assert.True(
+            approved.SequenceEqual(current),
+            $"The public API of {library} has changed. Nothing may be removed. To approve an addition, run PAXOS_REWRITE=1 dotnet test tests/System/Paxos.Packages.Tests, and commit {file}.\n"
+            + string.Join('\n', difference));
+    }
+}

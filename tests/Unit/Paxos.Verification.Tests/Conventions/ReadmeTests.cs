@@ -1,0 +1,80 @@
+using Microsoft.CodeAnalysis;
+using Paxos.Verification.Tests.SeededBugs;
+
+namespace Paxos.Verification.Tests.Conventions;
+
+/// <summary>Readers begin with the code in the documentation, so it must compile.</summary>
+public sealed class ReadmeTests
+{
+    private static readonly MetadataReference[] References =
+        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(path => MetadataReference.CreateFromFile(path))];
+
+    // Projects with the SDK for web apps have these.
+    private const string WebUsings = """
+        global using Microsoft.AspNetCore.Builder;
+        global using Microsoft.Extensions.Configuration;
+        global using Microsoft.Extensions.DependencyInjection;
+        """;
+
+    [Fact]
+    public void The_example_in_the_README_compiles() => Compile(WebUsings, Program(Blocks("README.md", 1)));
+
+    [Fact]
+    public void The_examples_for_hosting_compile()
+    {
+        var blocks = Blocks("docs/hosting.md", 4);
+        Assert.Equal(Blocks("README.md", 1)[0], blocks[0]);
+        var usings = string.Join('\n', blocks[0].Split('\n').Where(IsUsing));
+        Compile(WebUsings, Program([usings, "var builder = WebApplication.CreateBuilder(args);", .. blocks[1..]]));
+    }
+
+    [Fact]
+    public void The_examples_for_a_lease_compile()
+    {
+        var blocks = Blocks("docs/akka-cluster.md", 5);
+        Compile(
+            WebUsings,
+            blocks[1],
+            Program(
+                "var builder = WebApplication.CreateBuilder(args);",
+                blocks[0],
+                "builder.Services.AddAkka(\"shop\", akka => {",
+                blocks[2],
+                blocks[3],
+                "});",
+                blocks[4]));
+    }
+
+    [Fact]
+    public void The_examples_for_apps_compile()
+    {
+        var blocks = Blocks("docs/app.md", 4);
+        Compile(blocks[1], Program(blocks[0], blocks[3]));
+        Compile(blocks[1], Program("CancellationToken ct = default;\nvar config = ConfigurationFactory.Empty;", blocks[2]));
+    }
+
+    [Fact]
+    public void The_first_example_for_specs_compiles() => Compile(Program(Blocks("docs/testkit.md", 4)[0]));
+
+    private static string[] Blocks(string page, int count)
+    {
+        var texts = File.ReadAllText(Path.Combine(Repository.Root, page)).Split("```csharp\n");
+        Assert.Equal(count, texts.Length - 1);
+        return [.. texts.Skip(1).Select(text => text[..text.IndexOf("```", StringComparison.Ordinal)])];
+    }
+
+    private static string Program(params string[] blocks)
+    {
+        var lines = blocks.SelectMany(block => block.Split('\n')).ToLookup(IsUsing);
+        return string.Join('\n', lines[true].Distinct().Concat(lines[false]));
+    }
+
+    private static bool IsUsing(string line) => line.StartsWith("using ", StringComparison.Ordinal);
+
+    private static void Compile(params string[] sources)
+    {
+        var compilation = PatchedSources.Compilation("readme", sources.Append(PatchedSources.ImplicitUsings).Select(text => SourceFile.Parse(text)), References);
+        var program = compilation.WithOptions(compilation.Options.WithOutputKind(OutputKind.ConsoleApplication));
+        Assert.Empty(PatchedSources.Errors(program.GetDiagnostics()));
+    }
+}

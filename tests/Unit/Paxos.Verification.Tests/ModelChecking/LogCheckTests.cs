@@ -1,0 +1,50 @@
+using Paxos.TestKit.Checking.Log;
+using Xunit.Abstractions;
+
+namespace Paxos.Verification.Tests.ModelChecking;
+
+/// <summary>
+/// Every interleaving within these bounds keeps every invariant. The numbers are approved, as in
+/// <see cref="ExhaustiveCheckTests"/>.
+/// </summary>
+[TakesLong]
+public sealed class LogCheckTests(ITestOutputHelper output)
+{
+    public static TheoryData<LogCheckOptions, int, int> Approved => new()
+    {
+        { new LogCheckOptions { Commands = 0 }, 586_314, 25 },
+        { new LogCheckOptions { Crashes = 0 }, 84_894, 21 },
+        { new LogCheckOptions { Slots = 1, Commands = 0 }, 35_560, 20 },
+        { new LogCheckOptions { Proposers = 1, Ballots = 2 }, 76_633, 24 },
+        { new LogCheckOptions { Proposers = 1, Slots = 1, Commands = 0, Snapshots = 1 }, 11_742, 15 },
+        { new LogCheckOptions { Proposers = 1, Snapshots = 1, Crashes = 0 }, 70_295, 17 },
+        { new LogCheckOptions { Proposers = 1, Slots = 3, Commands = 0, Crashes = 0, Reconfigurations = 1 }, 15_839, 22 },
+    };
+
+    [Theory]
+    [MemberData(nameof(Approved), DisableDiscoveryEnumeration = true)]
+    [Trait("Tier", "ci")]
+    public void Every_invariant_holds_in_every_state_of_the_log(LogCheckOptions options, int states, int depth)
+    {
+        var result = LogCheck.Run(options);
+        output.WriteLine(result.ToString());
+        Assert.Null(result.Violation);
+        Assert.True(result.IsComplete);
+        Assert.Equal((states, depth), (result.States, result.Depth));
+    }
+
+    [Theory]
+    [InlineData(2, 1, 78_090, 25)]
+    [InlineData(1, 2, 64_456, 24)]
+    public void Every_invariant_holds_in_every_state_of_a_log_with_Raft(int candidates, int elections, int states, int depth) =>
+        Every_invariant_holds_in_every_state_of_the_log(
+            LogCheckOptions.For("raft") with { Proposers = candidates, Ballots = elections }, states, depth);
+
+    [Fact]
+    public void A_check_of_the_log_that_hits_its_cap_shows_nothing()
+    {
+        var result = LogCheck.Run(new LogCheckOptions { MaxStates = 1_000 });
+        Assert.False(result.IsComplete);
+        Assert.Contains("proves nothing", result.ToString(), StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,135 @@
+using System.Reflection;
+using System.Runtime.ExceptionServices;
+using System.Runtime.Loader;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Paxos.Actors;
+using Paxos.TestKit.Animations;
+using Paxos.TestKit.Charts;
+using Paxos.TestKit.Checking;
+using Paxos.TestKit.Checking.Log;
+using Paxos.TestKit.Checking.Moves;
+using Paxos.TestKit.Scenarios;
+using Paxos.TestKit.Simulation;
+
+namespace Paxos.Verification.Tests.SeededBugs;
+
+/// <summary>
+/// Compiles a patched copy of Paxos.Protocol in memory, and loads it beside the real one, with the assemblies that depend on it.
+/// </summary>
+internal sealed class Core : IDisposable
+{
+    private static readonly MetadataReference[] References =
+    [
+        .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
+            .Where(path => Path.GetFileName(path).StartsWith("System.", StringComparison.Ordinal))
+            .Select(path => MetadataReference.CreateFromFile(path)),
+    ];
+
+    private static readonly CSharpCompilation Right = PatchedSources.Compilation(
+        "Paxos.Protocol", PatchedSources.Of("Paxos.Protocol").Append(SourceFile.Parse(PatchedSources.ImplicitUsings)), References);
+
+    private static readonly JsonSerializerOptions Compact = new(JsonSerializerDefaults.Web)
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    };
+
+    private readonly Context context;
+    private readonly Assembly verification;
+
+    public Core(SeededBug? bug)
+    {
+        context = new Context(PatchedSources.Emit(Right.With(bug)));
+        verification = context.LoadFromAssemblyName(typeof(ExhaustiveCheck).Assembly.GetName());
+    }
+
+    /// <returns>A <see cref="CheckResult"/> from the patched assemblies.</returns>
+    public dynamic Check(IReadOnlyDictionary<string, int> options) => Check(typeof(CheckOptions), typeof(ExhaustiveCheck), options);
+
+    /// <returns>A <see cref="LogCheckResult"/> from the patched assemblies.</returns>
+    public dynamic CheckLog(IReadOnlyDictionary<string, int> options, string protocol = "paxos") =>
+        Check(typeof(LogCheckOptions), typeof(LogCheck), options, (nameof(LogCheckOptions.Protocol), protocol));
+
+    /// <returns>The first <see cref="SimulationResult"/> that breaks an invariant, from the patched assemblies.</returns>
+    public dynamic? Simulate(int first, int last, bool hasLeases)
+    {
+        for (var seed = first; seed <= last; seed++)
+        {
+            var options = hasLeases ? Call(typeof(SimulationOptions), nameof(SimulationOptions.DrawWithLeases), seed) : null;
+            dynamic result = Call(typeof(LogSimulation), nameof(LogSimulation.Run), seed, options);
+            if (result.Broken is not null)
+                return result;
+        }
+        return null;
+    }
+
+    /// <returns>A <see cref="MoveCheckResult"/> from the patched assemblies.</returns>
+    public dynamic CheckMove(IReadOnlyDictionary<string, int> options) => Check(typeof(MoveCheckOptions), typeof(MoveCheck), options);
+
+    private object Check(Type optionsType, Type check, IReadOnlyDictionary<string, int> options, params (string Name, object Value)[] others)
+    {
+        var type = verification.GetType(optionsType.FullName!)!;
+        var its = Activator.CreateInstance(type);
+        foreach (var (name, value) in options.Select(option => (option.Key, (object)option.Value)).Concat(others))
+        {
+            var property = type.GetProperty(name, BindingFlags.Public | BindingFlags.Instance | BindingFlags.IgnoreCase)
+                ?? throw new InvalidDataException($"The exhaustive check has no option '{name}'.");
+            property.SetValue(its, value);
+        }
+        return Call(check, nameof(ExhaustiveCheck.Run), its, null);
+    }
+
+    /// <returns>A <see cref="ScenarioRun"/> from the patched assemblies.</returns>
+    public dynamic Play(string scenario)
+    {
+        dynamic parsed = Call(typeof(Scenario), nameof(Scenario.Parse), scenario, "trace.txt");
+        return parsed.Run();
+    }
+
+    /// <summary>Plays a scenario to the end, even if an expectation is not met.</summary>
+    /// <returns>The broken invariant or null, and the result of <see cref="Comparison.FactsOf"/>.</returns>
+    public (string? Broken, IReadOnlyList<IReadOnlyList<string>> Course) Observe(string scenario)
+    {
+        dynamic parsed = Call(typeof(Scenario), nameof(Scenario.Parse), scenario, "trace.txt");
+        dynamic run = parsed.Observe();
+        var course = (IReadOnlyList<IReadOnlyList<string>>)Call(typeof(Comparison), nameof(Comparison.FactsOf), (object)run);
+        return (run.Broken?.Invariant.ToString(), course);
+    }
+
+    /// <returns>An <see cref="Animation"/> from the patched assemblies, as the node's HTTP server would send it.</returns>
+    public string Animate(string scenario)
+    {
+        var parsed = Call(typeof(Scenario), nameof(Scenario.Parse), scenario, "trace.txt");
+        return JsonSerializer.Serialize(Call(typeof(Animation), nameof(Animation.Of), parsed, 5000, CancellationToken.None), Compact);
+    }
+
+    public void Dispose() => context.Unload();
+
+    private object Call(Type type, string method, params object?[] arguments)
+    {
+        try
+        {
+            return verification.GetType(type.FullName!)!.GetMethod(method)!.Invoke(null, arguments)!;
+        }
+        catch (TargetInvocationException e) when (e.InnerException is not null)
+        {
+            ExceptionDispatchInfo.Throw(e.InnerException);
+            throw;
+        }
+    }
+
+    private sealed class Context(byte[] protocol) : AssemblyLoadContext(isCollectible: true)
+    {
+        protected override Assembly? Load(AssemblyName assemblyName) => assemblyName.Name switch
+        {
+            "Paxos.Protocol" => LoadFromStream(new MemoryStream(protocol)),
+            "Paxos.Verification" => LoadFromStream(new MemoryStream(File.ReadAllBytes(typeof(ExhaustiveCheck).Assembly.Location))),
+            "Paxos.Actors" => LoadFromStream(new MemoryStream(File.ReadAllBytes(typeof(PaxosExtension).Assembly.Location))),
+            _ => null,
+        };
+    }
+}
