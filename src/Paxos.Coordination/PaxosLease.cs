@@ -8,7 +8,7 @@ namespace Paxos.Coordination;
 
 /// <summary>
 /// A lease for Akka.NET: for the split brain resolver, for cluster singletons and for shards. The Paxos cluster keeps it. The actor system
-/// is a member of that cluster, or a client. docs/akka-cluster.md shows the settings.
+/// is a member of that cluster, or a client. docs/guide/akka-cluster.md shows the settings.
 /// </summary>
 /// <remarks>
 /// Akka.NET creates it by the name of this class, while the actor system is still starting. So the constructor neither waits nor throws.

@@ -35,7 +35,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     public const int MaxDecisionBytes = Decision.MaxValueBytes;
 
     /// <summary>
-    /// The name of the meter and of the activity source (System.Diagnostics). docs/metrics.md lists the metrics and the spans.
+    /// The name of the meter and of the activity source (System.Diagnostics). docs/reference/metrics.md lists the metrics and the spans.
     /// </summary>
     public const string MeterName = PaxosMeter.Name;
 

@@ -1,5 +1,5 @@
 # Unit tests of the alert rules, for promtool.
-rule_files: [../../../docs/monitoring/alerts.yaml]
+rule_files: [../../../docs/operations/monitoring/alerts.yaml]
 evaluation_interval: 1m
 tests:
   - name: a healthy cluster

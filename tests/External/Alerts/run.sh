@@ -3,7 +3,7 @@
 # usage: tests/External/Alerts/run.sh
 set -euo pipefail
 cd "$(dirname "$0")"
-rules=../../../docs/monitoring/alerts.yaml
+rules=../../../docs/operations/monitoring/alerts.yaml
 
 promtool check rules "$rules"
 promtool test rules rules.yaml

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs mutation tests of Paxos.Protocol with Stryker, see docs/mutation.md. Each part takes about half an hour.
+# Runs mutation tests of Paxos.Protocol with Stryker, see tests/Mutation/Stryker/README.md. Each part takes about half an hour.
 # usage: run.sh [--quick] [PART...]
 #        run.sh --again REPORT...
 #   PART     a folder or file in src/Paxos.Protocol, such as SingleDecree or MultiPaxos/Acceptor.cs. Default: all parts.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Records the commands, flags, settings, routes and metrics of an earlier commit, and lets it write data directories and backups.
 # usage: tests/System/Compatibility/record.sh COMMIT
-# Replaces the folder tests/System/Compatibility/releases/COMMIT. See docs/compatibility.md.
+# Replaces the folder tests/System/Compatibility/releases/COMMIT. See docs/internals/compatibility-gate.md.
 set -euo pipefail
 trap 'echo "record.sh: line $LINENO failed: $BASH_COMMAND" >&2' ERR
 [ $# -eq 1 ] || { echo "usage: tests/System/Compatibility/record.sh COMMIT" >&2; exit 2; }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The compatibility gate, see docs/compatibility.md. Run dotnet build first.
+# The compatibility gate, see docs/internals/compatibility-gate.md. Run dotnet build first.
 # usage: tests/System/Compatibility/run.sh [--api-only]
 # --api-only leaves out the tests with the trait Gate=compatibility. The last line is "N passed, N failed".
 set -uo pipefail

@@ -179,7 +179,7 @@ public sealed class CommandLineTests
         try
         {
             await CommandLineRun.Of("scenario", "5", "--svg", svg);
-            Assert.Equal(File.ReadAllText(Path.Combine(Repository.Root, "docs", "proposer-dies-during-accept.svg")), File.ReadAllText(svg));
+            Assert.Equal(File.ReadAllText(Path.Combine(Repository.Root, "docs", "guide", "proposer-dies-during-accept.svg")), File.ReadAllText(svg));
         }
         finally
         {

@@ -1,4 +1,4 @@
-// Takes the screenshots of docs/page.md, with a cluster that has been busy for a while.
+// Takes the screenshots of docs/guide/web-ui.md, with a cluster that has been busy for a while.
 // usage: node browser/screenshots.js
 import { execFile } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { paxos, program, startBrowser, startCluster } from './harness.js';
 
 const busyMs = 100_000;
-const directory = fileURLToPath(new URL('../../../../docs/page/', import.meta.url));
+const directory = fileURLToPath(new URL('../../../../docs/guide/web-ui/', import.meta.url));
 mkdirSync(directory, { recursive: true });
 
 const cluster = await startCluster(3);

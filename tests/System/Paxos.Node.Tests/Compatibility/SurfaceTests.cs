@@ -52,7 +52,7 @@ public sealed class SurfaceTests : IDisposable
             .Select(line => $"  {line.Key}  (in {string.Join(", ", line)})")
             .ToList();
         if (gone.Count > 0)
-            Assert.Fail($"A release had the following, and this build does not. Restore it, see docs/compatibility.md.\n{string.Join('\n', gone)}");
+            Assert.Fail($"A release had the following, and this build does not. Restore it, see docs/internals/compatibility-gate.md.\n{string.Join('\n', gone)}");
     }
 
     private static IEnumerable<(string Release, string Line)> Recorded(string list) =>

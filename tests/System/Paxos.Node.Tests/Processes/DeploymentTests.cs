@@ -5,12 +5,12 @@ using System.Text.Json;
 
 namespace Paxos.Node.Tests.Processes;
 
-/// <summary>Starts a node as the files in docs/deploy do.</summary>
+/// <summary>Starts a node as the files in docs/operations/deploy do.</summary>
 [Collection(OneClusterAtATime.Name)]
 [Trait("Tier", "ci")]
 public sealed class DeploymentTests : IDisposable
 {
-    private static readonly string Folder = Path.Combine(Repository.Root, "docs", "deploy");
+    private static readonly string Folder = Path.Combine(Repository.Root, "docs", "operations", "deploy");
 
     private readonly string data = Directory.CreateTempSubdirectory("paxos-deploy-").FullName;
     private readonly int[] ports = FreePorts.Take(2);
@@ -52,7 +52,7 @@ public sealed class DeploymentTests : IDisposable
         const string Analyzer = "/usr/bin/systemd-analyze";
         if (!File.Exists(Analyzer))
         {
-            Console.WriteLine($"NOT TESTED: {Analyzer} is missing, so nothing has checked docs/deploy/paxos.service.");
+            Console.WriteLine($"NOT TESTED: {Analyzer} is missing, so nothing has checked docs/operations/deploy/paxos.service.");
             return;
         }
         var unit = Path.Combine(data, "paxos.service");

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Paxos.Node.Tests.Processes;
 
-/// <summary>The metrics are exactly those in docs/metrics.md, and they change with what happens.</summary>
+/// <summary>The metrics are exactly those in docs/reference/metrics.md, and they change with what happens.</summary>
 [Collection(OneClusterAtATime.Name)]
 [Trait("Tier", "ci")]
 public sealed partial class MetricsTests(CalmCluster cluster) : IClassFixture<CalmCluster>
@@ -53,7 +53,7 @@ public sealed partial class MetricsTests(CalmCluster cluster) : IClassFixture<Ca
     {
         var scrape = await MeasuredAsync();
         var there = TypeLine().Matches(scrape.Text).Select(match => match.Groups[1].Value).ToHashSet();
-        var listed = ListedName().Matches(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "metrics.md"))).Select(match => match.Groups[1].Value).ToHashSet();
+        var listed = ListedName().Matches(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "reference", "metrics.md"))).Select(match => match.Groups[1].Value).ToHashSet();
 
         Assert.NotEmpty(there);
         Assert.Equal(there.Order(), listed.Order());
@@ -65,7 +65,7 @@ public sealed partial class MetricsTests(CalmCluster cluster) : IClassFixture<Ca
     public async Task The_dashboard_and_the_alert_rules_use_only_metrics_and_labels_that_a_node_has(string file)
     {
         var scrape = await MeasuredAsync();
-        var text = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "monitoring", file));
+        var text = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "operations", "monitoring", file));
         text = text.Replace("\\\"", "\"", StringComparison.Ordinal);
         var series = SeriesLine().Matches(scrape.Text)
             .Select(match => (Name: match.Groups[1].Value, Labels: match.Groups[2].Value))

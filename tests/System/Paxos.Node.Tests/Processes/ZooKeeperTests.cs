@@ -23,7 +23,7 @@ public sealed class ZooKeeperTests : IDisposable
         Assert.Matches($@"a     127\.0\.0\.1:{ports[2]}  0        0        0         4", status.Output);
 
         var metrics = await Http.GetStringAsync($"http://127.0.0.1:{ports[1]}/metrics");
-        var documented = (await File.ReadAllLinesAsync(Path.Combine(Repository.Root, "docs", "zookeeper.md")))
+        var documented = (await File.ReadAllLinesAsync(Path.Combine(Repository.Root, "docs", "guide", "zookeeper.md")))
             .Where(line => line.StartsWith("| `paxos_zookeeper", StringComparison.Ordinal))
             .Select(line => line.Split('`')[1])
             .ToList();

@@ -5,14 +5,14 @@ namespace Paxos.Verification.Tests.Conventions;
 /// <summary>Links from the docs to the code name a file and no line, so that they stay right when lines move.</summary>
 public sealed partial class LinksToCodeTests
 {
-    [GeneratedRegex(@"\[`(?<code>[^`]+)`\]\(\.\./(?<file>src/[^)#]+)\)")]
+    [GeneratedRegex(@"\[`(?<code>[^`]+)`\]\(\.\./\.\./(?<file>src/[^)#]+)\)")]
     private static partial Regex Quote { get; }
 
-    // docs/paxos-and-raft.md compares single lines of code. The reader finds each line by searching its file for the text of the link.
+    // docs/internals/paxos-and-raft.md compares single lines of code. The reader finds each line by searching its file for the text of the link.
     [Fact]
     public void Links_lead_to_the_lines_that_they_quote()
     {
-        var links = Quote.Matches(File.ReadAllText(Path.Combine(Repository.Root, "docs", "paxos-and-raft.md")));
+        var links = Quote.Matches(File.ReadAllText(Path.Combine(Repository.Root, "docs", "internals", "paxos-and-raft.md")));
 
         Assert.NotEmpty(links);
         Assert.All(links, link => Assert.Single(

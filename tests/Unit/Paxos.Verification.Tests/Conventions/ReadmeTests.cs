@@ -22,7 +22,7 @@ public sealed class ReadmeTests
     [Fact]
     public void The_examples_for_hosting_compile()
     {
-        var blocks = Blocks("docs/hosting.md", 4);
+        var blocks = Blocks("docs/guide/hosting.md", 4);
         Assert.Equal(Blocks("README.md", 1)[0], blocks[0]);
         var usings = string.Join('\n', blocks[0].Split('\n').Where(IsUsing));
         Compile(WebUsings, Program([usings, "var builder = WebApplication.CreateBuilder(args);", .. blocks[1..]]));
@@ -31,7 +31,7 @@ public sealed class ReadmeTests
     [Fact]
     public void The_examples_for_a_lease_compile()
     {
-        var blocks = Blocks("docs/akka-cluster.md", 5);
+        var blocks = Blocks("docs/guide/akka-cluster.md", 5);
         Compile(
             WebUsings,
             blocks[1],
@@ -48,13 +48,13 @@ public sealed class ReadmeTests
     [Fact]
     public void The_examples_for_apps_compile()
     {
-        var blocks = Blocks("docs/app.md", 4);
+        var blocks = Blocks("docs/guide/app.md", 4);
         Compile(blocks[1], Program(blocks[0], blocks[3]));
         Compile(blocks[1], Program("CancellationToken ct = default;\nvar config = ConfigurationFactory.Empty;", blocks[2]));
     }
 
     [Fact]
-    public void The_first_example_for_specs_compiles() => Compile(Program(Blocks("docs/testkit.md", 4)[0]));
+    public void The_first_example_for_specs_compiles() => Compile(Program(Blocks("docs/guide/testkit.md", 4)[0]));
 
     private static string[] Blocks(string page, int count)
     {

@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace Paxos.Verification.Tests.SeededBugs;
 
-/// <summary>docs/seeded-bugs.md lists all seeded bugs. <c>PAXOS_REWRITE=1</c> writes the list again.</summary>
+/// <summary>tests/Mutation/SeededBugs/README.md lists all seeded bugs. <c>PAXOS_REWRITE=1</c> writes the list again.</summary>
 public sealed class SeededBugTableTests
 {
     private const string Mark = "<!-- The rows below are made from tests/Mutation/SeededBugs. -->";
 
-    private static readonly string Page = Path.Combine(Repository.Root, "docs", "seeded-bugs.md");
+    private static readonly string Page = Path.Combine(Repository.Root, "tests", "Mutation", "SeededBugs", "README.md");
 
     [Fact]
     public void The_page_lists_every_mistake()

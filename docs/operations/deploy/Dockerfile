@@ -1,6 +1,6 @@
 # Builds an image with the program paxos. Run this in the root of the repository:
-#   docker build -f docs/deploy/Dockerfile -t paxos .
-# docs/production.md shows how to start a node with it.
+#   docker build -f docs/operations/deploy/Dockerfile -t paxos .
+# docs/operations/production.md shows how to start a node with it.
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 COPY . /source
 RUN dotnet publish /source/src/Paxos.Node -c Release --self-contained -o /app
@@ -11,7 +11,7 @@ RUN install -d -o $APP_UID -m 700 /data
 USER $APP_UID
 VOLUME /data
 EXPOSE 4053 8080
-# DOTNET_GCgen0size: the garbage collector runs after each 64 MiB of new objects. docs/performance.md says why.
+# DOTNET_GCgen0size: the garbage collector runs after each 64 MiB of new objects. docs/reference/performance.md says why.
 ENV PAXOS__DATA_DIR=/data PAXOS__BOOTSTRAP=on PAXOS__LOG_FORMAT=json DOTNET_GCgen0size=0x4000000
 ENTRYPOINT ["/app/paxos", "node"]
 CMD ["--bind", "0.0.0.0:4053", "--http", "0.0.0.0:8080"]
