@@ -11,10 +11,12 @@ using Paxos.Actors.Leases;
 using Paxos.Actors.Log;
 using Paxos.Actors.Members;
 using Paxos.Actors.Monitoring;
+using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Actors.SingleDecree;
+using Paxos.Actors.State;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
@@ -68,45 +70,14 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
             isBeingFilled: !setup.Succession.IsNone);
         try
         {
-            var board = new StatusBoard(Settings, TimeProvider.System)
-            {
-                JournalBytes = () => FileSize(directory.JournalFile),
-                FreeBytes = () => FreeSpace(Path.GetFullPath(Settings.DataDirectory)),
-            };
-            var meter = new PaxosMeter(Settings, board, directory.Identity.Member);
-            system.RegisterOnTermination(meter.Dispose);
-            system.RegisterOnTermination(new PortMeter(Settings, Ports).Dispose);
-            node = new NodeContext(
-                Settings,
-                directory.Identity.Member,
-                setup.Transport ?? new AkkaTransport(system, setup.Users is not null),
-                JournalSetup.Prepare(system, Settings, directory),
-                board,
-                meter,
-                setup.Random ?? Random.Shared,
-                setup.Clock ?? TimeProvider.System)
-            {
-                Succession = setup.Succession,
-            };
+            node = NodeSetup.Prepare(system, Settings, setup, directory, Ports);
         }
         catch
         {
             directory.Dispose();
             throw;
         }
-        // Akka.NET runs the last registered callback first, and does not wait for the others. So this is one callback, registered after the
-        // meter's. When it has run, a new actor system may open the directory.
-        system.RegisterOnTermination(() =>
-        {
-            node.Board.Set(
-                NodeState.Failed,
-                CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason
-                    ? "Akka.Cluster has removed this node, and its actor system has ended. Start a new one."
-                    : "Its actor system has ended. Start a new one.");
-            node.Journal.Dispose();
-            directory.Dispose();
-        });
-        var registers = RegisterGroups.Create(Settings.RegisterGroups);
+        var registers = RegisterGroups.Create(Settings);
         Registers = RegisterGroups.Open(registers, Settings);
         machines = setup.Machines.ToDictionary(machine => machine.Name, machine => machine.Host(Settings, node.Time));
         var hosted = new Dictionary<string, HostedMachine>(machines);
@@ -196,7 +167,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     IStateMachineClient<TCommand, TResult> IPaxos.StateMachine<TCommand, TResult>(string name) => StateMachine<TCommand, TResult>(name);
 
     /// <summary>The current status of this node. Reading it never waits.</summary>
-    public NodeStatus Status => node.Board.Read(node.Self);
+    public NodeStatus Status => node.Status.Read();
 
     /// <summary>True if this node's acceptors of decisions answer, or if it has no vote. Specs wait for this after a start.</summary>
     internal bool AnswersProposers => node.Board.OpenEpoch > 0 || !Status.Groups[0].Voters.Any(voter => voter.Id == node.Self.Id);
@@ -244,7 +215,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// <exception cref="NotAppliedException">The node cannot reach a quorum.</exception>
     public async Task BackupAsync(Stream destination, CancellationToken ct = default)
     {
-        var members = node.Board.Logs.Membership.Board.InForce?.Configuration;
+        var members = node.Board.Logs.Membership.State.InForce?.Configuration;
         var elsewhere = node.Board.GroupsOfPeers.Where(peer => members?.Names(peer.Key) == true).SelectMany(peer => peer.Value);
         List<LogGroup> open = [.. node.Board.Logs.Open];
         List<string> omitted = [.. elsewhere.Union(directory.KnownGroups()).Except(open.Select(log => log.Group.ToString())).Order(StringComparer.Ordinal)];
@@ -373,20 +344,6 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         catch (AskTimeoutException)
         {
             throw new OutcomeUnknownException("The node ended before it answered: the operation may have happened.");
-        }
-    }
-
-    private static long? FileSize(string path) => new FileInfo(path) is { Exists: true } file ? file.Length : null;
-
-    private static long? FreeSpace(string path)
-    {
-        try
-        {
-            return new DriveInfo(path).AvailableFreeSpace;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            return null;
         }
     }
 

@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using Paxos.Actors.Log;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;

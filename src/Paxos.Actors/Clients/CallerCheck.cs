@@ -1,5 +1,5 @@
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Monitoring;
+using Paxos.Actors.State;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Users;
 using Paxos.Protocol;
@@ -38,7 +38,7 @@ internal sealed class CallerCheck(UserDirectory users, StatusBoard board, bool h
     }
 
     private bool IsMember(string node) =>
-        NodeId.IsValid(node) && board.Logs.Membership.Board.InForce?.Configuration.Find(new NodeId(node)) is not null;
+        NodeId.IsValid(node) && board.Logs.Membership.State.InForce?.Configuration.Find(new NodeId(node)) is not null;
 
     private static NotAppliedException Refusal(string reason) => new(NotAppliedReason.Forbidden, reason);
 }

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
-using Paxos.Actors.Monitoring;
+using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Proto = Paxos.Actors.Wire.Proto;

@@ -5,9 +5,10 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Limits;
 using Paxos.Actors.Log;
-using Paxos.Actors.Monitoring;
+using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
+using Paxos.Actors.State;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Users;
@@ -107,7 +108,7 @@ internal sealed class ReceptionistActor(
     {
         get
         {
-            var log = node.Board.Logs.Membership.Board;
+            var log = node.Board.Logs.Membership.State;
             return log.Leader != default
                 && log.InForce is { } inForce
                 // A node that hears no quorum may not know the current leader.

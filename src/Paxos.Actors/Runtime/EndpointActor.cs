@@ -8,11 +8,14 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Members;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
+using Paxos.Actors.Settings;
 using Paxos.Actors.SingleDecree;
+using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors;
@@ -25,7 +28,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     private readonly ILoggingAdapter log = Context.GetLogger();
     private readonly HashSet<(Member, string)> dropped = [];
     private Membership? membership;
-    private GroupConfigurations? configurations;
+    private readonly Effects effects = new();
+    private NodeGroups? groups;
 
     // The newest epoch that the membership group has had in force.
     private uint latestEpoch;
@@ -115,9 +119,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case RosterIs now:
                 OnRoster(now);
                 break;
-            case Terminated ended:
-                hosted.OnStopped(ended.ActorRef);
-                FollowRoster();
+            case Terminated ended when hosted.OnStopped(ended.ActorRef) is { } stopped:
+                groups?.OnStopped(stopped, effects);
                 break;
             case HeartbeatRound or ProcessEnded:
                 detector.Tell(message);
@@ -156,6 +159,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
                 node.Board.Quarantined.TrySetResult(quarantined.Reason);
                 break;
         }
+        if (effects.Count > 0)
+            CarryOut();
     }
 
     private string? Problem(NodeEnvelope envelope)
@@ -245,33 +250,26 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         {
             node.Board.Set(formed.State, formed.Reason);
         }
-        else if (configurations is not null)
+        else if (groups is not null)
         {
             // The formation actor has restarted, and does not know the configurations of the groups.
-            formation.Tell(new GroupsMoved(configurations.InForce));
+            ReportInForce();
         }
     }
 
     private void OnMembership(Membership now)
     {
         membership = now;
-        hosted.Current = now.Current;
         detector.Tell(now);
         foreach (var log in Open.Values)
             log.Log.Group.Hear(now.Current);
-        // If a change removes this node, the log of its membership group may never contain the change.
-        if (configurations?.Learn(now.Newest) == true)
-            Follow();
+        groups?.OnMembership(now.Current, now.Newest, effects);
     }
 
-    // Only the log of the membership group contains new changes. The decisions and the other groups follow it.
     private void OnApplied(ConfigurationApplied applied)
     {
-        var isMembership = applied.Group == logs.Membership.Group;
-        var isNew = isMembership && configurations!.Learn(applied.Configurations);
-        if (configurations!.Move(applied.Group, applied.Configuration))
-            formation.Tell(new GroupsMoved(configurations.InForce));
-        if (!isMembership)
+        groups?.OnApplied(applied.Group, applied.Configuration, applied.Configurations, effects);
+        if (applied.Group != logs.Membership.Group)
             return;
         members.Tell(applied);
         foreach (var configuration in applied.Configurations)
@@ -280,25 +278,15 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             log.Info("The members are {0}, since slot {1}.", applied.Configuration, applied.Slot);
         latestEpoch = Math.Max(latestEpoch, applied.Configuration.Epoch);
         AskForRoster();
-        if (isNew)
-            Follow();
-    }
-
-    private void Follow()
-    {
-        foreach (var (group, (_, supervisor)) in Open)
-        {
-            if (group != logs.Membership.Group)
-                supervisor.Tell(new Follow(configurations!.ToFollow));
-        }
     }
 
     private void OpenLogs(Configuration genesis)
     {
         opened = genesis;
-        configurations = new GroupConfigurations(genesis, logs.All.Select(log => log.Group));
-        configurations.Learn(membership!.Newest);
-        StartLogs();
+        groups = new NodeGroups(node.Self, genesis, [.. logs.All.Select(log => log.Group)], id => !PaxosSettings.IsRegisterGroup(id.ToString()));
+        groups.OnMembership(membership!.Current, membership.Newest, effects);
+        groups.OnRoster(roster!.Roster, roster.HeldBack, effects);
+        CarryOut();
         var (first, supervisor) = Open[logs.Membership.Group];
         members.Tell(new LogOpened(first, supervisor));
         detector = Context.ActorOf(FailureDetectorActor.Props(node, membership, logs.Membership.Group, logs.All.Count), "hearing");
@@ -307,12 +295,12 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     private void OnRoster(RosterIs now)
     {
         roster = now;
+        groups?.OnRoster(now.Roster, now.HeldBack, effects);
         if (waitsForRoster is { } formed)
         {
             waitsForRoster = null;
             OnFormed(formed);
         }
-        FollowRoster();
         AskForRoster();
     }
 
@@ -322,31 +310,41 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             rosterKeeper.Tell(new RosterNeeded(log));
     }
 
-    private void FollowRoster()
+    private void CarryOut()
     {
-        if (Open.Count == 0)
-            return;
-        StartLogs();
-        if (roster!.HeldBack.Count > 0 && !hosted.IsClosing)
-            rosterKeeper.Tell(new GroupsClosed());
-    }
-
-    private void StartLogs()
-    {
-        var before = Open.Count;
-        var started = hosted.Follow(roster!.Roster, roster.HeldBack, opened!);
-        foreach (var (context, supervisor) in started)
+        List<Effect> told = [.. effects];
+        effects.Clear();
+        foreach (var effect in told)
         {
-            if (configurations!.Move(context.Group.Group, context.First))
-                formation.Tell(new GroupsMoved(configurations.InForce));
-            if (context.Group.Group != logs.Membership.Group)
-                supervisor.Tell(new Follow(configurations.ToFollow));
-            if (before > 0)
-                supervisor.Tell(new ConnectivityChanged(connectivity));
+            switch (effect)
+            {
+                case GroupStart start:
+                    var supervisor = hosted.Start(start, opened!).Supervisor;
+                    if (!detector.IsNobody())
+                        supervisor.Tell(new ConnectivityChanged(connectivity));
+                    break;
+                case StartConfirmed confirmed when Open[confirmed.Group].Log is var shared:
+                    shared.Start = shared.Start with { IsKnown = true };
+                    break;
+                case GroupClosed closed:
+                    hosted.Close(closed.Group);
+                    break;
+                case HeldBackStopped:
+                    rosterKeeper.Tell(new GroupsClosed());
+                    break;
+                case FollowMembers follow:
+                    Open[follow.Group].Supervisor.Tell(new Follow(follow.Configurations));
+                    break;
+                case InForceChanged:
+                    ReportInForce();
+                    break;
+            }
         }
-        if (started.Count > 0 || Open.Count != before)
+        if (told.Exists(effect => effect is GroupStart or GroupClosed))
             Balance();
     }
+
+    private void ReportInForce() => formation.Tell(new GroupsMoved(groups!.InForce));
 
     private void Balance()
     {
@@ -369,6 +367,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         Context.Stop(balancer);
         Context.Stop(rosterKeeper);
         hosted.StopAll();
+        groups = null;
         // A refused node still sends heartbeats, because the other nodes may need its genesis. The journal of a failed node may be damaged.
         if (state == NodeState.Failed)
             Context.Stop(formation);

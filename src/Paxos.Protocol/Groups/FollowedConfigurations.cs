@@ -1,4 +1,4 @@
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Groups;
 
 /// <summary>
 /// Chooses the next configuration for a group that follows the first group. The members change in the first group, and the leaders of the

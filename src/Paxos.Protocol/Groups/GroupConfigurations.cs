@@ -1,4 +1,4 @@
-namespace Paxos.Protocol;
+namespace Paxos.Protocol.Groups;
 
 /// <summary>
 /// Tracks which configuration each group of one node has in force. The members change in the first group, and the others follow one by one

@@ -1,3 +1,4 @@
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Protocol.Members;
@@ -5,8 +6,8 @@ namespace Paxos.Protocol.Members;
 /// <summary>What a node knows of its groups. The members change in the first group, and the others follow it.</summary>
 internal interface IMembershipView
 {
-    /// <summary>The newest configuration that this node has applied in the first group.</summary>
-    Configuration? InForce { get; }
+    /// <summary>The groups that are open, the first group first. A closed group will begin with the members of that time.</summary>
+    IEnumerable<GroupState> Groups { get; }
 
     /// <summary>The leader of the first group, if this node knows one.</summary>
     NodeId Leader { get; }
@@ -15,16 +16,8 @@ internal interface IMembershipView
 
     bool WasRemoved { get; }
 
-    /// <summary>Returns a group that does not allow the next change yet, see <see cref="GroupConfigurations.AllowsChange"/>.</summary>
-    GroupId? BlockedBy(Configuration newest, NodeId changed);
-
     /// <summary>Returns true if the voters of this configuration have taken over the decisions.</summary>
     bool HaveDecisionsMoved(Configuration configuration);
-
-    /// <summary>
-    /// Returns true if every group has made the change, and a quorum of the new voters holds everything that was acknowledged.
-    /// </summary>
-    bool IsSettled(uint epoch);
 }
 
 /// <summary>The change is made, and the cluster can lose a node again. After a transfer: the other node leads.</summary>
@@ -146,7 +139,7 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
         if (request.IsMade)
         {
             // A removed node may not learn of the change in every group. The others tell it to stop when they no longer need it.
-            var isDone = view.IsSettled(request.Next!.Epoch) && view.HaveDecisionsMoved(request.Next);
+            var isDone = view.Groups.All(group => group.HasSettled(request.Next!.Epoch)) && view.HaveDecisionsMoved(request.Next!);
             if (isDone || (view.WasRemoved && request.Node == self))
                 End(request, new MembersChanged(request.CallId), effects);
             else if (!view.TakesPart)
@@ -168,7 +161,7 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
 
     private void Ask(Request request, Now now, Effects effects)
     {
-        if (view.InForce is not { } inForce || view.Leader == default)
+        if (view.Groups.FirstOrDefault()?.InForce is not { Configuration: var inForce } || view.Leader == default)
             return;
         if (request.IsTransfer && inForce.IndexOfVoter(request.Node) < 0)
         {
@@ -186,9 +179,9 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
     /// <summary>Returns false if the change must wait, or cannot be made.</summary>
     private bool Prepare(Request request, Configuration inForce, Now now, Effects effects)
     {
-        if (view.BlockedBy(inForce, request.Node) is { } group)
+        if (view.Groups.FirstOrDefault(group => !Allows(group, inForce, request.Node)) is { } lagging)
         {
-            Wait(request, $"Group {group} has not adopted configuration {inForce.Epoch} yet. Try again when it has.", now, effects);
+            Wait(request, $"Group {lagging.Group} has not adopted configuration {inForce.Epoch} yet. Try again when it has.", now, effects);
             return false;
         }
         // A voter that lacks decisions cannot pass them on to the next voters.
@@ -208,6 +201,9 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
             return false;
         }
     }
+
+    private static bool Allows(GroupState group, Configuration newest, NodeId changed) =>
+        group.InForce is { } inForce && GroupConfigurations.AllowsChange(inForce.Configuration, newest, changed);
 
     // If this node has skipped slots with a snapshot, a later configuration may be applied first.
     private static bool IsAsWanted(NodeId changed, Configuration wanted, Configuration applied) =>

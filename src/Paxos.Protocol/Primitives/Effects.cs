@@ -19,6 +19,12 @@ public enum Timer
 
     /// <summary>Proposes an entry after a deadline, because the log's time advances only with entries.</summary>
     Tick,
+
+    /// <summary>Asks the leader again whether a change of the members has settled.</summary>
+    Settle,
+
+    /// <summary>Asks the leader again to adopt the members of the first group.</summary>
+    Follow,
 }
 
 /// <summary>An action that a role requests. The host carries it out.</summary>

@@ -100,7 +100,7 @@ public sealed class SpansSpec
 
         await registers.WriteAsync("lamp", Blue);
 
-        Assert.False(Monitoring.Spans.AreWanted);
+        Assert.False(Monitoring.Reports.Spans.AreWanted);
         Assert.Equal(0, traced.Fired);
         using var trace = new Trace();
         await registers.WriteAsync("lamp", Blue);

@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Akka.Configuration;
-using Paxos.Actors.Monitoring;
+using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.Tests;

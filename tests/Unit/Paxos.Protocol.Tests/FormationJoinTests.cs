@@ -1,3 +1,5 @@
+using Paxos.Protocol.Groups;
+
 namespace Paxos.Protocol.Tests;
 
 public sealed class FormationJoinTests

@@ -1,3 +1,4 @@
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Members;
 
@@ -50,7 +51,10 @@ public class MemberChangesTests
 
     private sealed class View : IMembershipView
     {
-        public Configuration? InForce { get; } = new(1, [new Member(A, new Incarnation(1)), new Member(B, new Incarnation(2)), new Member(C, new Incarnation(3))], []);
+        private static readonly Configuration Three =
+            new(1, [new Member(A, new Incarnation(1)), new Member(B, new Incarnation(2)), new Member(C, new Incarnation(3))], []);
+
+        public IEnumerable<GroupState> Groups => [new(GroupId.Default) { InForce = new InForce(Three, 0), SettledEpoch = uint.MaxValue }];
 
         public NodeId Leader => B;
 
@@ -58,10 +62,6 @@ public class MemberChangesTests
 
         public bool WasRemoved => false;
 
-        public GroupId? BlockedBy(Configuration newest, NodeId changed) => null;
-
         public bool HaveDecisionsMoved(Configuration configuration) => true;
-
-        public bool IsSettled(uint epoch) => true;
     }
 }

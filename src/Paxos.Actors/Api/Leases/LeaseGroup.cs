@@ -1,6 +1,6 @@
 using Paxos.Actors.Log;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol;
 using Paxos.Protocol.Leases;
@@ -16,7 +16,7 @@ internal static class LeaseGroup
     public static HostedMachine Host(PaxosSettings settings)
     {
         // A node does not wait for this group. During an upgrade from a version without leases, the group has no quorum at first.
-        var group = new LogGroup(new GroupId(Name), () => new LeaseMachine()) { IsOptional = true };
+        var group = new LogGroup(new GroupId(Name), () => new LeaseMachine(), settings) { IsOptional = true };
         return new HostedMachine(group, new LogCalls(group, settings), Problem);
     }
 

@@ -1,6 +1,6 @@
 using Paxos.Actors.Log;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
 

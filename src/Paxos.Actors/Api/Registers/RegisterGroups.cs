@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.IO.Hashing;
 using System.Text;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
 
@@ -24,8 +24,8 @@ public static class RegisterGroups
 
     internal static bool IsOne(string name) => PaxosSettings.IsRegisterGroup(name);
 
-    internal static IReadOnlyList<LogGroup> Create(int count) =>
-        [.. Enumerable.Range(0, count).Select(index => new LogGroup(NameOf(index), () => new RegisterMachine()))];
+    internal static IReadOnlyList<LogGroup> Create(PaxosSettings settings) =>
+        [.. Enumerable.Range(0, settings.RegisterGroups).Select(index => new LogGroup(NameOf(index), () => new RegisterMachine(), settings))];
 
     internal static IRegisterStore Open(IReadOnlyList<LogGroup> groups, PaxosSettings settings) => groups.Count == 1
         ? new ReplicatedRegisters(new GroupCalls(groups[0], settings))

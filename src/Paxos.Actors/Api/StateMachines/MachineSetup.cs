@@ -1,7 +1,7 @@
 using Paxos.Actors.Log;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.StateMachines;
@@ -46,7 +46,7 @@ internal sealed class MachineSetup<TCommand, TResult>(
 
     public override HostedMachine Host(PaxosSettings settings, TimeProvider clock)
     {
-        var group = new LogGroup(new GroupId(Name), NewMachine);
+        var group = new LogGroup(new GroupId(Name), NewMachine, settings);
         var rules = NewMachine();
         var calls = new LogCalls(group, settings, clock);
         return new HostedMachine(group, new ReplicatedMachine<TCommand, TResult>(Name, calls, rules, commands, results), rules.Refuse);

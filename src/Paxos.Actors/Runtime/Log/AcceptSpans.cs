@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Paxos.Actors.Monitoring;
+using Paxos.Actors.Monitoring.Reports;
 
 namespace Paxos.Actors.Log;
 

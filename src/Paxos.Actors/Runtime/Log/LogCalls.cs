@@ -2,8 +2,9 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Monitoring;
+using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 

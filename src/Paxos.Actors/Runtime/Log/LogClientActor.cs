@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Monitoring;
+using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Roles;
+using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Log;
@@ -147,7 +149,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     /// <param name="rules">The call is refused until the log uses these <see cref="LogRules"/>.</param>
     private bool TryBegin(Completion done, ulong rules, string whatNeeds)
     {
-        var refusal = Refusal() ?? (board.Alone is { } alone ? new NotAppliedException(NotAppliedReason.NoQuorum, alone) : null);
+        var refusal = Refusal(isWrite: true);
         if (refusal is null && open!.Log.Board.Rules < rules)
         {
             refusal = new NotAppliedException(
@@ -195,11 +197,17 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         return lastCall;
     }
 
-    private NotAppliedException? Refusal() => node.Board.Refusal is var (reason, message)
+    private NotAppliedException? Refusal(bool isWrite = false) => node.Board.Refusal is var (reason, message)
         ? new NotAppliedException(reason, message)
-        : open?.Log.Board.Fault is { } fault ? new NotAppliedException(NotAppliedReason.NotMember, fault)
-        : board.Closed is { } closed ? new NotAppliedException(NotAppliedReason.Forming, closed)
+        : board.State.Refuses(isWrite) is var (obstacle, why) ? new NotAppliedException(ReasonOf(obstacle), why)
         : open is null ? new NotAppliedException(NotAppliedReason.Forming, "This node is still starting. Try again in a moment.") : null;
+
+    private static NotAppliedReason ReasonOf(Obstacle obstacle) => obstacle switch
+    {
+        Obstacle.Diverged => NotAppliedReason.NotMember,
+        Obstacle.Closed => NotAppliedReason.Forming,
+        _ => NotAppliedReason.NoQuorum,
+    };
 
     private void OnApplied(AppliedHere applied)
     {

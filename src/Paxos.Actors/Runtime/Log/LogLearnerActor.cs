@@ -57,8 +57,6 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
 
     protected override void PreStart()
     {
-        if (!learner.KeepsLog)
-            log.Board.IsRead = true;
         SnapshotStore.WarmUp(replica.Freeze);
         var slot = snapshots.Start(effects);
         if (slot > 0)
@@ -149,8 +147,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             log.Times.Applied(next);
         completed.Clear();
         notified.Clear();
-        log.Board.Applied = learner.AppliedThrough;
-        log.Board.CatchUp!.OnApplied(applied, Environment.TickCount64);
+        log.Board.OnApplied(applied);
         log.Board.Chosen = learner.ChosenThrough;
         log.Board.Index = replica.Index;
         // After a restart, the node applies old entries again, so the first number is no news.

@@ -38,11 +38,7 @@ internal sealed record AppliedHere(ulong Slot, IReadOnlyList<Completed> Complete
 /// <param name="Configurations">All configurations of the log so far, in order.</param>
 internal sealed record ConfigurationApplied(GroupId Group, Configuration Configuration, ulong Slot, IReadOnlyList<Configuration> Configurations) : INoSerializationVerificationNeeded;
 
-internal sealed record ChangeRefused(Refused Answer) : INoSerializationVerificationNeeded
-{
-    /// <summary>The lowest id of a request that changes the members.</summary>
-    public const ulong FirstId = 1UL << 63;
-}
+internal sealed record ChangeRefused(Refused Answer) : INoSerializationVerificationNeeded;
 
 /// <summary>This node will become a voter, and needs an acceptor.</summary>
 internal sealed record AcceptorNeeded : INoSerializationVerificationNeeded

@@ -1,43 +1,38 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Protocol;
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Log;
 
-/// <summary>Passes messages to the roles of one log on this node, and restarts roles that fail.</summary>
-internal sealed class LogSupervisor : UntypedActor, IWithTimers
+/// <summary>Passes messages to the roles of one log on this node, restarts roles that fail, and hosts the <see cref="GroupLife"/>.</summary>
+internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
 {
-    // A question whether a change is done has the id ulong.MaxValue minus the epoch, so the answer tells the epoch.
-    private const ulong FirstSettledId = ulong.MaxValue - uint.MaxValue;
-
-    // A leader of an earlier version answers Conflict, not Settled. After this many such answers in a row, the change counts as done.
-    private const int MaxConflictAnswers = 10;
-
     private readonly ILoggingAdapter logger = Context.GetLogger();
     private readonly LogContext log;
+    private readonly GroupLife life;
+    private readonly LogBoard.Opening published;
     private readonly IActorRef client;
     private readonly NodeId self;
     private readonly Dictionary<Role, Child> children = [];
     private readonly IActorRef watches;
-    private ConnectivityChanged connectivity = new(Connectivity.Nobody);
-    private readonly FollowedConfigurations followed;
-    private readonly CatchUp catchUp;
-    private int conflictAnswers;
+    private readonly Effects effects = new();
+    private readonly Outbox outbox = new();
     private NodeId lastLeader;
     private ulong started;
 
-    public LogSupervisor(LogContext log, IActorRef client)
+    public LogSupervisor(LogContext log, GroupLife life, LogBoard.Opening published, IActorRef client)
     {
         this.log = log;
+        this.life = life;
+        this.published = published;
         this.client = client;
         self = log.Group.Node.Self.Id;
-        followed = new FollowedConfigurations(self);
-        catchUp = log.Board.CatchUp!;
         watches = Context.ActorOf(WatchesActor.Props(log.Settings), "watches");
     }
 
@@ -45,13 +40,11 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart()
-    {
-        StartRoles();
-    }
+    protected override void PreStart() => StartRoles();
 
     private void StartRoles()
     {
+        log.Votes = life.Votes;
         foreach (var role in log.Protocol.Roles(log.Votes))
         {
             if (children.ContainsKey(role))
@@ -76,7 +69,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers
             case Delivery delivery:
                 OnDelivery(delivery);
                 break;
-            case LocalQuery query when log.Board.Fault is { } fault:
+            case LocalQuery query when life.State.Fault is { } fault:
                 query.Question.Fail(new NotAppliedException(NotAppliedReason.NotMember, fault));
                 break;
             case LocalQuery query when Learner.IsNobody():
@@ -86,33 +79,28 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers
             case LocalQuery or BeginWatch or AskProgress:
                 Learner.Tell(message);
                 break;
-            case Watch watch when log.Board.Fault is { } fault:
+            case Watch watch when life.State.Fault is { } fault:
                 watch.Watcher.End(new NotAppliedException(NotAppliedReason.NotMember, fault));
                 break;
             case Watch:
                 watches.Tell(message);
                 break;
             case ConnectivityChanged changed:
-                connectivity = changed;
+                life.Connectivity = changed.View;
                 Say(changed);
                 break;
             case ConfigurationApplied applied:
                 OnApplied(applied);
                 break;
             case Follow follow:
-                followed.Follow(follow.Configurations);
                 log.Group.Hear(follow.Configurations[^1]);
-                CheckAlone();
-                FollowMembers();
+                life.Follow(follow.Configurations, effects);
                 break;
-            case FollowAgain:
-                FollowMembers();
-                break;
-            case AskSettledAgain:
-                AskWhetherSettled();
+            case Protocol.Timer timer:
+                life.OnTimer(timer, effects);
                 break;
             case AcceptorNeeded:
-                Vote();
+                life.Vote(effects);
                 break;
             case Terminated terminated:
                 OnStopped(terminated.ActorRef);
@@ -127,145 +115,103 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers
                 Context.Parent.Forward(damaged);
                 break;
         }
+        CarryOut();
+    }
+
+    private void CarryOut()
+    {
+        published.State = life.State;
+        outbox.Add(effects, this);
+        effects.Clear();
     }
 
     private void OnDelivery(Delivery delivery)
     {
-        switch (delivery.Message)
+        if (life.On(delivery.From, delivery.Message, effects))
+            return;
+        if (delivery.Message is StateDigest)
         {
-            case StateDigest:
-                Learner.Tell(delivery);
-                return;
-            case LogIsRead when delivery.From == self:
-                log.Board.IsRead = true;
-                break;
+            Learner.Tell(delivery);
+            return;
         }
         if (log.Protocol.ChosenIn(delivery.Message) is { } chosen)
-            catchUp.OnChosen(chosen, isFromPeer: delivery.From != self, Environment.TickCount64);
+            log.Board.OnChosen(chosen, isFromPeer: delivery.From != self);
         if (log.ServesSnapshot && (delivery.Message is Fetch fetch ? fetch.From - 1 : log.Protocol.HeldThrough(delivery.Message)) is { } reached)
             Learner.Tell(new PeerReached(delivery.From, reached));
-        if (log.Protocol.ReceiverOf(delivery.Message, isOwn: delivery.From == self, log.Votes) is { } role)
+        if (delivery.Message is LeaderIs leader)
+            OnLeader(leader);
+        if (log.Protocol.ReceiverOf(delivery.Message, isOwn: delivery.From == self, life.Votes) is { } role)
             children.GetValueOrDefault(role)?.Actor.Tell(delivery);
+        else if (delivery.Message is Refused refused && RequestIds.IsOfChange(refused.Id))
+            Context.Parent.Tell(new ChangeRefused(refused));
         else
-            OnAnswer(delivery);
+            client.Tell(delivery);
     }
 
-    private void OnAnswer(Delivery delivery)
+    private void OnLeader(LeaderIs next)
     {
-        switch (delivery.Message)
+        // Only the new leader knows why it has campaigned.
+        var isFailover = next.Leader == self && lastLeader != default && lastLeader != self && !life.Connectivity.Hears(lastLeader);
+        logger.Info(
+            "Group {0}: {1} leads, {2}{3}.",
+            log.Group.Group,
+            next.Leader == default ? "nobody" : next.Leader.ToString(),
+            log.Describe(next.Ballot),
+            isFailover ? $", because {lastLeader} is not heard" : "");
+        if (next.Leader != default)
         {
-            case LeaderIs leader:
-                logger.Info(
-                    "Group {0}: {1} leads, {2}{3}.",
-                    log.Group.Group,
-                    leader.Leader == default ? "nobody" : leader.Leader.ToString(),
-                    log.Describe(leader.Ballot),
-                    ReasonFor(leader.Leader));
-                if (leader.Leader != default)
-                {
-                    log.Board.Counts.LeaderChanges.Add();
-                    lastLeader = leader.Leader;
-                }
-                log.Board.Lead(leader.Leader, leader.Ballot);
-                conflictAnswers = 0;
-                client.Tell(delivery);
-                FollowMembers();
-                AskWhetherSettled();
-                break;
-            case Refused { Id: >= FirstSettledId } answer:
-                OnSettled((uint)(ulong.MaxValue - answer.Id), answer);
-                break;
-            case Refused { Id: >= ChangeRefused.FirstId } refused:
-                Context.Parent.Tell(new ChangeRefused(refused));
-                break;
-            default:
-                client.Tell(delivery);
-                break;
+            log.Board.Counts.LeaderChanges.Add();
+            lastLeader = next.Leader;
         }
+        // Before the client hears of it, so that the status is never older than the answer to a call.
+        published.State = life.State;
     }
-
-    // Only the new leader knows why it stood.
-    private string ReasonFor(NodeId leader) =>
-        leader == self && lastLeader != default && lastLeader != self && !connectivity.View.Hears(lastLeader) ? $", because {lastLeader} is not heard" : "";
 
     private void OnApplied(ConfigurationApplied applied)
     {
         log.Group.Adopt(applied.Configuration);
-        log.Board.Adopt(new InForce(applied.Configuration, applied.Slot));
-        CheckAlone();
-        if (applied.Configuration.IndexOfVoter(self) >= 0)
-            Vote();
+        life.OnApplied(new InForce(applied.Configuration, applied.Slot), effects);
+        // The changes of the members read the published state when they get this message.
+        CarryOut();
         Context.Parent.Tell(applied);
-        AskWhetherSettled();
-        FollowMembers();
     }
 
-    // Earlier versions began a late group with the founders, so its only founder may have entries that no other voter has.
-    private void CheckAlone() =>
-        log.Board.Alone = log.Board.InForce?.Configuration.Voters is [var only] && log.Group.Configuration.Voters.Length > 2
-            ? $"Group {log.Group.Group} takes no writes until the other voters have copied it from node {only.Id}. Start them, with this group."
-            : null;
-
-    // This node has never voted in the group, so the new acceptor has no promise to keep. With Raft, every node has all roles.
-    private void Vote()
-    {
-        if (log.Votes)
-            return;
-        log.Votes = true;
-        var before = children.Count;
-        StartRoles();
-        if (children.Count > before)
-            Context.Stop(Learner);
-    }
-
-    // Only the leader knows whether a change is done. Every member asks, because any of them may have to answer a call.
-    private void AskWhetherSettled()
-    {
-        if (log.Board.InForce is not { Configuration: var now } || log.Board.HasSettled(now.Epoch) || log.Board.Leader == default)
-            return;
-        AskLeader(new Reconfigure(ulong.MaxValue - now.Epoch, now));
-        Timers.StartSingleTimer(AskSettledAgain.Instance, AskSettledAgain.Instance, log.Options.Retry.Base);
-    }
-
-    private void OnSettled(uint epoch, Refused answer)
-    {
-        conflictAnswers = answer.Why == Refusal.Conflict ? conflictAnswers + 1 : 0;
-        if (answer.Why == Refusal.Settled || conflictAnswers >= MaxConflictAnswers)
-            log.Board.Settle(epoch, []);
-        // Epoch 0: nothing is known about earlier changes, because a group may skip changes.
-        else if (answer.Why == Refusal.Behind)
-            log.Board.Settle(0, answer.Lacking);
-    }
-
-    // Each log must adopt the change itself, and only its leader can propose it.
-    private void FollowMembers()
-    {
-        if (log.Board.InForce is not { } now || followed.Next(now.Configuration, log.Board.Leader) is not { } wanted)
-            return;
-        AskLeader(new Reconfigure(ChangeRefused.FirstId, wanted));
-        Timers.StartSingleTimer(FollowAgain.Instance, FollowAgain.Instance, log.Options.Retry.Max);
-    }
-
-    // The acceptor goes on, because it does not use the state machine.
     private void StopServing(Diverged diverged)
     {
         var others = string.Join(", ", diverged.Others.Select(said => $"{said.Node} {said.Digest:x16}"));
-        log.Board.Fault = $"After slot {diverged.Slot} of group {log.Group.Group} the state machine of this node differs from those of other nodes "
+        var fault = $"After slot {diverged.Slot} of group {log.Group.Group} the state machine of this node differs from those of other nodes "
             + $"(digest {diverged.Digest:x16}; {others}), because it is not deterministic, or because its code or the settings of paxos.log differ between nodes. "
             + $"This node no longer serves the group. Fix the cause, stop the node, remove its snapshots of the group ({log.Snapshots.Names}) and start it.";
-        logger.Error("{0}", log.Board.Fault);
+        life.StopServing(fault);
+        published.State = life.State;
+        logger.Error("{0}", fault);
         Say(new Resign());
         Context.Stop(Learner);
         // Watches in the mailbox are handled first, so they end too.
         watches.Tell(PoisonPill.Instance);
     }
 
-    private void AskLeader(Reconfigure request)
+    void IHost.Persist(Event @event) => throw new NotSupportedException("The life of a group writes nothing.");
+
+    void IHost.StartTimer(Protocol.Timer timer, TimeSpan min, TimeSpan max) => Timers.StartSingleTimer(timer, timer, min);
+
+    void IHost.StopTimer(Protocol.Timer timer) => Timers.Cancel(timer);
+
+    // VoteGained. The node has never voted in the group, so the new acceptor has no promise to keep. With Raft, every node has all roles.
+    void IHost.Tell(Effect.Told told)
     {
-        if (log.Board.Leader == self)
-            Say(request);
+        var before = children.Count;
+        StartRoles();
+        if (children.Count > before)
+            Context.Stop(Learner);
+    }
+
+    void IHost.Send(NodeId to, Message message)
+    {
+        if (to == self)
+            Say(message);
         else
-            log.Group.Send(log.Board.Leader, "", request);
+            log.Group.Send(to, "", message);
     }
 
     private void Say(ConnectivityChanged changed)
@@ -279,10 +225,10 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers
     private void Start(Child child)
     {
         child.Actor = Context.Watch(Context.ActorOf(child.Props, $"{child.Name}-{++started}"));
-        if (child.Role == log.Protocol.Leading && log.Board.Fault is not null)
+        if (child.Role == log.Protocol.Leading && life.State.Fault is not null)
             child.Actor.Tell(new Delivery(self, "", new Resign()));
         if (child.Role == log.Protocol.Leading || child.Role == Role.Learner)
-            child.Actor.Tell(connectivity);
+            child.Actor.Tell(new ConnectivityChanged(life.Connectivity));
     }
 
     private void OnStopped(IActorRef actor)
@@ -291,11 +237,11 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers
             return;
         child.Actor = ActorRefs.Nobody;
         if (child.Role == Role.Learner)
-            catchUp.OnLearnerStopped();
+            log.Board.OnLearnerStopped();
         // Without this role, the node does not know who leads.
         if (child.Role == log.Protocol.Leading)
-            OnDelivery(new Delivery(self, "", new LeaderIs(default, log.Board.Ballot)));
-        if (log.Board.Fault is not null && child.Role == Role.Learner)
+            OnDelivery(new Delivery(self, "", new LeaderIs(default, life.State.Ballot)));
+        if (life.State.Fault is not null && child.Role == Role.Learner)
             return;
         var delay = child.Restarts.Next(Context.System.Scheduler.MonotonicClock);
         logger.Warning("Group {0}: the {1} stopped; it starts again in {2:F1} s.", log.Group.Group, child.Name, delay.TotalSeconds);
@@ -315,17 +261,8 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers
         public RestartDelay Restarts { get; } = new(settings);
     }
 
-    private sealed record FollowAgain : INoSerializationVerificationNeeded
-    {
-        public static readonly FollowAgain Instance = new();
-    }
-
-    private sealed record AskSettledAgain : INoSerializationVerificationNeeded
-    {
-        public static readonly AskSettledAgain Instance = new();
-    }
-
     private sealed record Revive(Child Child) : INoSerializationVerificationNeeded;
 
-    public static Props Props(LogContext log, IActorRef client) => Akka.Actor.Props.Create(() => new LogSupervisor(log, client));
+    public static Props Props(LogContext log, GroupLife life, LogBoard.Opening published, IActorRef client) =>
+        Akka.Actor.Props.Create(() => new LogSupervisor(log, life, published, client));
 }

@@ -1,4 +1,4 @@
-using Paxos.Actors.Monitoring;
+using Paxos.Actors.State;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.Members;

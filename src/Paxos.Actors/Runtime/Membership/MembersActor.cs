@@ -3,7 +3,9 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
+using Paxos.Actors.State;
 using Paxos.Protocol;
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.Members;
 
 namespace Paxos.Actors.Members;
@@ -26,12 +28,12 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
     {
         this.node = node;
         this.logs = logs;
-        changes = new MemberChanges(node.Self.Id, new View(node, logs), ChangeRefused.FirstId + (ulong)Random.Shared.NextInt64(1L << 62));
+        changes = new MemberChanges(node.Self.Id, new View(node, logs), RequestIds.FirstOfChanges((ulong)Random.Shared.NextInt64()));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private LogBoard Log => logs.Membership.Board;
+    private GroupState Log => logs.Membership.State;
 
     protected override void PreStart() => Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval);
 
@@ -49,7 +51,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
                 open = opened;
                 break;
             case ChangeCall { Change: var change, Done: var done }:
-                Begin(() => done.TrySetResult(node.Board.Describe(Log.InForce!.Configuration, Log.InForce.Slot)), e => done.TrySetException(e));
+                Begin(() => done.TrySetResult(node.Status.Describe(Log.InForce!.Configuration, Log.InForce.Slot)), e => done.TrySetException(e));
                 changes.Change(lastCall, change.Node, current => change.Next(current, node.Board), node.Now, effects);
                 break;
             case TransferCall { To: var to, Done: var done }:
@@ -115,10 +117,10 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
 
     private string WhatIsMissing(uint epoch)
     {
-        var behind = logs.Open.Count(log => log.Board.InForce is not { } now || now.Configuration.Epoch < epoch);
+        var behind = logs.Open.Count(log => log.State.InForce is not { } now || now.Configuration.Epoch < epoch);
         if (behind > 0)
             return $"{behind} of {logs.All.Count} groups have yet to follow, which they do without another call";
-        var lacking = logs.All.SelectMany(log => log.Board.Lacking).Distinct().Order().ToList();
+        var lacking = logs.All.SelectMany(log => log.State.Lacking).Distinct().Order().ToList();
         return lacking.Count > 0
             ? $"these nodes have yet to catch up: {string.Join(", ", lacking)}"
             : "not all voters have taken over the log and the decisions yet";
@@ -140,24 +142,17 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
 
     private sealed class View(NodeContext node, LogGroups logs) : IMembershipView
     {
-        public Configuration? InForce => logs.Membership.Board.InForce?.Configuration;
+        public IEnumerable<GroupState> Groups => logs.Open.Select(log => log.State).OrderBy(state => state.Group != GroupId.Default);
 
         // As in the status: a node that hears no quorum cannot lead, even if it has not noticed yet.
         public NodeId Leader =>
-            logs.Membership.Board is var log && log.Leader == node.Self.Id && !node.Board.HearsQuorum(log, node.Self) ? default : log.Leader;
+            logs.Membership.State is var log && log.Leader == node.Self.Id && !node.Board.HearsQuorum(log, node.Self) ? default : log.Leader;
 
         public bool TakesPart => node.Board.Refusal is null;
 
         public bool WasRemoved => node.Board.State == NodeState.Refused;
 
-        public GroupId? BlockedBy(Configuration newest, NodeId changed) => logs.Open.FirstOrDefault(log => !Allows(log, newest, changed))?.Group;
-
         public bool HaveDecisionsMoved(Configuration configuration) => node.Board.DecisionsHaveMoved(configuration, node.Self);
-
-        public bool IsSettled(uint epoch) => logs.Open.All(log => log.Board.HasSettled(epoch));
-
-        private static bool Allows(LogGroup log, Configuration newest, NodeId changed) =>
-            log.Board.InForce is { } inForce && GroupConfigurations.AllowsChange(inForce.Configuration, newest, changed);
     }
 
     private sealed record Tick : INoSerializationVerificationNeeded

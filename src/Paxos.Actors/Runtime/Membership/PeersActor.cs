@@ -26,7 +26,7 @@ internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers
         // Until the node is running, its log says which nodes it waits for.
         if (message is not Tick || node.Board.State != NodeState.Running)
             return;
-        var current = node.Board.Read(node.Self).Peers;
+        var current = node.Status.Read().Peers;
         foreach (var removed in peers.Keys.Except(current.Select(peer => peer.Id)).ToList())
             peers.Remove(removed);
         foreach (var peer in current)

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Remote;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
+using Paxos.Actors.State;
 using Paxos.Actors.Transport;
 using Paxos.Protocol;
 
@@ -30,7 +30,7 @@ internal sealed class QuarantineWatch(NodeContext node) : UntypedActor, IWithTim
                 if (!Timers.IsTimerActive(Check.Instance))
                     CheckLater();
                 break;
-            case Check when node.Board.Logs.All.All(log => node.Board.HearsQuorum(log.Board, node.Self)):
+            case Check when node.Board.Logs.All.All(log => node.Board.HearsQuorum(log.State, node.Self)):
                 quarantinedBy.Clear();
                 break;
             case Check when node.Board.Logs.All.All(OthersAreEnough):
@@ -49,12 +49,12 @@ internal sealed class QuarantineWatch(NodeContext node) : UntypedActor, IWithTim
     private void CheckLater() => Timers.StartSingleTimer(Check.Instance, Check.Instance, node.Settings.SilentAfter);
 
     private bool OthersAreEnough(LogGroup log) =>
-        log.Board.InForce is { Configuration: var configuration } && configuration.IsQuorumHeard(node.Self.Id, other => !quarantinedBy.Contains(other));
+        log.State.InForce is { Configuration: var configuration } && configuration.IsQuorumHeard(node.Self.Id, other => !quarantinedBy.Contains(other));
 
     private NodeId? MemberAt(Address address)
     {
         var reachable = AkkaTransport.Reachable(Context.System, address);
-        return node.Board.Read(node.Self).Groups
+        return node.Status.Read().Groups
             .SelectMany(group => group.Voters.Concat(group.Learners))
             .FirstOrDefault(member => AkkaTransport.AddressIn(Context.System, member.Address) == reachable)?.Id;
     }

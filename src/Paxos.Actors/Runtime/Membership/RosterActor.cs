@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Paxos.Actors.Log;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
+using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Members;
@@ -148,8 +149,8 @@ internal sealed class RosterActor(NodeContext node, DataDirectory directory, Log
     // The log's roster shows whether the report has arrived, so a refusal is not awaited.
     private void Submit(GroupReport report)
     {
-        var submit = new Submit(ChangeRefused.FirstId, ImmutableArray.Create(new Command.Report(report).Encode()));
-        var leader = membership!.Log.Board.Leader;
+        var submit = new Submit(RequestIds.Unawaited, ImmutableArray.Create(new Command.Report(report).Encode()));
+        var leader = membership!.Log.Board.State.Leader;
         if (leader == Node.Self.Id)
             membership.Supervisor.Tell(new Delivery(leader, "", submit));
         else if (leader != default)

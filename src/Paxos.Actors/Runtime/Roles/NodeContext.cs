@@ -1,5 +1,7 @@
 using Paxos.Actors.Monitoring;
+using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
 using Paxos.Protocol;
@@ -26,6 +28,8 @@ internal sealed class NodeContext(
     public SuspectedDamage Suspected { get; } = new();
 
     public StatusBoard Board { get; } = board;
+
+    public StatusReport Status { get; } = new(settings, board, self);
 
     public PaxosMeter Meter { get; } = meter;
 

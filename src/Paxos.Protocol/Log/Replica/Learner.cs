@@ -50,8 +50,6 @@ internal class Learner(
 
     private ulong dueTold = ulong.MaxValue;
 
-    public bool KeepsLog => keepsLog;
-
     /// <summary>The nodes that this node hears.</summary>
     public Connectivity Connectivity { private get; set; } = Connectivity.Nobody;
 

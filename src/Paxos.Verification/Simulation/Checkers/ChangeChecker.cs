@@ -22,6 +22,9 @@ internal sealed class ChangeChecker
     /// <summary>Called when a leader proposes a configuration for the first time.</summary>
     public Action<Configuration>? Proposed { get; set; }
 
+    /// <summary>The newest epoch that a node has reported as settled.</summary>
+    public uint Settled { get; private set; } = Configuration.FirstEpoch;
+
     public void Asked(Configuration next) => acknowledged.TryAdd(Entry.Of(next), invariants.LearnedThrough);
 
     private void Proposing(Entry entry, ulong chosenThrough)
@@ -39,6 +42,12 @@ internal sealed class ChangeChecker
     }
 
     public void Done(Configuration configuration)
+    {
+        Settled = Math.Max(Settled, configuration.Epoch);
+        CheckDone(configuration);
+    }
+
+    public void CheckDone(Configuration configuration)
     {
         if (configuration.Epoch > invariants.Newest.Epoch)
             invariants.Break(LogInvariant.AcknowledgedIsDurable, $"the change to {configuration} was reported as done before it was chosen");

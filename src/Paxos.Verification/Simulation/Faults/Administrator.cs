@@ -12,16 +12,14 @@ internal sealed class Administrator(LogSimulation world)
 {
     private const int MaxVoters = 5;
     private const int MaxNodes = 9;
-    private const long AskAgainUs = 50_000;
     private readonly Random random = world.Random;
 
     // Requested configurations that may still be chosen, by request id.
     private readonly Dictionary<ulong, Configuration> asked = [];
     private Configuration seen = world.Configuration;
 
-    // Requests that ask the leader whether a change is done, and the newest change that is done.
-    private readonly Dictionary<ulong, Configuration> settling = [];
-    private Configuration done = world.Configuration;
+    // The configurations of repeated requests, by request id.
+    private readonly Dictionary<ulong, Configuration> repeated = [];
 
     // The only nodes that may become voters.
     private readonly HashSet<NodeId> wantedVoters = [.. world.Configuration.Voters.Select(voter => voter.Id)];
@@ -35,7 +33,9 @@ internal sealed class Administrator(LogSimulation world)
     // The members of the newest configuration that run or can be restarted.
     public IEnumerable<SimulatedNode> Living => world.Nodes.Where(node => !node.IsLost && Current.Names(node.Self));
 
-    public bool IsDone => Lost is null && Current.Joining.IsEmpty && done.Epoch == Current.Epoch;
+    public bool IsDone => Lost is null && Current.Joining.IsEmpty && HasSettled;
+
+    private bool HasSettled => world.Groups.All(group => group.Changes.Settled >= Current.Epoch);
 
     public void Change()
     {
@@ -77,9 +77,10 @@ internal sealed class Administrator(LogSimulation world)
 
     public bool Takes(Refused refused)
     {
-        if (settling.Remove(refused.Id, out var configuration))
+        if (repeated.Remove(refused.Id, out var configuration))
         {
-            OnSettling(configuration, refused);
+            if (refused.Why == Refusal.Settled)
+                world.Changes.CheckDone(configuration);
             return true;
         }
         if (!asked.Remove(refused.Id, out var next))
@@ -89,48 +90,17 @@ internal sealed class Administrator(LogSimulation world)
         return false;
     }
 
-    private void OnSettling(Configuration configuration, Refused answer)
-    {
-        world.Marks.Hit(answer.Why == Refusal.Behind, LogMarks.DoneLater);
-        if (answer.Why != Refusal.Settled || configuration.Epoch <= done.Epoch)
-            return;
-        world.Changes.Done(configuration);
-        // As on a real node, a change is not done before a learner has applied it.
-        if (configuration.Epoch > seen.Epoch)
-            return;
-        world.Trace($"done: {configuration}");
-        done = configuration;
-    }
-
-    /// <summary>
-    /// Asks the leader whether a proposed, uncommitted change is done. A real node does so when it repeats its request. A question after
-    /// <see cref="Seen"/> would come too late, because in Raft the quorum that commits a configuration also holds it.
-    /// </summary>
+    /// <summary>Repeats the request for a proposed change at the worst moment. The leader must not call it settled before it is committed.</summary>
     public void Proposed(Configuration next) => world.Schedule.In(0, () =>
     {
-        // If the leader has lost the entry meanwhile, the question requests the change again.
-        if (AskIfDone(next) is { } question)
-            Requested(question);
-    });
-
-    private Reconfigure? AskIfDone(Configuration configuration)
-    {
         if (Leader is not { } leader || Living.FirstOrDefault(node => node.IsUp && !node.IsPaused) is not { } from)
-            return null;
-        var question = new Reconfigure(world.NextId(), configuration);
-        settling.Add(question.Id, configuration);
-        world.Send(from, leader.Id, question);
-        return question;
-    }
-
-    // Asks until the leader says that the change is done, as a real node does.
-    private void AwaitDone(Configuration configuration)
-    {
-        if (configuration.Epoch != seen.Epoch || configuration.Epoch <= done.Epoch)
             return;
-        AskIfDone(configuration);
-        world.Schedule.In(AskAgainUs, () => AwaitDone(configuration));
-    }
+        var request = new Reconfigure(world.NextId(), next);
+        repeated.Add(request.Id, next);
+        // If the leader has lost the entry meanwhile, this requests the change again.
+        Requested(request);
+        world.Send(from, leader.Id, request);
+    });
 
     public void Seen(Configuration next, ulong slot)
     {
@@ -149,7 +119,6 @@ internal sealed class Administrator(LogSimulation world)
         if (next.Voters.FirstOrDefault(voter => !wantedVoters.Contains(voter.Id)) is { Id: var unwanted } && unwanted != default)
             world.Invariants.Break(LogInvariant.Validity, $"{unwanted} votes in {next}, and nobody asked for that");
         seen = next;
-        AwaitDone(next);
     }
 
     /// <summary>
@@ -209,8 +178,6 @@ internal sealed class Administrator(LogSimulation world)
         world.Trace($"asked for: {request.Next}");
     }
 
-    public bool IsSettled(uint epoch) => done.Epoch >= epoch;
-
     /// <summary>
     /// True if a quorum keeps its disks without this member, in every configuration that may come into force. Only one disk may be lost or
     /// damaged at a time.
@@ -219,8 +186,7 @@ internal sealed class Administrator(LogSimulation world)
     {
         if (world.Find(member.Id) is not { } node || node.Self != member || node.IsLost || Members(Current).Any(IsLost) || world.Nodes.Exists(each => each.HasDamage))
             return false;
-        // Only the first group reports when a change is done. In the others, every node must have adopted it.
-        if (done.Epoch != Current.Epoch || Living.Any(each => each.Logs.Skip(1).Any(log => log.Replica is null || log.InForce.Epoch != Current.Epoch)))
+        if (!HasSettled || Living.Any(each => each.Logs.Skip(1).Any(log => log.Replica is null || log.InForce.Epoch != Current.Epoch)))
             return false;
         // A node that has never taken part may need this member to begin, and other nodes may still lack decisions.
         if (Living.Any(each => each.Decisions?.HasMoved(Current) != true))

@@ -4,8 +4,8 @@ using Paxos.TestKit.Protocols;
 namespace Paxos.TestKit.Simulation;
 
 /// <summary>
-/// Checks that the cluster recovers after the last fault, within <see cref="SimulationOptions.CalmWithin"/>: all members know the same
-/// leader, can write and read, and have applied everything.
+/// Checks that the cluster recovers after the last fault, within <see cref="SimulationOptions.CalmWithin"/>: all members are ready, know
+/// the same leader, can write and read, and have applied everything.
 /// </summary>
 internal sealed class Calm(LogSimulation world)
 {
@@ -92,6 +92,7 @@ internal sealed class Calm(LogSimulation world)
     private bool IsDone(SimulatedNode node) =>
         written.Contains(node)
         && read.Contains(node)
+        && node.Logs.All(log => log.Life is { WhyNotReady: null } life && life.State.HasSettled(world.Invariants.Newest.Epoch))
         && names.All(name => decided.Contains((node, name)))
         && (!DecidesNames || node.Decisions!.HasMoved(world.Invariants.Newest))
         && node.Front is { Pending: 0 }
@@ -120,7 +121,8 @@ internal sealed class Calm(LogSimulation world)
             $"{node.Id} says {(node.Leader == default ? "nobody" : node.Leader)} leads, {(written.Contains(node) ? "has" : "has not")} written, "
             + $"{(read.Contains(node) ? "has" : "has not")} read, has decided {names.Count(name => decided.Contains((node, name)))} of {names.Length} names, "
             + $"{(node.Decisions?.HasMoved(world.Invariants.Newest) == true ? "" : "does not vote about decisions, ")}{node.Front?.Pending} calls wait, applied {node.Replica?.AppliedSlot}"
-            + $"{(node.Replica?.DueMs >= NotDueMs ? "" : ", something is due")}{string.Concat(node.Logs.Skip(1).Select(Describe))}");
+            + $"{(node.Replica?.DueMs >= NotDueMs ? "" : ", something is due")}{string.Concat(node.Logs.Skip(1).Select(Describe))}"
+            + string.Concat(node.Logs.Select(log => $", {log.Group.Id} has settled {log.Life?.State.SettledEpoch} {log.Life?.WhyNotReady}".TrimEnd())));
         return $"{world.Options.CalmWithin.TotalSeconds} s after the last fault, {world.Invariants.ChosenThrough} slots are chosen ({before} at the last fault); "
             + $"{world.Invariants.Newest}{(world.Administrator.IsDone ? "" : ", which is not done")}{(world.Service?.IsDone == false ? "; the service is not done" : "")}; {string.Join("; ", nodes)}";
     }

@@ -52,6 +52,11 @@ internal sealed class SimulatedClient : IHost
     /// <param name="key">The idempotency key, if the command has one.</param>
     public void Submit(Value command, string? key, Action<Outcome, Value> ended)
     {
+        if (log.Life?.State.Refuses(isWrite: true) is not null)
+        {
+            world.Schedule.In(0, () => ended(Outcome.NotApplied, default));
+            return;
+        }
         var call = Begin(ended);
         Act(yields =>
         {

@@ -1,4 +1,5 @@
 using Paxos.Protocol;
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 
 namespace Paxos.TestKit.Simulation;
@@ -9,7 +10,6 @@ internal sealed class SimulatedLog
     private readonly LogSimulation world;
     private readonly List<Completed> completed = [];
     private readonly SnapshotHost files;
-    private readonly FollowedConfigurations followed;
     private readonly Dictionary<Role, SimulatedRole> roles = [];
     private ILeadingRole? leading;
     private Learner? learner;
@@ -24,7 +24,6 @@ internal sealed class SimulatedLog
         this.node = node;
         this.world = world;
         files = new SnapshotHost(node, this, world);
-        followed = new FollowedConfigurations(node.Id);
         SetVote(votes);
     }
 
@@ -32,6 +31,9 @@ internal sealed class SimulatedLog
 
     // Null if the process is down or takes no part.
     public SimulatedClient? Front { get; private set; }
+
+    // Null together with Front.
+    public SimulatedGroupLife? Life { get; private set; }
 
     public SimulatedRole Leading => roles[world.Protocol.Leading];
 
@@ -49,18 +51,19 @@ internal sealed class SimulatedLog
     /// <summary>True if the newest snapshot is damaged, so that the node lacks entries.</summary>
     public bool HasDamage => files.HasDamage;
 
-    public void Open(bool hasVote)
+    // A node that has voted keeps its acceptor, because the simulated journal belongs to the role.
+    public void Open(GroupStart start)
     {
-        SetVote(votes || hasVote);
+        var life = new GroupLife(node.Id, start, hasAcceptor: votes, world.Protocol, Options.Retry) { Connectivity = node.Connectivity };
+        SetVote(life.Votes);
+        Life = new SimulatedGroupLife(life, node, this, world);
         Front = new SimulatedClient(node, this, world);
         toldSlot = 0;
     }
 
-    /// <summary>Gives the node a vote if it has none. Its roles then restart.</summary>
-    public void Vote()
+    /// <summary>Restarts the roles, with those that a voter needs.</summary>
+    public void StartVoting()
     {
-        if (votes)
-            return;
         foreach (var role in Roles)
             node.Crash(role);
         SetVote(true);
@@ -88,7 +91,10 @@ internal sealed class SimulatedLog
             learner.Connectivity = node.Connectivity;
             Snapshots = new SnapshotKeeper(learner, Replica, files, (to, chunk) => world.Send(node, to, chunk, Group));
             role.Start(new OfLog(learner), effects => isRestored = Snapshots.Start(effects) > 0);
-            node.Begin(this);
+            if (Group.Number == 0)
+                node.Decisions!.Move(Replica.Configurations);
+            if (Replica.InForce is { } inForce)
+                Applied(inForce);
         }
         else
         {
@@ -114,15 +120,23 @@ internal sealed class SimulatedLog
     public void Crashed(SimulatedRole role)
     {
         if (role == Learner)
+        {
             (learner, Replica, Snapshots) = (null, null, null);
-        else if (role == Leading)
+            Life?.CatchUp.OnLearnerStopped();
+        }
+        else if (role == Leading && leading is not null)
+        {
             leading = null;
+            // Without this role, the node does not know who leads.
+            world.Send(role, node.Id, new LeaderIs(default, Life!.State.Ballot));
+        }
     }
 
     public void Crash()
     {
         var front = Front;
-        Front = null;
+        Life?.Crash();
+        (Front, Life) = (null, null);
         front?.Crash();
         completed.Clear();
     }
@@ -146,14 +160,6 @@ internal sealed class SimulatedLog
     public Configuration InForce =>
         Replica?.InForce?.Configuration is { } configuration && configuration.Epoch > node.Membership.First!.Epoch ? configuration : node.Membership.First!;
 
-    /// <summary>The group adopts the next configuration of the first group.</summary>
-    public void Follow(GroupConfigurations configurations)
-    {
-        followed.Follow(configurations.ToFollow);
-        if (followed.Next(InForce, Leader) is { } next)
-            world.Send(node, Leader, new Reconfigure(world.NextId(), next), Group);
-    }
-
     // Only the first group promotes learners.
     private LogOptions Options => Group.Number == 0 ? world.Options.Log : world.Options.Log with { Promotes = false };
 
@@ -171,6 +177,8 @@ internal sealed class SimulatedLog
 
     public void Deliver(NodeId from, Message message)
     {
+        if (Life!.On(from, message))
+            return;
         if (KindOf(from, message) is { } role)
             roles.GetValueOrDefault(role)?.Take(from, message);
         else
@@ -180,6 +188,7 @@ internal sealed class SimulatedLog
     public void Hear(Connectivity view)
     {
         learner?.Connectivity = view;
+        Life?.Hear(view);
         if (leading is { } told)
             Leading.Act(effects => told.On(view, node.Now, effects));
     }
@@ -192,15 +201,12 @@ internal sealed class SimulatedLog
                 completed.Add(m);
                 break;
             case Reconfigured m:
-                node.Reconfigured(this, m);
+                if (Group.Number == 0)
+                    world.Administrator.Seen(m.Configuration, m.Slot);
+                Applied(new InForce(m.Configuration, m.Slot));
                 break;
             case AcceptorWanted:
-                var life = node.Life;
-                node.At(world.Schedule.NowUs, () =>
-                {
-                    if (node.Life == life && Front is not null)
-                        Vote();
-                });
+                AfterThisStep(life => life.Vote());
                 break;
             case Notified m when Group.Leases is not null:
                 world.Owners.ForEach(owner => owner.Hear(node, m));
@@ -209,6 +215,26 @@ internal sealed class SimulatedLog
                 Snapshots!.On(told);
                 break;
         }
+    }
+
+    private void Applied(InForce applied)
+    {
+        List<Configuration> inLog = [.. Replica!.Configurations.Where(each => each.Epoch <= applied.Configuration.Epoch)];
+        AfterThisStep(life =>
+        {
+            life.OnApplied(applied);
+            node.OnApplied(this, applied.Configuration, inLog);
+        });
+    }
+
+    private void AfterThisStep(Action<SimulatedGroupLife> act)
+    {
+        var life = Life!;
+        node.At(world.Schedule.NowUs, () =>
+        {
+            if (Life == life)
+                act(life);
+        });
     }
 
     public void Acted(SimulatedRole role)
@@ -220,6 +246,7 @@ internal sealed class SimulatedLog
             Learner.Act(effects => isRestored |= Snapshots.Install(effects));
             return;
         }
+        Life!.CatchUp.OnApplied(learner.AppliedThrough, Life.NowMs);
         if (completed.Count == 0 && learner.AppliedThrough == toldSlot && !isRestored)
             return;
         var (told, slot, restored) = (completed.ToArray(), learner.AppliedThrough, isRestored);

@@ -1,4 +1,5 @@
 using Paxos.Protocol;
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Members;
 using Timer = Paxos.Protocol.Timer;
@@ -20,7 +21,7 @@ internal sealed class SimulatedMembers : IHost, IMembershipView
     {
         this.node = node;
         this.world = world;
-        changes = new MemberChanges(node.Id, this, world.NextId() << 32);
+        changes = new MemberChanges(node.Id, this, RequestIds.FirstOfChanges(world.NextId() << 24));
     }
 
     public bool IsBusy => calls.Count > 0;
@@ -63,22 +64,16 @@ internal sealed class SimulatedMembers : IHost, IMembershipView
         effects.Clear();
     }
 
-    Configuration? IMembershipView.InForce => node.Log.InForce;
+    IEnumerable<GroupState> IMembershipView.Groups => node.Logs.Select(log => log.Life!.State);
 
-    NodeId IMembershipView.Leader => node.Leader;
+    NodeId IMembershipView.Leader => node.Log.Life!.State.Leader;
 
     bool IMembershipView.TakesPart => node.Front is not null;
 
     bool IMembershipView.WasRemoved => node.IsGone;
 
-    GroupId? IMembershipView.BlockedBy(Configuration newest, NodeId changed) =>
-        node.Logs.FirstOrDefault(log => !GroupConfigurations.AllowsChange(log.InForce, newest, changed))?.Group.Id;
-
     bool IMembershipView.HaveDecisionsMoved(Configuration configuration) =>
         !world.Options.WaitsForDecisions || configuration.HasQuorum(voter => node.OpenEpochOf(voter) >= configuration.VoterEpoch);
-
-    bool IMembershipView.IsSettled(uint epoch) =>
-        world.Administrator.IsSettled(epoch) && node.Logs.Skip(1).All(log => log.InForce.Epoch >= epoch);
 
     void IHost.Persist(Event @event) => throw new NotSupportedException("The members are written in the log.");
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Paxos.Protocol;
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Protocols;
 
@@ -11,7 +12,7 @@ internal sealed class SimulatedNode
     private readonly Effects heard = new();
     private readonly Queue<Action> held = [];
     private readonly bool joins;
-    private GroupConfigurations? configurations;
+    private NodeGroups? groups;
     private FailureDetector? detector;
     private long clockUs;
     private int life;
@@ -156,7 +157,7 @@ internal sealed class SimulatedNode
             Crash(role);
         Membership.Crash();
         world.Administrator.Forgotten(this);
-        (detector, configurations, Members) = (null, null, null);
+        (detector, groups, Members) = (null, null, null);
         foreach (var log in Logs)
             log.Crash();
         life++;
@@ -273,44 +274,35 @@ internal sealed class SimulatedNode
             Logs[group.Number].Deliver(from, message);
     }
 
-    public void Begin(SimulatedLog log)
+    public void OnApplied(SimulatedLog log, Configuration applied, IReadOnlyList<Configuration> inLog)
     {
-        if (log == Log)
-            Decisions!.Move(Replica!.Configurations);
-        if (log.Replica!.InForce is { } inForce)
-            Adopt(log, inForce.Configuration);
-    }
-
-    public void Reconfigured(SimulatedLog log, Reconfigured m)
-    {
-        if (log == Log)
-            world.Administrator.Seen(m.Configuration, m.Slot);
-        var started = life;
-        At(world.Schedule.NowUs, () =>
-        {
-            if (life != started)
-                return;
-            Adopt(log, m.Configuration);
-            TakePart();
-            if (log == Log)
-                Members?.OnApplied(m.Configuration);
-            if (log == Log && Replica is not null)
-                Decisions?.Move(Replica.Configurations);
-        });
-    }
-
-    // As EndpointActor does in a real node.
-    private void Adopt(SimulatedLog log, Configuration configuration)
-    {
-        if (configurations is null)
+        Act(effects => groups!.OnApplied(log.Group.Id, applied, inLog, effects));
+        if (log != Log)
             return;
-        configurations.Move(log.Group.Id, configuration);
-        if (log == Log && Replica is not null)
-            configurations.Learn(Replica.Configurations);
-        Membership.Adopt();
+        Members?.OnApplied(applied);
+        if (Replica is not null)
+            Decisions?.Move(Replica.Configurations);
     }
 
-    public IReadOnlyList<Configuration> InForce => configurations?.InForce ?? [];
+    private void Act(Action<Effects> act)
+    {
+        var (effects, began) = (new Effects(), life);
+        act(effects);
+        // A node that learns of its removal exits in the middle.
+        foreach (var effect in effects.TakeWhile(_ => life == began))
+        {
+            if (effect is GroupStart start)
+                LogOf(start.Group).Open(start);
+            else if (effect is FollowMembers follow)
+                LogOf(follow.Group).Life!.Follow(follow.Configurations);
+            else if (effect is InForceChanged)
+                Membership.Adopt();
+        }
+    }
+
+    private SimulatedLog LogOf(GroupId group) => Logs.First(log => log.Group.Id == group);
+
+    public IReadOnlyList<Configuration> InForce => groups?.InForce ?? [];
 
     public SimulatedRole? ReceiverOf(NodeId from, Message message, SimulatedGroup group) =>
         IsOfDecisions(message) ? Decisions?.ReceiverOf(message) : Logs[group.Number].ReceiverOf(from, message);
@@ -323,37 +315,24 @@ internal sealed class SimulatedNode
             what();
     }
 
-    /// <summary>Lets the node take part as far as its membership allows. Later calls update its peers and its vote.</summary>
+    /// <summary>Lets the node take part as far as its membership allows. Later calls update its peers and its groups.</summary>
     public void TakePart()
     {
         if (Membership.First is null || (Front is null && !Membership.IsOpen))
             return;
         detector!.SetPeers(Membership.Peers);
-        configurations?.Learn(Membership.Newest!);
-        if (Front is not null)
-        {
-            Vote();
+        // Every simulated group exists from the start, so none needs the roster.
+        groups ??= new NodeGroups(Self, Membership.First, [.. world.Groups.Select(group => group.Id)], isInRoster: _ => false);
+        var isOpen = Front is not null;
+        Act(effects => groups.OnMembership(Membership.Current!, Membership.Newest!, effects));
+        if (isOpen)
             return;
-        }
-        configurations = new GroupConfigurations(Membership.First, world.Groups.Select(group => group.Id));
-        foreach (var log in Logs)
-            log.Open(HasVote);
+        Act(effects => groups.OnRoster(GroupRoster.Empty, [], effects));
         Members = new SimulatedMembers(this, world);
         Decisions ??= new SimulatedDecisions(this, Membership.First, world);
         Decisions.Begin();
         foreach (var role in Roles)
             Start(role);
-    }
-
-    private bool HasVote => Membership.Current!.Voters.Contains(Self);
-
-    // The node votes even if its own logs lag behind, because the others may need its vote to go on.
-    private void Vote()
-    {
-        if (!HasVote)
-            return;
-        foreach (var log in Logs)
-            log.Vote();
     }
 
     private void BeginRound(int began)
@@ -364,11 +343,6 @@ internal sealed class SimulatedNode
         if (Front is not null)
             Hear(detector!.OnRound);
         Members?.OnRound();
-        if (configurations is not null)
-        {
-            foreach (var log in Logs.Skip(1))
-                log.Follow(configurations);
-        }
         var everyUs = (long)world.Options.HeartbeatEvery.TotalMicroseconds;
         At(world.Schedule.NowUs + everyUs + world.Random.NextInt64(everyUs / 10), () => BeginRound(began));
     }

@@ -1,6 +1,6 @@
-using Paxos.Actors.Monitoring;
+using Paxos.Protocol.Groups;
 
-namespace Paxos.Actors.Tests;
+namespace Paxos.Protocol.Tests.Groups;
 
 public sealed class CatchUpTests
 {
@@ -32,5 +32,5 @@ public sealed class CatchUpTests
         Assert.False(Serves(1));
     }
 
-    private bool Serves(long nowMs) => catchUp.Reason("default", isFollower: true, nowMs) is null;
+    private bool Serves(long nowMs) => catchUp.Reason(GroupId.Default, isFollower: true, nowMs) is null;
 }

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
 
-namespace Paxos.Actors.Monitoring;
+namespace Paxos.Actors.Monitoring.Reports;
 
 /// <summary>
 /// Begins and ends the spans of commands, in the activity source "Paxos" (System.Diagnostics). A span on another node exists only if the

@@ -1,4 +1,4 @@
-namespace Paxos.Protocol.Tests;
+namespace Paxos.Protocol.Tests.Groups;
 
 public sealed class GroupRosterTests
 {

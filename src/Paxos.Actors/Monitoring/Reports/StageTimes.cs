@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Paxos.Protocol;
 
-namespace Paxos.Actors.Monitoring;
+namespace Paxos.Actors.Monitoring.Reports;
 
 /// <summary>Measures how long commands and slots stay in each stage. Slots are measured on the leader.</summary>
 internal sealed class StageTimes(PaxosMeter meter, GroupId group)

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Paxos.Protocol;
 
-namespace Paxos.Actors.Monitoring;
+namespace Paxos.Actors.State;
 
 /// <summary>
 /// Adds up the state of all groups on this node, and knows the quota of the cluster. The leader of a group writes the group's share into each

@@ -1,19 +1,21 @@
 using Akka.Actor;
-using Paxos.Actors.Log;
+using Paxos.Actors.Settings;
 using Paxos.Protocol;
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 
-namespace Paxos.Actors.Monitoring;
+namespace Paxos.Actors.State;
 
 internal sealed class LogGroup : IDisposable
 {
     private readonly CancellationTokenSource ending = new();
     private readonly TaskCompletionSource<IActorRef> client = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public LogGroup(GroupId group, Func<IStateMachine> newMachine)
+    public LogGroup(GroupId group, Func<IStateMachine> newMachine, PaxosSettings settings)
     {
         Group = group;
         NewMachine = newMachine;
+        Board = new LogBoard(group, new CatchUp((long)settings.OperationTimeout.TotalMilliseconds, settings.Log.Options.Window));
         Ended = ending.Token;
     }
 
@@ -24,9 +26,11 @@ internal sealed class LogGroup : IDisposable
     /// <summary>True if the node can be ready while this group has no leader.</summary>
     public bool IsOptional { get; init; }
 
-    public LogBoard Board { get; } = new();
+    public LogBoard Board { get; }
 
-    /// <summary>Takes <see cref="LogCommand"/> and <see cref="LogRead"/> from any thread.</summary>
+    public GroupState State => Board.State;
+
+    /// <summary>Takes commands and reads from any thread.</summary>
     public Task<IActorRef> Client => client.Task;
 
     public void Open(IActorRef actor) => client.TrySetResult(actor);

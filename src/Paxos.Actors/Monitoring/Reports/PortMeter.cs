@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using Paxos.Actors.Settings;
 using Paxos.Remoting;
 
-namespace Paxos.Actors.Monitoring;
+namespace Paxos.Actors.Monitoring.Reports;
 
 /// <summary>The metrics of the ports of a node, in the meter "Paxos".</summary>
 internal sealed class PortMeter : IDisposable

@@ -1,4 +1,6 @@
-namespace Paxos.Protocol.Tests;
+using Paxos.Protocol.Groups;
+
+namespace Paxos.Protocol.Tests.Groups;
 
 public sealed class GroupConfigurationsTests
 {

@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Protocol;
 
-namespace Paxos.Actors.Monitoring;
+namespace Paxos.Actors.Monitoring.Reports;
 
 /// <summary>The meter "Paxos" of one node.</summary>
 internal sealed class PaxosMeter : IDisposable
@@ -38,13 +39,13 @@ internal sealed class PaxosMeter : IDisposable
         // A node that hears no quorum cannot lead, even if it has not noticed yet.
         Gauge(
             "paxos.log.leader", null, "1 on the node that leads the group, 0 on the others.",
-            log => log.Board.Leader == settings.Node && board.HearsQuorum(log.Board, self) ? 1 : 0);
+            log => log.State.Leader == settings.Node && board.HearsQuorum(log.State, self) ? 1 : 0);
         Gauge(
             "paxos.log.quorum_connected", null, "1 while this node hears a quorum of the group's voters.",
-            log => board.HearsQuorum(log.Board, self) ? 1 : 0);
+            log => board.HearsQuorum(log.State, self) ? 1 : 0);
         Gauge(
             "paxos.log.silent_voters", "{node}", "Voters of the group that this node does not hear.",
-            log => board.SilentVoters(log.Board, self));
+            log => log.State.InForce?.Configuration.Voters.Count(voter => voter != self && !board.IsHeard(voter.Id)) ?? 0);
         Gauge(
             "paxos.log.problem", null, "1 while a problem, such as a full disk, prevents this node from doing its part in the group.",
             log => log.Board.Problem is null ? 0 : 1);
@@ -148,7 +149,7 @@ internal sealed class PaxosMeter : IDisposable
         board.Logs.All.Select(log => new Measurement<T>(read(log), cluster, node, new(Attributes.Group, log.Group.ToString())));
 
     private IEnumerable<Measurement<long>> Rounds(PaxosSettings settings) => board.Logs.All.Select(log => new Measurement<long>(
-        (long)log.Board.Ballot.Round,
+        (long)log.State.Ballot.Round,
         cluster,
         node,
         new(Attributes.Group, log.Group.ToString()),

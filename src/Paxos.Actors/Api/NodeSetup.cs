@@ -1,0 +1,66 @@
+using Akka.Actor;
+using Paxos.Actors.Monitoring;
+using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Roles;
+using Paxos.Actors.Settings;
+using Paxos.Actors.State;
+using Paxos.Actors.Storage;
+using Paxos.Actors.Transport;
+using Paxos.Remoting;
+
+namespace Paxos.Actors;
+
+/// <summary>Creates what all actors of a node share, and ties it to the life of the actor system.</summary>
+internal static class NodeSetup
+{
+    /// <param name="directory">Closed when the actor system ends.</param>
+    public static NodeContext Prepare(
+        ExtendedActorSystem system, PaxosSettings settings, PaxosSetup setup, DataDirectory directory, PortCounts ports)
+    {
+        var board = new StatusBoard(settings, TimeProvider.System)
+        {
+            JournalBytes = () => new FileInfo(directory.JournalFile) is { Exists: true } file ? file.Length : null,
+            FreeBytes = () => FreeSpace(Path.GetFullPath(settings.DataDirectory)),
+        };
+        var meter = new PaxosMeter(settings, board, directory.Identity.Member);
+        system.RegisterOnTermination(meter.Dispose);
+        system.RegisterOnTermination(new PortMeter(settings, ports).Dispose);
+        var node = new NodeContext(
+            settings,
+            directory.Identity.Member,
+            setup.Transport ?? new AkkaTransport(system, setup.Users is not null),
+            JournalSetup.Prepare(system, settings, directory),
+            board,
+            meter,
+            setup.Random ?? Random.Shared,
+            setup.Clock ?? TimeProvider.System)
+        {
+            Succession = setup.Succession,
+        };
+        // Akka.NET runs the last registered callback first, and does not wait for the others. So this is one callback, registered after the
+        // meter's. When it has run, a new actor system may open the directory.
+        system.RegisterOnTermination(() =>
+        {
+            board.Set(
+                NodeState.Failed,
+                CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason
+                    ? "Akka.Cluster has removed this node, and its actor system has ended. Start a new one."
+                    : "Its actor system has ended. Start a new one.");
+            node.Journal.Dispose();
+            directory.Dispose();
+        });
+        return node;
+    }
+
+    private static long? FreeSpace(string path)
+    {
+        try
+        {
+            return new DriveInfo(path).AvailableFreeSpace;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,131 @@
+using System.Collections.Immutable;
+using Paxos.Actors.Settings;
+using Paxos.Actors.State;
+using Paxos.Protocol;
+using Paxos.Protocol.Groups;
+
+namespace Paxos.Actors.Monitoring.Reports;
+
+/// <summary>Reads the <see cref="NodeStatus"/> from what the actors have published. Any thread may use it.</summary>
+internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Member self)
+{
+    private LogGroups Logs => board.Logs;
+
+    public NodeStatus Read()
+    {
+        var now = board.Current;
+        var journalBytes = board.JournalBytes?.Invoke();
+        // Most groups have the same configuration.
+        var described = new Dictionary<Configuration, (ConfigurationStatus Members, bool IsConnected)>(ReferenceEqualityComparer.Instance);
+        return new NodeStatus(
+            settings.Cluster,
+            settings.Node,
+            self.Incarnation,
+            now.State,
+            now.Reason,
+            Logs.All.Count == 0 ? [Read(GroupId.Default, new LogBoard(GroupId.Default, new CatchUp(0, 0)))] : [.. Logs.All.Select(OfGroup)],
+            [.. Others().Select(Peer)])
+        {
+            HasSettled = HasSettled(),
+        };
+
+        // A removed member is listed as long as a group still needs it.
+        IEnumerable<NodeId> Others() => (described.Count > 0 ? described.Keys.SelectMany(configuration => configuration.Everyone) : settings.Members.Keys)
+            .Distinct()
+            .Order()
+            .Where(id => id != settings.Node);
+
+        // A group that is closed will begin with the current members.
+        GroupStatus OfGroup(LogGroup log) => log.State.Closed is { } why
+            ? Read(log.Group, Logs.Membership.Board) with
+            {
+                IsOptional = log.IsOptional,
+                Reason = log.IsOptional ? null : why,
+                Leader = null,
+                Ballot = Ballot.None,
+                Chosen = 0,
+                Applied = 0,
+                Trimmed = 0,
+                Lags = ImmutableDictionary<NodeId, ulong>.Empty,
+            }
+            : Read(log.Group, log.Board) with { IsOptional = log.IsOptional };
+
+        GroupStatus Read(GroupId group, LogBoard log)
+        {
+            if (log.State.InForce is not { Configuration: var configuration, Slot: var slot })
+                return Status(group, log, now, new ConfigurationStatus(0, 0, Members(NodeRoles.Acceptor), Members(NodeRoles.Learner)), false, journalBytes);
+            if (!described.TryGetValue(configuration, out var known))
+                described.Add(configuration, known = (Describe(configuration, slot), board.HearsQuorum(configuration, self)));
+            return Status(group, log, now, known.Members with { Slot = slot }, known.IsConnected, journalBytes);
+        }
+    }
+
+    private bool HasSettled() =>
+        Logs.All.Count > 0
+        && Logs.Membership.State.InForce is { Configuration: { Joining.IsEmpty: true } newest }
+        && Logs.Open.All(log => log.State.HasSettled(newest.Epoch))
+        && board.DecisionsHaveMoved(newest, self);
+
+    private GroupStatus Status(
+        GroupId group, LogBoard log, StatusBoard.Phase now, ConfigurationStatus members, bool isConnected, long? journalBytes)
+    {
+        var chosen = log.Chosen;
+        return new GroupStatus(group.ToString(), isConnected, members.Voters, members.Learners)
+        {
+            Epoch = members.Epoch,
+            ConfigurationSlot = members.Slot,
+            Reason = now.State == NodeState.Running ? log.WhyNotReady(self.Id) : null,
+            // A node that hears no quorum cannot lead, even if it has not noticed yet.
+            Leader = log.State.Leader == default || (log.State.Leader == self.Id && !isConnected) ? null : log.State.Leader,
+            Ballot = log.State.Ballot,
+            Protocol = settings.ProtocolOf(group),
+            Chosen = chosen,
+            Applied = log.Applied,
+            Trimmed = log.Trimmed,
+            Lags = log.State.Leader == self.Id
+                ? log.Learned
+                    .Where(node => node.Key != self.Id && members.Voters.Concat(members.Learners).Any(member => member.Id == node.Key))
+                    .ToImmutableDictionary(node => node.Key, node => chosen > node.Value ? chosen - node.Value : 0)
+                : ImmutableDictionary<NodeId, ulong>.Empty,
+            JournalBytes = journalBytes,
+        };
+    }
+
+    public ConfigurationStatus Describe(Configuration configuration, ulong slot)
+    {
+        return new ConfigurationStatus(
+            configuration.Epoch, slot, [.. configuration.Voters.Select(Status)], [.. configuration.Learners.Select(Status)]);
+
+        MemberStatus Status(Member member) => new(
+            member.Id,
+            member.Incarnation,
+            board.AddressOf(member, configuration) ?? "",
+            member.Id == settings.Node ? settings.HttpAddress : board.LastHeard(member.Id)?.Http);
+    }
+
+    // The members in the settings are shown until there is a configuration.
+    private List<MemberStatus> Members(NodeRoles role) =>
+    [
+        .. settings.Members.Values
+            .Where(member => role == NodeRoles.Acceptor == member.Roles.HasFlag(NodeRoles.Acceptor))
+            .Select(Status),
+    ];
+
+    private MemberStatus Status(MemberSettings member)
+    {
+        if (member.Id == self.Id)
+            return new MemberStatus(member.Id, self.Incarnation, member.Address, settings.HttpAddress);
+        return board.LastHeard(member.Id) is { } known
+            ? new MemberStatus(member.Id, known.Incarnation, member.Address, known.Http)
+            : new MemberStatus(member.Id, null, member.Address, null);
+    }
+
+    private PeerStatus Peer(NodeId id) =>
+        new(id, board.LastHeard(id) is { } known ? board.Since(known) : null)
+        {
+            Problem = board.ProblemOf(id),
+            Conflict = board.ConflictOf(id),
+            IsHeard = board.Hearing.Hears(id),
+            Hears = board.Hearing.HeardBy(id),
+        };
+}

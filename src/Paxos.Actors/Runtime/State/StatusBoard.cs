@@ -1,0 +1,167 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
+using Paxos.Actors.Settings;
+using Paxos.Protocol;
+using Paxos.Protocol.Groups;
+
+namespace Paxos.Actors.State;
+
+/// <summary>The state of this node. Any thread may read it.</summary>
+internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
+{
+    private readonly ConcurrentDictionary<NodeId, Heard> heard = new();
+    private readonly ConcurrentDictionary<NodeId, Heard> strangers = new();
+    private readonly ConcurrentDictionary<NodeId, string> problems = new();
+    private readonly ConcurrentDictionary<NodeId, string?> conflicts = new();
+    private readonly long startedAt = time.GetTimestamp();
+    private volatile LogGroups logs = LogGroups.None;
+    private volatile uint openEpoch;
+    private volatile Connectivity hearing = Connectivity.Nobody;
+    private volatile Phase formed = new(NodeState.Recovering, null);
+
+    public CallTimes Calls { get; } = new();
+
+    public StateQuota Quota { get; } = new(settings.QuotaBytes);
+
+    /// <summary>The groups that each other member hosted when it was last heard.</summary>
+    public ConcurrentDictionary<Member, IEnumerable<string>> GroupsOfPeers { get; } = new();
+
+    /// <summary>The view of the failure detector.</summary>
+    public Connectivity Hearing { get => hearing; set => hearing = value; }
+
+    public Func<long?>? JournalBytes { get; init; }
+
+    /// <summary>Returns the free space on the disk of the data directory, in bytes. Null: it is unknown.</summary>
+    public Func<long?>? FreeBytes { get; init; }
+
+    public void Host(LogGroups groups) => logs = groups;
+
+    public LogGroups Logs => logs;
+
+    public TaskCompletionSource<string> Quarantined { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public NodeId Self => settings.Node;
+
+    /// <summary>The state and its reason, as they belong together.</summary>
+    public Phase Current => formed;
+
+    public NodeState State => formed.State;
+
+    public string? Reason => formed.Reason;
+
+    /// <summary>Why this node serves no calls now, or null.</summary>
+    public (NotAppliedReason Reason, string Message)? Refusal => State switch
+    {
+        NodeState.Running => null,
+        NodeState.Refused or NodeState.Failed => (NotAppliedReason.NotMember, $"This node takes no part: {Reason}"),
+        NodeState.Recovering => (NotAppliedReason.Forming, "This node is reading its journal. Try again in a moment."),
+        _ => (NotAppliedReason.Forming, $"This node takes no part yet. {Reason}"),
+    };
+
+    /// <summary>Refused and Failed are final, and keep their first reason.</summary>
+    public void Set(NodeState state, string? reason = null)
+    {
+        if (formed.State is not (NodeState.Refused or NodeState.Failed))
+            formed = new Phase(state, reason);
+    }
+
+    public uint OpenEpoch => openEpoch;
+
+    public void DecisionsOpenIn(uint epoch) => openEpoch = epoch;
+
+    /// <summary>
+    /// Returns true if a quorum of the voters is known to have taken over the decisions. Before that, the voters must not change again.
+    /// </summary>
+    public bool DecisionsHaveMoved(Configuration configuration, Member self)
+    {
+        return configuration.HasQuorum(voter => OpenEpochOf(voter) >= configuration.VoterEpoch);
+
+        uint OpenEpochOf(Member voter) => voter == self ? openEpoch
+            : heard.TryGetValue(voter.Id, out var known) && known.Incarnation == voter.Incarnation ? known.OpenEpoch
+            : 0;
+    }
+
+    public void Hear(Member peer, string? http, string address, uint open) =>
+        heard[peer.Id] = new Heard(peer.Incarnation, time.GetTimestamp(), http, address, open);
+
+    public IReadOnlyDictionary<NodeId, string> AddressesHeard =>
+        heard.Where(known => IsRecent(known.Value)).ToDictionary(known => known.Key, known => known.Value.Address);
+
+    public void Miss(NodeId peer, string problem) => problems[peer] = problem;
+
+    public string? ProblemOf(NodeId peer) => HasJustStarted || IsHeard(peer) ? null : problems.GetValueOrDefault(peer);
+
+    /// <param name="conflict">Why this node ignores the other one, and what to do. Null: it does not.</param>
+    public void Conflict(NodeId peer, string? conflict) => conflicts[peer] = conflict;
+
+    public string? ConflictOf(NodeId peer) => conflicts.GetValueOrDefault(peer);
+
+    public Heard? LastHeard(NodeId peer) => heard.GetValueOrDefault(peer);
+
+    public TimeSpan Since(Heard known) => time.GetElapsedTime(known.At);
+
+    public bool HasJustStarted => time.GetElapsedTime(startedAt) < settings.SilentAfter;
+
+    public bool IsHeard(NodeId peer) => heard.TryGetValue(peer, out var known) && IsRecent(known);
+
+    public void Meet(Member stranger, string address)
+    {
+        foreach (var (gone, last) in strangers)
+        {
+            if (!IsRecent(last))
+                strangers.TryRemove(gone, out _);
+        }
+        strangers[stranger.Id] = new Heard(stranger.Incarnation, time.GetTimestamp(), null, address, 0);
+    }
+
+    public ImmutableHashSet<NodeId> Strangers => [.. strangers.Where(stranger => IsRecent(stranger.Value)).Select(stranger => stranger.Key)];
+
+    public (Member Member, string Address)? Stranger(NodeId node) =>
+        strangers.TryGetValue(node, out var known) && IsRecent(known) ? (new Member(node, known.Incarnation), known.Address) : null;
+
+    public IReadOnlyDictionary<NodeId, string> AddressesOf(Configuration configuration)
+    {
+        var addresses = new Dictionary<NodeId, string>();
+        foreach (var member in configuration.Voters.Concat(configuration.Learners))
+        {
+            if (AddressOf(member, configuration) is { } address)
+                addresses.Add(member.Id, address);
+        }
+        return addresses;
+    }
+
+    public string? AddressOf(Member member, Configuration configuration)
+    {
+        if (member.Id == settings.Node)
+            return settings.Self.Address;
+        if (heard.TryGetValue(member.Id, out var known) && known.Incarnation == member.Incarnation)
+            return known.Address;
+        return configuration.Addresses.TryGetValue(member.Id, out var address) ? address
+            : settings.Members.TryGetValue(member.Id, out var named) ? named.Address
+            : null;
+    }
+
+    private bool IsRecent(Heard known) => Since(known) < settings.SilentAfter;
+
+    public bool HearsQuorum(GroupState group, Member self) =>
+        group.InForce is { } inForce && HearsQuorum(inForce.Configuration, self);
+
+    public bool HearsQuorum(Configuration configuration, Member self)
+    {
+        if (State != NodeState.Running)
+            return false;
+        var quorum = new Quorum(configuration);
+        foreach (var voter in configuration.Voters)
+        {
+            if (voter == self || IsHeard(voter.Id))
+                quorum.Add(voter.Id);
+        }
+        return quorum.Count >= Math.Max(configuration.Rule.Phase1, configuration.Rule.Phase2);
+    }
+
+    public sealed record Phase(NodeState State, string? Reason);
+
+    public sealed record Heard(Incarnation Incarnation, long At, string? Http, string Address, uint OpenEpoch);
+}
