@@ -1,8 +1,8 @@
-"""Draws the charts of `curves` as SVG files, and writes a README.md with all results.
+"""Draws the charts of `curves` as SVG files, and prints all results as Markdown tables.
 
 usage: curves.py DIRECTORY WHERE WORK
 
-DIRECTORY is the output directory. WHERE is a text with the date, the machine and the version. WORK is a directory with one file per
+DIRECTORY gets the charts. WHERE is a text with the date, the machine and the version. WORK is a directory with one file per
 chart. Each line of these files is the output of series.sh: NAME, X and the result of `paxos bench --json`, separated by tabs.
 """
 import collections
@@ -21,10 +21,12 @@ CURVES = {
     "paused": ("One of two followers is stopped (SIGSTOP)", "clients"),
     "slow": ("One follower of three has a disk that syncs slowly", "clients"),
 }
+# In these charts, the first series is the cluster without the fault.
+FAULTS = ("paused", "slow")
 PANELS = (("operations/s", "opsPerSecond"), ("p50, ms", "p50Ms"), ("p99, ms", "p99Ms"))
 
 # Only runs with watches have these columns.
-EVENTS = (("events/s", "eventsPerSecond"), ("p50 ms", "p50Ms"), ("p99 ms", "p99Ms"), ("longest ms", "maxMs"), ("missed", "missed"))
+EVENTS = (("events/s", "eventsPerSecond"), ("p50 ms", "p50Ms"), ("p99 ms", "p99Ms"), ("max ms", "maxMs"), ("missed", "missed"))
 COLORS = ("#0b6e99", "#c4552d", "#5b7f2b")
 WIDTH, HEIGHT, LEFT, TOP, BOTTOM = 300, 220, 58, 58, 46
 
@@ -91,8 +93,14 @@ def draw(title, axis, where, series):
     yield "</svg>"
 
 
+def baseline(curve, series, name, x):
+    """Returns the throughput that a point is compared with: the same load without the fault, or else the first point of its series."""
+    result = dict(next(iter(series.values())))[x] if curve in FAULTS else series[name][0][1]
+    return result["opsPerSecond"]
+
+
 def main(out, where, work):
-    page = ["# Curves", "", f"Made by `tests/Benchmarks/curves`; {where}. The figures are for writes through `PaxosClient`.", ""]
+    page = [f"Writes through `PaxosClient`; {where}.", ""]
     for curve, (title, axis) in CURVES.items():
         path = os.path.join(work, curve)
         if not os.path.exists(path):
@@ -100,10 +108,12 @@ def main(out, where, work):
         series = read(path)
         with open(os.path.join(out, curve + ".svg"), "w") as svg:
             svg.write("\n".join(draw(title, axis, where, series)) + "\n")
-        page += [f"## {title}", "", f"![{title}]({curve}.svg)", "",
-                 f"| | {axis} | operations/s | p50 ms | p99 ms | longest ms |", "|---|--:|--:|--:|--:|--:|"]
-        page += [f"| {name} | {x:,} | {number(r['opsPerSecond'])} | {number(r['p50Ms'])} | {number(r['p99Ms'])} | {number(r['maxMs'])} |"
-                 for name, points in series.items() for x, r in points]
+        page += [f"## {title}", "", f"| | {axis} | operations/s | relative | p50 ms | p99 ms | max ms |", "|---|" + "--:|" * 6]
+        for name, points in series.items():
+            for x, r in points:
+                relative = r["opsPerSecond"] / (baseline(curve, series, name, x) or 1)
+                page.append(f"| {name} | {x:,} | {number(r['opsPerSecond'])} | {relative:.3f} "
+                            f"| {number(r['p50Ms'])} | {number(r['p99Ms'])} | {number(r['maxMs'])} |")
         page.append("")
         watched = [(name, x, r["watch"]) for name, points in series.items() for x, r in points if "watch" in r]
         if watched:
@@ -111,8 +121,7 @@ def main(out, where, work):
                      f"| | {axis} | {' | '.join(head for head, _ in EVENTS)} |", "|---|--:|" + "--:|" * len(EVENTS)]
             page += [f"| {name} | {x:,} | {' | '.join(number(watch[field]) for _, field in EVENTS)} |" for name, x, watch in watched]
             page.append("")
-    with open(os.path.join(out, "README.md"), "w") as readme:
-        readme.write("\n".join(page).rstrip() + "\n")
+    print("\n".join(page).rstrip())
 
 
 main(*sys.argv[1:])
