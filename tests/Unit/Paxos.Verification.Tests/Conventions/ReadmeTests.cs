@@ -46,6 +46,9 @@ public sealed class ReadmeTests
     }
 
     [Fact]
+    public void The_example_with_few_voters_compiles() => Compile(WebUsings, Program(Blocks("docs/operations/scaling.md", 1)));
+
+    [Fact]
     public void The_examples_for_apps_compile()
     {
         var blocks = Blocks("docs/guide/app.md", 4);
