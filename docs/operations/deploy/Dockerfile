@@ -1,4 +1,4 @@
-# Builds an image with the program paxos. Run this in the root of the repository:
+# Builds an image with the CLI paxos. Run this in the root of the repository:
 #   docker build -f docs/operations/deploy/Dockerfile -t paxos .
 # docs/operations/production.md shows how to start a node with it.
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build

@@ -335,6 +335,9 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
                 case FollowMembers follow:
                     Open[follow.Group].Supervisor.Tell(new Follow(follow.Configurations));
                     break;
+                case VoteNeeded needed:
+                    Open[needed.Group].Supervisor.Tell(AcceptorNeeded.Instance);
+                    break;
                 case InForceChanged:
                     ReportInForce();
                     break;

@@ -18,14 +18,14 @@ internal sealed record VoteGained : Effect.Told;
 /// </remarks>
 internal sealed class GroupLife
 {
-    // A leader without log rules may be a version that answers Conflict instead of Settled.
+    // A leader that announces log rules 0 may be a version that answers Conflict instead of Settled.
     private const int MaxConflicts = 10;
 
     private readonly NodeId self;
     private readonly RetryDelays retry;
     private readonly FollowedConfigurations followed;
 
-    // The group's log may not have reached it.
+    // The newest configuration that this node knows. The group's log may not contain it yet.
     private Configuration newest;
     private int conflicts;
 
@@ -35,13 +35,14 @@ internal sealed class GroupLife
         this.self = self;
         this.retry = retry;
         followed = new FollowedConfigurations(self);
-        newest = Newer(start.First, start.Current);
-        Votes = hasAcceptor || start.First.IndexOfVoter(self) >= 0;
+        newest = start.First;
+        Votes = hasAcceptor || start.First.IndexOfVoter(self) >= 0 || start.Current.IndexOfVoter(self) >= 0;
         State = new GroupState(start.Group)
         {
             InForce = new InForce(start.First, 0),
-            IsRead = !protocol.Roles(Votes).Contains(protocol.Storing),
+            IsJournalRead = !protocol.Roles(Votes).Contains(protocol.Storing),
         };
+        Learn(start.Current);
     }
 
     public GroupState State { get; private set; }
@@ -53,13 +54,13 @@ internal sealed class GroupLife
 
     private Configuration Members => State.InForce!.Configuration;
 
-    /// <summary>Takes each message for the group, before the roles or the client do. Returns true if it is for no one else.</summary>
+    /// <summary>Takes each message for the group, before the roles or the client do. Returns true if they do not need it.</summary>
     public bool On(NodeId from, Message message, Effects effects)
     {
         switch (message)
         {
             case LogIsRead when from == self:
-                State = State with { IsRead = true };
+                State = State with { IsJournalRead = true };
                 return false;
             case LeaderIs leader when from == self:
                 State = State with { Leader = leader.Leader, Ballot = leader.Ballot };
@@ -84,7 +85,7 @@ internal sealed class GroupLife
             State = State with { InForce = applied };
         Learn(applied.Configuration);
         if (applied.Configuration.IndexOfVoter(self) >= 0)
-            Vote(effects);
+            BecomeVoter(effects);
         AskWhetherSettled(effects);
         AskToFollow(effects);
     }
@@ -106,7 +107,7 @@ internal sealed class GroupLife
     }
 
     /// <summary>Gives the node a vote, because a configuration or a leader counts on it.</summary>
-    public void Vote(Effects effects)
+    public void BecomeVoter(Effects effects)
     {
         if (!Votes)
             effects.Tell(new VoteGained());
@@ -116,13 +117,14 @@ internal sealed class GroupLife
     /// <summary>Refuses all calls from here on. The acceptor goes on, because it does not use the state machine.</summary>
     public void StopServing(string fault) => State = State with { Fault = fault };
 
-    // Earlier versions began a late group with the founders, so its only founder may have entries that no other voter has.
+    // A late group that has begun with the only founder keeps each write on one disk, until it has followed the members.
     private void Learn(Configuration configuration)
     {
-        newest = Newer(newest, configuration);
+        if (configuration.Epoch > newest.Epoch)
+            newest = configuration;
         State = State with
         {
-            Alone = Members.Voters is [var only] && newest.Voters.Length > 2
+            WhyAlone = Members.Voters is [var only] && newest.Voters.Length > 2
                 ? $"Group {State.Group} takes no writes until the other voters have copied it from node {only.Id}. Start them, with this group."
                 : null,
         };
@@ -156,6 +158,4 @@ internal sealed class GroupLife
         effects.Send(State.Leader, new Reconfigure(RequestIds.Unawaited, wanted));
         effects.StartTimer(Timer.Follow, retry.Max, retry.Max);
     }
-
-    private static Configuration Newer(Configuration one, Configuration other) => other.Epoch > one.Epoch ? other : one;
 }

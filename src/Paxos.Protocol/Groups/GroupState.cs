@@ -29,16 +29,16 @@ internal sealed record GroupState(GroupId Group)
     /// <summary>The voters that must catch up before the configuration in force settles.</summary>
     public EquatableArray<NodeId> Lacking { get; init; }
 
-    public bool IsRead { get; init; }
+    public bool IsJournalRead { get; init; }
 
     /// <summary>Why this node no longer serves the group, or null.</summary>
     public string? Fault { get; init; }
 
     /// <summary>Why this node runs no role of the group yet, or null.</summary>
-    public string? Closed { get; init; }
+    public string? WhyClosed { get; init; }
 
-    /// <summary>Set while the group has one voter, in a cluster of three voters or more.</summary>
-    public string? Alone { get; init; }
+    /// <summary>Why the node refuses writes while the group has one voter and the cluster has three or more, or null.</summary>
+    public string? WhyAlone { get; init; }
 
     /// <summary>
     /// Returns true if a quorum of the configuration's voters holds the log. Before that, the loss of one disk may lose acknowledged
@@ -47,22 +47,22 @@ internal sealed record GroupState(GroupId Group)
     public bool HasSettled(uint epoch) => SettledEpoch >= epoch;
 
     /// <summary>Returns why this node refuses a call, or null.</summary>
-    public (Obstacle Obstacle, string Why)? Refuses(bool isWrite) =>
+    public (Obstacle Obstacle, string Why)? RefusalOf(bool isWrite) =>
         Fault is not null ? (Obstacle.Diverged, Fault)
-        : Closed is not null ? (Obstacle.Closed, Closed)
-        : isWrite && Alone is not null ? (Obstacle.Alone, Alone)
+        : WhyClosed is not null ? (Obstacle.Closed, WhyClosed)
+        : isWrite && WhyAlone is not null ? (Obstacle.Alone, WhyAlone)
         : null;
 
     /// <summary>Returns why this node is not ready to serve the group, or null.</summary>
     public string? WhyNotReady(NodeId self, CatchUp catchUp, long nowMs) =>
-        Fault ?? Closed ?? (IsRead ? Alone : "This node is reading its log of the group.")
+        Fault ?? WhyClosed ?? (IsJournalRead ? WhyAlone : "This node is reading its log of the group.")
         ?? catchUp.Reason(Group, isFollower: Leader != default && Leader != self, nowMs);
 
     public GroupState Close() => this with
     {
         Leader = default,
         Ballot = Ballot.None,
-        Closed = $"Group {Group} has not begun. It begins when a majority of the voters is up and hosts it. Each other voter "
+        WhyClosed = $"Group {Group} has not begun. It begins when a majority of the voters is up and hosts it. Each other voter "
             + "must have run this version at some time since the members first changed, or must be removed.",
     };
 }

@@ -20,10 +20,13 @@ internal sealed record GroupClosed(GroupId Group) : Effect.Told;
 /// <summary>No role of the groups that are held back is running.</summary>
 internal sealed record HeldBackStopped : Effect.Told;
 
-/// <summary>For <see cref="GroupLife.Follow"/>.</summary>
+/// <summary>The group is to adopt these configurations (<see cref="GroupLife.Follow"/>).</summary>
 internal sealed record FollowMembers(GroupId Group, IReadOnlyList<Configuration> Configurations) : Effect.Told;
 
-/// <summary>For <see cref="Formation.Adopt"/>: <see cref="NodeGroups.InForce"/> has changed.</summary>
+/// <summary>The members count on this node's vote, although the group's log may not say so yet (<see cref="GroupLife.BecomeVoter"/>).</summary>
+internal sealed record VoteNeeded(GroupId Group) : Effect.Told;
+
+/// <summary><see cref="NodeGroups.InForce"/> has changed. The host passes it to <see cref="Formation.Adopt"/>.</summary>
 internal sealed record InForceChanged : Effect.Told;
 
 /// <summary>
@@ -54,6 +57,12 @@ internal sealed class NodeGroups(Member self, Configuration genesis, IReadOnlyLi
     /// <param name="newest">If it removes this node, the node's own log may never contain it.</param>
     public void OnMembership(Configuration naming, Configuration newest, Effects effects)
     {
+        // Without the vote, the group may never elect the leader from whom this node would learn of its promotion.
+        if (naming.Voters.Contains(self) && !current.Voters.Contains(self))
+        {
+            foreach (var group in groups.Where(open.ContainsKey))
+                effects.Tell(new VoteNeeded(group));
+        }
         current = naming;
         Learn([newest], effects);
         Report(effects);

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
+using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Tests;
@@ -128,4 +129,18 @@ public sealed class RolesSpec : Akka.TestKit.Xunit2.TestKit
     private static int Loaded(Cluster cluster, string node) =>
         ((ActorRefWithCell)cluster.System(node).ActorSelection("/user/paxos/roles").ResolveOne(Eventually.Bound).Result)
             .Children.Count(child => child.Path.Name.StartsWith("acceptor-", StringComparison.Ordinal));
+
+    [Fact]
+    public async Task A_promoted_learner_votes_after_a_restart_of_all_nodes()
+    {
+        await using var cluster = await Cluster.LedAsync("paxos.members.b.roles = [learner]", "a", "b");
+        Assert.Single(cluster["a"].Status.Groups[0].Voters);
+        await cluster["a"].Members.PromoteAsync(new NodeId("b"));
+        await cluster["a"].Register<string>("lamp").WriteAsync("on");
+
+        await cluster.RestartAsync();
+        await Eventually.HoldsAsync(() => cluster["a"].Status.IsReady && cluster["b"].Status.IsReady, () => $"{cluster["b"].Status.Missing}");
+        await cluster["b"].Register<string>("lamp").WriteAsync("off");
+        Assert.Equal("off", (await cluster["a"].Register<string>("lamp").ReadAsync())!.Value);
+    }
 }

@@ -21,7 +21,7 @@ public sealed class RecoverySpec
             await client.SendAsync(xid, RequestType.Create, new CreateRequest(path, [(byte)xid], AccessRules.OpenToAll, path == "/c" ? 1 : 0));
             Assert.Equal((xid, ErrorCode.Ok), await client.ReceiveAsync());
         }
-        var (znodes, zxid) = await ReadAsync();
+        var (znodes, root, zxid) = await ReadAsync();
         // After a crash inside a test, the old server would still hold the port.
         await cluster.StopAsync("a");
 
@@ -33,19 +33,24 @@ public sealed class RecoverySpec
         await cluster.ReadyAsync();
 
         using var back = await Client.ConnectAsync(cluster, port);
-        var (after, later) = await ReadAsync();
+        var (after, rootAfter, later) = await ReadAsync();
+        Assert.Equal(znodes.Where(node => !node.StartsWith("/c ", StringComparison.Ordinal)), after);
         // The root has lost its ephemeral child.
-        Assert.Equal(znodes.Where(node => node.StartsWith("/a", StringComparison.Ordinal)), after.Skip(1));
+        Assert.Equal(root with { Cversion = root.Cversion + 1, NumChildren = root.NumChildren - 1, Pzxid = rootAfter.Pzxid }, rootAfter);
+        Assert.InRange(rootAfter.Pzxid, zxid + 1, later);
         Assert.True(later > zxid + (1L << 40), $"{zxid:x} {later:x}");
         using var old = await Client.ConnectAsync(port, client.Session.SessionId, client.Session.Password!);
-        Assert.Equal(0, old?.Session.SessionId ?? 0);
+        Assert.Equal(0, old?.Session.SessionId);
         await back.SendAsync(1, RequestType.Create, new CreateRequest("/c", [], AccessRules.OpenToAll, 1));
         Assert.Equal((1, ErrorCode.ConnectionLoss), await back.ReceiveAsync());
 
-        Task<(List<string> Znodes, long Zxid)> ReadAsync() => cluster["a"].StateMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>(ZooKeeperSetup.Name)
+        Task<(List<string> Znodes, Stat Root, long Zxid)> ReadAsync() => cluster["a"].StateMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>(ZooKeeperSetup.Name)
             .QueryAsync(
-                (ReplicatedTree tree) =>
-                    (tree.Tree.Freeze().Where(node => node.Path.Length < 5).Select(node => $"{node.Path} {tree.Tree.StatOf(node)} {Convert.ToHexString(node.Data ?? [])}").Order().ToList(), tree.Zxid),
+                (ReplicatedTree tree) => (
+                    tree.Tree.Freeze().Where(node => node.Path.Length is > 1 and < 5)
+                        .Select(node => $"{node.Path} {tree.Tree.StatOf(node)} {Convert.ToHexString(node.Data ?? [])}").Order().ToList(),
+                    tree.Tree.StatOf(tree.Tree.Freeze().Single(node => node.Path.Length <= 1)),
+                    tree.Zxid),
                 Consistency.Linearizable);
     }
 }

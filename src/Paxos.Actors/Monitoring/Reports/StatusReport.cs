@@ -36,7 +36,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             .Where(id => id != settings.Node);
 
         // A group that is closed will begin with the current members.
-        GroupStatus OfGroup(LogGroup log) => log.State.Closed is { } why
+        GroupStatus OfGroup(LogGroup log) => log.State.WhyClosed is { } why
             ? Read(log.Group, Logs.Membership.Board) with
             {
                 IsOptional = log.IsOptional,

@@ -32,6 +32,9 @@ internal sealed class HostedLogs(NodeContext node, DataDirectory directory, LogG
         shared.Group.Hear(start.Current);
         var hasAcceptor = node.Settings.Self.Roles.HasFlag(NodeRoles.Acceptor);
         var life = new GroupLife(node.Self.Id, start, hasAcceptor, shared.Protocol, shared.Options.Retry);
+        // The same machine would diverge again.
+        if (log.State.Fault is { } fault)
+            life.StopServing(fault);
         var client = log.Client.Result;
         var supervisor = context.ActorOf(LogSupervisor.Props(shared, life, log.Board.Replace(life.State), client), $"log-{log.Group}");
         client.Tell(new LogOpened(shared, supervisor));

@@ -199,7 +199,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     private NotAppliedException? Refusal(bool isWrite = false) => node.Board.Refusal is var (reason, message)
         ? new NotAppliedException(reason, message)
-        : board.State.Refuses(isWrite) is var (obstacle, why) ? new NotAppliedException(ReasonOf(obstacle), why)
+        : board.State.RefusalOf(isWrite) is var (obstacle, why) ? new NotAppliedException(ReasonOf(obstacle), why)
         : open is null ? new NotAppliedException(NotAppliedReason.Forming, "This node is still starting. Try again in a moment.") : null;
 
     private static NotAppliedReason ReasonOf(Obstacle obstacle) => obstacle switch

@@ -51,7 +51,8 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
                 continue;
             var props = role == Role.Learner ? LogLearnerActor.Props(log, client, watches) : LogRoleActor.Props(log, role);
             children.Add(role, new Child(role, props, log.Group.Node.Settings));
-            Start(children[role]);
+            if (role != Role.Learner || life.State.Fault is null)
+                Start(children[role]);
         }
     }
 
@@ -100,7 +101,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
                 life.OnTimer(timer, effects);
                 break;
             case AcceptorNeeded:
-                life.Vote(effects);
+                life.BecomeVoter(effects);
                 break;
             case Terminated terminated:
                 OnStopped(terminated.ActorRef);
@@ -118,11 +119,24 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         CarryOut();
     }
 
+    private void Publish()
+    {
+        if (!ReferenceEquals(published.State, life.State))
+            published.State = life.State;
+    }
+
     private void CarryOut()
     {
-        published.State = life.State;
-        outbox.Add(effects, this);
-        effects.Clear();
+        Publish();
+        try
+        {
+            outbox.Add(effects, this);
+        }
+        finally
+        {
+            // This actor resumes after an exception, and must not repeat the effects with each message.
+            effects.Clear();
+        }
     }
 
     private void OnDelivery(Delivery delivery)
@@ -164,7 +178,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
             lastLeader = next.Leader;
         }
         // Before the client hears of it, so that the status is never older than the answer to a call.
-        published.State = life.State;
+        Publish();
     }
 
     private void OnApplied(ConfigurationApplied applied)
@@ -172,7 +186,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         log.Group.Adopt(applied.Configuration);
         life.OnApplied(new InForce(applied.Configuration, applied.Slot), effects);
         // The changes of the members read the published state when they get this message.
-        CarryOut();
+        Publish();
         Context.Parent.Tell(applied);
     }
 
@@ -183,7 +197,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
             + $"(digest {diverged.Digest:x16}; {others}), because it is not deterministic, or because its code or the settings of paxos.log differ between nodes. "
             + $"This node no longer serves the group. Fix the cause, stop the node, remove its snapshots of the group ({log.Snapshots.Names}) and start it.";
         life.StopServing(fault);
-        published.State = life.State;
+        Publish();
         logger.Error("{0}", fault);
         Say(new Resign());
         Context.Stop(Learner);
@@ -197,9 +211,11 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
 
     void IHost.StopTimer(Protocol.Timer timer) => Timers.Cancel(timer);
 
-    // VoteGained. The node has never voted in the group, so the new acceptor has no promise to keep. With Raft, every node has all roles.
+    // The node has never voted in the group, so the new acceptor has no promise to keep. With Raft, every node has all roles.
     void IHost.Tell(Effect.Told told)
     {
+        if (told is not VoteGained)
+            return;
         var before = children.Count;
         StartRoles();
         if (children.Count > before)

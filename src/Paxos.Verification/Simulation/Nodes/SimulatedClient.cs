@@ -52,7 +52,7 @@ internal sealed class SimulatedClient : IHost
     /// <param name="key">The idempotency key, if the command has one.</param>
     public void Submit(Value command, string? key, Action<Outcome, Value> ended)
     {
-        if (log.Life?.State.Refuses(isWrite: true) is not null)
+        if (log.Life?.State.RefusalOf(isWrite: true) is not null)
         {
             world.Schedule.In(0, () => ended(Outcome.NotApplied, default));
             return;

@@ -56,7 +56,7 @@ internal sealed class SimulatedGroupLife : IHost
 
     public void Follow(IReadOnlyList<Configuration> configurations) => Act(effects => life.Follow(configurations, effects));
 
-    public void Vote() => Act(life.Vote);
+    public void BecomeVoter() => Act(life.BecomeVoter);
 
     public void Crash() => timers.StopAll();
 

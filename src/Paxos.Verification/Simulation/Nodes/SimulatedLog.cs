@@ -10,6 +10,7 @@ internal sealed class SimulatedLog
     private readonly LogSimulation world;
     private readonly List<Completed> completed = [];
     private readonly SnapshotHost files;
+    private readonly bool hasAcceptor;
     private readonly Dictionary<Role, SimulatedRole> roles = [];
     private ILeadingRole? leading;
     private Learner? learner;
@@ -18,13 +19,16 @@ internal sealed class SimulatedLog
     private bool isRestored;
     private bool votes;
 
-    public SimulatedLog(SimulatedNode node, SimulatedGroup group, bool votes, LogSimulation world)
+    public SimulatedLog(SimulatedNode node, SimulatedGroup group, bool hasAcceptor, LogSimulation world)
     {
         Group = group;
         this.node = node;
         this.world = world;
         files = new SnapshotHost(node, this, world);
-        SetVote(votes);
+        votes = this.hasAcceptor = hasAcceptor;
+        // A role keeps its journal while it does not run.
+        foreach (var role in world.Protocol.Roles(votes: true).Union(world.Protocol.Roles(votes: false)))
+            roles.Add(role, new SimulatedRole(role, node, world, this));
     }
 
     public SimulatedGroup Group { get; }
@@ -51,11 +55,10 @@ internal sealed class SimulatedLog
     /// <summary>True if the newest snapshot is damaged, so that the node lacks entries.</summary>
     public bool HasDamage => files.HasDamage;
 
-    // A node that has voted keeps its acceptor, because the simulated journal belongs to the role.
     public void Open(GroupStart start)
     {
-        var life = new GroupLife(node.Id, start, hasAcceptor: votes, world.Protocol, Options.Retry) { Connectivity = node.Connectivity };
-        SetVote(life.Votes);
+        var life = new GroupLife(node.Id, start, hasAcceptor, world.Protocol, Options.Retry) { Connectivity = node.Connectivity };
+        votes = life.Votes;
         Life = new SimulatedGroupLife(life, node, this, world);
         Front = new SimulatedClient(node, this, world);
         toldSlot = 0;
@@ -66,19 +69,9 @@ internal sealed class SimulatedLog
     {
         foreach (var role in Roles)
             node.Crash(role);
-        SetVote(true);
+        votes = true;
         foreach (var role in Roles)
             node.Start(role);
-    }
-
-    private void SetVote(bool hasVote)
-    {
-        votes = hasVote;
-        var needed = world.Protocol.Roles(votes);
-        foreach (var role in roles.Keys.Except(needed).ToList())
-            roles.Remove(role);
-        foreach (var role in needed)
-            roles.TryAdd(role, new SimulatedRole(role, node, world, this));
     }
 
     public void Start(SimulatedRole role)
@@ -146,15 +139,10 @@ internal sealed class SimulatedLog
     /// <summary>Returns an action that restores the current disk.</summary>
     public Action Copy()
     {
-        var voted = votes;
         var putBack = files.Copy();
-        foreach (var role in Roles)
+        foreach (var role in roles.Values)
             putBack += role.Journal.Copy();
-        return () =>
-        {
-            SetVote(voted);
-            putBack();
-        };
+        return putBack;
     }
 
     public Configuration InForce =>
@@ -206,7 +194,7 @@ internal sealed class SimulatedLog
                 Applied(new InForce(m.Configuration, m.Slot));
                 break;
             case AcceptorWanted:
-                AfterThisStep(life => life.Vote());
+                AfterThisStep(life => life.BecomeVoter());
                 break;
             case Notified m when Group.Leases is not null:
                 world.Owners.ForEach(owner => owner.Hear(node, m));

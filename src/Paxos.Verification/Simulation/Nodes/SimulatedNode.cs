@@ -138,8 +138,8 @@ internal sealed class SimulatedNode
             return;
         if (Decisions!.Owns(role))
             Decisions.Start(role);
-        else
-            role.Log!.Start(role);
+        else if (role.Log!.Roles.Contains(role))
+            role.Log.Start(role);
     }
 
     public bool HasDamage => Logs.Any(log => log.HasDamage);
@@ -295,6 +295,8 @@ internal sealed class SimulatedNode
                 LogOf(start.Group).Open(start);
             else if (effect is FollowMembers follow)
                 LogOf(follow.Group).Life!.Follow(follow.Configurations);
+            else if (effect is VoteNeeded needed)
+                LogOf(needed.Group).Life!.BecomeVoter();
             else if (effect is InForceChanged)
                 Membership.Adopt();
         }

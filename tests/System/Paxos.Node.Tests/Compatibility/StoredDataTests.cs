@@ -70,12 +70,13 @@ public sealed class StoredDataTests : IDisposable
         var expected = await File.ReadAllLinesAsync(Path.Combine(Releases.Folder, Path.GetDirectoryName(fixture)!, $"{name[0]}.{name[1]}.txt"));
         var hasLeases = expected.Any(line => line.StartsWith("lease ", StringComparison.Ordinal));
 
-        var isRestored = name[^1] == "backup";
-        expected = [.. expected.Where(line => !isRestored || !line.Contains("/ephemeral:", StringComparison.Ordinal)).Select(Comparable)];
         List<string> later;
         await using (var app = await SampleApp.StartAsync(Data, settings, AllKinds()))
         {
-            Assert.Equal(expected, (await app.ReadAsync(Stages)).Select(Comparable));
+            var found = await app.ReadAsync(Stages);
+            if (name[^1] == "backup")
+                expected = WithoutSessions(expected, found);
+            Assert.Equal(expected, found);
             await app.WriteAsync(Later);
             later = await app.ReadAsync(Later);
             var old = (await app.Paxos.Registers.RangeAsync($"{SampleApp.InJournal}/")).Items.Max(item => item.Version);
@@ -83,21 +84,33 @@ public sealed class StoredDataTests : IDisposable
         }
 
         await using var restarted = await SampleApp.StartAsync(Data, settings, AllKinds());
-        Assert.Equal([.. expected, .. later.Select(Comparable)], (await restarted.ReadAsync([.. Stages, Later])).Select(Comparable));
+        Assert.Equal([.. expected, .. later], await restarted.ReadAsync([.. Stages, Later]));
         await RegistersExpireOnTimeAsync(restarted);
         if (hasLeases)
             await LeasesPassOnAsync(restarted);
-
-        // A restore ends all sessions. That deletes the ephemeral child of each stage, and changes cversion, numChildren and pzxid in its stat.
-        string Comparable(string line) => isRestored && Stages.Any(stage => line.StartsWith($"znode /{stage}:", StringComparison.Ordinal))
-            ? line[..^64] + line[^56..^24]
-            : line;
 
         ISampleData[] AllKinds() =>
         [
             new SampleRegisters(), new SampleDecisions(), new SampleMachine(),
             .. hasLeases ? (ISampleData[])[new SampleLeases(), new SampleUsers(), new SampleTree()] : [],
         ];
+    }
+
+    // A restore ends all sessions. That deletes the ephemeral child of each stage, and changes cversion, numChildren and pzxid in its stat.
+    private static string[] WithoutSessions(string[] lines, List<string> found)
+    {
+        return [.. lines.Where(line => !line.Contains("/ephemeral:", StringComparison.Ordinal)).Select(AfterRestore)];
+
+        string AfterRestore(string line)
+        {
+            if (Stages.Select(stage => $"znode /{stage}:").FirstOrDefault(start => line.StartsWith(start, StringComparison.Ordinal)) is not { } parent)
+                return line;
+            var pzxid = found.Single(each => each.StartsWith(parent, StringComparison.Ordinal))[^16..];
+            Assert.True(Hex(pzxid) > Hex(line[^16..]), $"pzxid went from {line[^16..]} to {pzxid}.");
+            return $"{line[..^64]}{Hex(line[^64..^56]) + 1:X8}{line[^56..^24]}{Hex(line[^24..^16]) - 1:X8}{pzxid}";
+        }
+
+        static long Hex(string digits) => Convert.ToInt64(digits, 16);
     }
 
     // The log's time continues where the fixture ended, whatever the date is.

@@ -82,9 +82,9 @@ public sealed class GroupLifeTests
     {
         var joined = new Configuration(2, [B, C], [A]);
         var life = Open(joined);
-        Assert.Equal((false, true), (life.Votes, life.State.IsRead));
+        Assert.Equal((false, true), (life.Votes, life.State.IsJournalRead));
         life.OnApplied(new InForce(joined.Promote(A.Id), 5), effects);
-        life.Vote(effects);
+        life.BecomeVoter(effects);
         Assert.True(life.Votes);
         Assert.Single(effects.OfType<VoteGained>());
     }
@@ -105,10 +105,10 @@ public sealed class GroupLifeTests
         var life = Open(new Configuration(1, [A], []));
         var three = new Configuration(5, [A, B, C], []);
         life.Follow([three], effects);
-        Assert.Equal(Obstacle.Alone, life.State.Refuses(isWrite: true)?.Obstacle);
-        Assert.Null(life.State.Refuses(isWrite: false));
+        Assert.Equal(Obstacle.Alone, life.State.RefusalOf(isWrite: true)?.Obstacle);
+        Assert.Null(life.State.RefusalOf(isWrite: false));
         life.OnApplied(new InForce(three, 7), effects);
-        Assert.Null(life.State.Refuses(isWrite: true));
+        Assert.Null(life.State.RefusalOf(isWrite: true));
     }
 
     private static GroupLife Open(Configuration first) => new(

@@ -64,6 +64,18 @@ public sealed class NodeGroupsTests
         Assert.Equal([Second], groups.InForce);
     }
 
+    [Fact]
+    public void A_node_that_hears_of_its_promotion_votes_in_all_groups_before_their_logs_say_so()
+    {
+        var joined = new NodeGroups(B, Second, [GroupId.Default, Late], _ => false);
+        joined.OnRoster(GroupRoster.Empty, [], effects);
+        effects.Clear();
+        var promoted = Second.Promote(B.Id);
+        joined.OnMembership(promoted, promoted, effects);
+        joined.OnMembership(promoted, promoted, effects);
+        Assert.Equal([new VoteNeeded(GroupId.Default), new VoteNeeded(Late)], Told().OfType<VoteNeeded>());
+    }
+
     private List<Effect> Told()
     {
         List<Effect> told = [.. effects];

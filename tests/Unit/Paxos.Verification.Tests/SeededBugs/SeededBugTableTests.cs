@@ -30,14 +30,14 @@ public sealed class SeededBugTableTests
             .Select(bug => $"| {Number(bug)} | {bug.Mistake} | {bug.Source} | {bug.Breaks} | {bug.Spec!.Replace(".", ": ", StringComparison.Ordinal).Replace('_', ' ')}{(bug.Found.Length > 0 ? $" ({bug.Found})" : "")} |\n");
         var recorded = bugs.Where(bug => bug.Scenario is not null)
             .Select(bug => $"| {Number(bug)} | `{bug.Title}` | {bug.Mistake} | {bug.Source} | {bug.Breaks} | {bug.Scenario!.Split('-')[0]} |\n");
-        return $"| | Mistake in the core | Made before by | Breaks | Found by | After |\n|---|---|---|---|---|---|\n{string.Concat(core)}\n"
-            + $"| | `--mistake` | Mistake in Raft | Made before by | Breaks | Found by scenario |\n|---|---|---|---|---|---|\n{string.Concat(recorded)}\n"
-            + $"| | Mistake that a spec finds | Made before by | Breaks | Found by the spec |\n|---|---|---|---|---|\n{string.Concat(actors)}";
+        return $"| | Bug in the core | Made before by | Breaks | Found by | After |\n|---|---|---|---|---|---|\n{string.Concat(core)}\n"
+            + $"| | `--mistake` | Bug in Raft | Made before by | Breaks | Found by scenario |\n|---|---|---|---|---|---|\n{string.Concat(recorded)}\n"
+            + $"| | Bug that a spec finds | Made before by | Breaks | Found by the spec |\n|---|---|---|---|---|\n{string.Concat(actors)}";
     }
 
     private static string Number(SeededBug bug) => bug.Name[..bug.Name.IndexOf('-', StringComparison.Ordinal)];
 
     private static string FoundBy(SeededBug bug) => bug.Seeds is var (first, last)
         ? $"simulator, seed{(first == last ? $" {first}" : $"s {first} to {last}")}{(bug.HasLeases ? " with leases" : "")}"
-        : $"exhaustive check, {string.Join(", ", bug.Options.Select(option => $"{option.Key.ToLowerInvariant()} {option.Value}"))}";
+        : $"model checker, {string.Join(", ", bug.Options.Select(option => $"{option.Key.ToLowerInvariant()} {option.Value}"))}";
 }
