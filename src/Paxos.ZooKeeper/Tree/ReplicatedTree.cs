@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
 using Paxos.ZooKeeper.Records;
@@ -32,9 +31,6 @@ internal sealed class ReplicatedTree(TreeSettings settings)
 {
     private const int MaxCleaned = 10_000;
 
-    // In a snapshot.
-    private const int FrameBytes = 64 * 1024;
-
     // The first zxid of epoch 1.
     private const long FirstZxid = 1L << 32;
 
@@ -48,15 +44,6 @@ internal sealed class ReplicatedTree(TreeSettings settings)
 
     // Leaves room for the zxids that follow.
     private const long MaxImportedZxid = long.MaxValue / 2;
-
-    // The first number in a snapshot that has the last batches. Older snapshots begin with the number of nodes.
-    private const int HasLastBatches = -2;
-
-    // Instead of HasLastBatches, if the end of a grace period follows.
-    private const int HasGrace = -3;
-
-    // Instead of HasGrace, if the number of parts of large batches follows too. Each part has a frame after the nodes.
-    private const int HasParts = -4;
 
     // Stands for the last batch after an older snapshot, which does not contain it. Any batch may follow.
     private const long AnyBatch = long.MaxValue - 1;
@@ -431,44 +418,13 @@ internal sealed class ReplicatedTree(TreeSettings settings)
         lock (local.Gate)
             nodes = tree.Freeze();
         var state = new TreeState(tree.Count, Zxid, nextCheckMs, Writer.Ensemble, [.. sessions.Values]);
-        var batches = new LastBatches([.. sessions.Keys.Select(id => lastBatches[id])]);
-        var grace = graceUntilMs;
-        List<BatchPart> parts = [.. large.Parts];
+        var snapshot = new TreeSnapshot(state, new LastBatches([.. sessions.Keys.Select(id => lastBatches[id])]), graceUntilMs, [.. large.Parts]);
         var (imported, importState) = (import?.Tree.Freeze() ?? [], import?.Freeze());
         return stream =>
         {
-            // The last node of a frame usually fits into the other half, so the buffer can be used again.
-            var frame = new RecordWriter(2 * FrameBytes);
-            frame.Write(parts.Count > 0 ? HasParts : grace > 0 ? HasGrace : HasLastBatches);
-            if (parts.Count > 0 || grace > 0)
-                frame.Write(grace);
-            if (parts.Count > 0)
-                frame.Write(parts.Count);
-            state.Write(frame);
-            batches.Write(frame);
-            importState?.Write(frame);
-            WriteFrame(stream, frame);
-            WriteNodes(stream, nodes, frame);
-            WriteNodes(stream, imported, frame);
-            foreach (var part in parts)
-            {
-                part.Write(frame);
-                WriteFrame(stream, frame);
-            }
+            snapshot.Write(stream, nodes, importState, imported);
             LastSnapshot = new SnapshotMark(state.Zxid, DateTimeOffset.UtcNow);
         };
-    }
-
-    private static void WriteNodes(Stream stream, IEnumerable<ZNode> nodes, RecordWriter frame)
-    {
-        foreach (var node in nodes)
-        {
-            node.Write(frame);
-            if (frame.Length > FrameBytes)
-                WriteFrame(stream, frame);
-        }
-        if (frame.Length > 0)
-            WriteFrame(stream, frame);
     }
 
     public override void Restore(Stream snapshot)
@@ -482,15 +438,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
             tree.Clear();
             try
             {
-                var state = new RecordReader(ReadFrame(snapshot));
-                var beginning = state;
-                var format = state.Int();
-                var hasLastBatches = format is HasLastBatches or HasGrace or HasParts;
-                graceUntilMs = format is HasGrace or HasParts ? state.Long() : 0;
-                var parts = format == HasParts ? state.Int() : 0;
-                if (!hasLastBatches)
-                    state = beginning;
-                var restored = TreeState.Read(ref state);
+                (var restored, var batches, graceUntilMs, var parts) = TreeSnapshot.Read(snapshot, tree, out import);
                 _ = (Given(restored.Ensemble.Members), Given(restored.Ensemble.Observers));
                 (Zxid, nextCheckMs, Writer.Ensemble) = (restored.Zxid, restored.NextCheckMs, restored.Ensemble);
                 foreach (var session in Given(restored.Sessions))
@@ -500,22 +448,10 @@ internal sealed class ReplicatedTree(TreeSettings settings)
                     lastBatches.Add(session.Id, AnyBatch);
                     byDue.Add((session.DueMs, session.Id));
                 }
-                if (hasLastBatches)
-                {
-                    foreach (var (session, last) in restored.Sessions!.Zip(Given(LastBatches.Read(ref state).Numbers)))
-                        lastBatches[session.Id] = last;
-                }
-                var importState = state.Remaining > 0 ? ImportState.Read(ref state) : null;
-                ReadNodes(snapshot, tree, restored.Nodes);
-                tree.CheckRestored();
-                import = importState is null ? null : TreeImport.Restore(importState);
-                if (import is not null)
-                    ReadNodes(snapshot, import.Tree, importState!.Nodes);
-                for (; parts > 0; parts--)
-                {
-                    var part = new RecordReader(ReadFrame(snapshot));
-                    large.Add(Records.BatchPart.Read(ref part));
-                }
+                foreach (var (session, last) in restored.Sessions!.Zip(Given(batches.Numbers)))
+                    lastBatches[session.Id] = last;
+                foreach (var part in parts)
+                    large.Add(part);
             }
             catch (FormatException e)
             {
@@ -523,45 +459,6 @@ internal sealed class ReplicatedTree(TreeSettings settings)
             }
             LastSnapshot = new SnapshotMark(Zxid, DateTimeOffset.UtcNow);
             local.OnRestored();
-        }
-    }
-
-    private static void ReadNodes(Stream snapshot, ZNodeTree tree, int count)
-    {
-        while (tree.Count < count)
-        {
-            var reader = new RecordReader(ReadFrame(snapshot));
-            while (reader.Remaining > 0)
-                tree.Restore(ZNode.Read(ref reader));
-        }
-    }
-
-    private static void WriteFrame(Stream stream, RecordWriter frame)
-    {
-        Span<byte> length = stackalloc byte[sizeof(int)];
-        BinaryPrimitives.WriteInt32BigEndian(length, frame.Length);
-        stream.Write(length);
-        stream.Write(frame.Written.Span);
-        frame.Clear();
-    }
-
-    private static byte[] ReadFrame(Stream stream)
-    {
-        Span<byte> length = stackalloc byte[sizeof(int)];
-        stream.ReadExactly(length);
-        var size = BinaryPrimitives.ReadInt32BigEndian(length);
-        // A frame has at least one node, and ends soon after 64 KiB.
-        if (size is not (> 0 and < 256 * 1024 * 1024))
-            throw new FormatException($"A frame has {size} bytes.");
-        // Grows as bytes arrive, because a damaged length must not cause a huge allocation.
-        var frame = new byte[Math.Min(size, 128 * 1024)];
-        for (var read = 0; ;)
-        {
-            stream.ReadExactly(frame.AsSpan(read));
-            if (frame.Length == size)
-                return frame;
-            read = frame.Length;
-            Array.Resize(ref frame, Math.Min(size, 2 * read));
         }
     }
 }
