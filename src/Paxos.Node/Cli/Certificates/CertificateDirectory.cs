@@ -89,10 +89,7 @@ internal sealed class CertificateDirectory(string path)
 
     private void Write(string file, string text, bool isSecret)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (isSecret && !OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using var stream = new FileStream(PathOf(file), options);
+        using var stream = isSecret ? PrivateFiles.Open(PathOf(file), FileMode.CreateNew) : new FileStream(PathOf(file), FileMode.CreateNew);
         stream.Write(Encoding.ASCII.GetBytes(text));
         new DurableFile().SyncNew(stream);
     }

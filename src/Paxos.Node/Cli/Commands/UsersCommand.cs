@@ -66,10 +66,7 @@ internal static class UsersCommand
     {
         try
         {
-            var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows())
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            await using var stream = new FileStream(file, options);
+            await using var stream = PrivateFiles.Open(file, FileMode.CreateNew);
             await stream.WriteAsync(Encoding.UTF8.GetBytes(token + Environment.NewLine));
             new DurableFile().SyncNew(stream);
         }
