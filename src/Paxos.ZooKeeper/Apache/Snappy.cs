@@ -26,65 +26,26 @@ internal static class Snappy
                 {
                     var block = new byte[Checked(BinaryPrimitives.ReadInt32BigEndian(length))];
                     packed.ReadExactly(block);
-                    unpacked.Write(Unpack(block));
+                    var bytes = new byte[Checked(Snappier.Snappy.GetUncompressedLength(block))];
+                    unpacked.Write(bytes, 0, Snappier.Snappy.Decompress(block, bytes));
                 }
             }
             unpacked.Position = 0;
             return unpacked;
         }
-        catch (Exception e) when (e is EndOfStreamException or IndexOutOfRangeException or ArgumentException)
+        catch (Exception e) when (e is EndOfStreamException or InvalidDataException or InvalidOperationException)
         {
             unpacked.Dispose();
             throw new InvalidDataException("The compressed data is damaged or incomplete.", e);
         }
-    }
-
-    // The format: github.com/google/snappy, format_description.txt.
-    private static byte[] Unpack(ReadOnlySpan<byte> block)
-    {
-        var size = 0;
-        for (var shift = 0; ; shift += 7)
+        catch (FormatException e)
         {
-            var next = Next(ref block, 1);
-            size |= (next & 0x7f) << shift;
-            if (next < 0x80)
-                break;
+            unpacked.Dispose();
+            throw new InvalidDataException(e.Message, e);
         }
-        var unpacked = new byte[Checked(size)];
-        for (var at = 0; block.Length > 0;)
-        {
-            var tag = Next(ref block, 1);
-            var length = 1 + (tag >> 2);
-            var kind = tag & 3;
-            if (kind == 0)
-            {
-                // From 61 on, the length follows in 1 to 4 bytes.
-                if (length > 60)
-                    length = 1 + Next(ref block, length - 60);
-                block[..length].CopyTo(unpacked.AsSpan(at));
-                block = block[length..];
-                at += length;
-                continue;
-            }
-            if (kind == 1)
-                length = 4 + ((tag >> 2) & 7);
-            var distance = kind == 1 ? ((tag >> 5) << 8) | Next(ref block, 1) : Next(ref block, kind == 2 ? 2 : 4);
-            // The copy may overlap its source, and then repeats it.
-            for (var end = at + length; at < end; at++)
-                unpacked[at] = unpacked[at - distance];
-        }
-        return unpacked;
     }
 
-    private static int Next(ref ReadOnlySpan<byte> block, int bytes)
-    {
-        var number = 0;
-        for (var i = 0; i < bytes; i++)
-            number |= block[i] << (8 * i);
-        block = block[bytes..];
-        return number;
-    }
-
+    // A damaged length must not cause a huge allocation.
     private static int Checked(int bytes) =>
-        bytes is >= 0 and <= MaxBlockBytes ? bytes : throw new InvalidDataException($"A compressed block has {bytes} bytes.");
+        bytes is >= 0 and <= MaxBlockBytes ? bytes : throw new FormatException($"A compressed block has {bytes} bytes.");
 }
