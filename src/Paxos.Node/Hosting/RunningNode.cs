@@ -64,23 +64,23 @@ internal sealed class RunningNode : IAsyncDisposable
             await paxos.ListeningAsync();
             var log = Logging.GetLogger(system, typeof(HttpServer));
             OpenPort.Check(configuration.Settings, configuration.OpenHttp, log);
-            var http = await HttpServer.StartAsync(
-                configuration.Http,
-                new NodeDecisions(paxos),
-                paxos.Registers,
-                mistake => log.Error(mistake, "An HTTP request failed because of a bug in the node: {0}", mistake),
-                paxos.Members,
-                configuration.HttpHosts,
-                warn: warning => log.Warning("{0}", warning),
-                zooKeeper: admin,
-                https: configuration.IsHttps ? ServerCertificates.Of("HTTPS", system, log) : null,
-                users: users,
-                audit: line => log.Info("{0}", line),
-                backup: paxos.BackupAsync,
-                limits: configuration.Settings.HttpLimits,
-                counts: paxos.Ports,
-                activity: activity);
+            var http = await HttpServer.StartAsync(new HttpSetup(configuration.Http, new NodeDecisions(paxos), paxos.Registers, LogBug)
+            {
+                Members = paxos.Members,
+                ZooKeeper = admin,
+                Activity = activity,
+                Backup = paxos.BackupAsync,
+                Users = users,
+                Https = configuration.IsHttps ? ServerCertificates.Of("HTTPS", system, log) : null,
+                Hosts = configuration.HttpHosts,
+                Limits = configuration.Settings.HttpLimits,
+                Counts = paxos.Ports,
+                Warn = warning => log.Warning("{0}", warning),
+                Audit = line => log.Info("{0}", line),
+            });
             return new RunningNode(system, paxos, http);
+
+            void LogBug(Exception bug) => log.Error(bug, "An HTTP request failed because of a bug in the node: {0}", bug);
         }
         catch
         {

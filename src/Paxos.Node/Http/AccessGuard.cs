@@ -15,24 +15,23 @@ internal sealed class AccessGuard(UserDirectory users)
     // Reading a certificate takes longer than the rest of the check, and all requests of a connection have the same one.
     private readonly ConditionalWeakTable<X509Certificate2, string?> names = [];
 
-    /// <param name="path">Still encoded.</param>
     /// <returns>Null: the request is allowed.</returns>
     /// <exception cref="ArgumentException">The key in the path or the prefix in the query is invalid.</exception>
-    public async Task<Problem?> RefuseAsync(HttpContext context, Route route, string path, string target)
+    public async Task<Problem?> RefuseAsync(HttpContext context, Rule rule)
     {
-        if (route.Rule == Rule.Open)
+        if (rule == Rule.Open)
             return null;
         // During an outage, the status and the metrics matter most.
-        var (user, refusal) = await UserOfAsync(context, mayBeRemoved: route.Rule == Rule.User);
+        var (user, refusal) = await UserOfAsync(context, mayBeRemoved: rule == Rule.User);
         if (user is null)
             return Problem.Unauthenticated(refusal);
         context.Features.Set(new Caller(user, users));
         var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
         // The rules decide on the same decoded text that the routes use as the key.
-        (Access Access, string Key)? needed = route.Rule switch
+        (Access Access, string Key)? needed = rule switch
         {
-            Rule.Key => (isRead ? Access.Read : Access.Write, RequestTarget.Name(path[route.Path.Length..])),
-            Rule.Prefix => (Access.Read, RequestTarget.Parameter(target, "prefix") ?? ""),
+            Rule.Key => (isRead ? Access.Read : Access.Write, RequestTarget.Name(context)),
+            Rule.Prefix => (Access.Read, RequestTarget.Parameter(context, "prefix") ?? ""),
             Rule.ReadAll => (Access.Read, ""),
             Rule.SomeAdmin when user.Admin.Count > 0 => null,
             Rule.User => null,

@@ -30,11 +30,11 @@ internal sealed class ActivityRoute(RecentActivity activity)
 {
     public const string Path = "/v1/activity";
 
-    public async Task<Problem?> HandleAsync(HttpContext context, string target)
+    public void Map(IEndpointRouteBuilder app) => Resource.Map(app, Path, Rule.User).GetAndHead(ReadAsync);
+
+    private async Task<Problem?> ReadAsync(HttpContext context)
     {
-        if (Problem.UnlessRead(context.Request.Method) is { } notRead)
-            return notRead;
-        var (samples, events) = activity.After(DateTimeOffset.FromUnixTimeMilliseconds(After(target)));
+        var (samples, events) = activity.After(DateTimeOffset.FromUnixTimeMilliseconds(After(context)));
         // The log may contain the names of decisions and leases.
         var mayReadAll = Caller.Of(context) is not { User: var user } || user.Refuse(Access.Read, "") is null;
         var document = new ActivityDocument(
@@ -44,11 +44,11 @@ internal sealed class ActivityRoute(RecentActivity activity)
         return null;
     }
 
-    private static long After(string target)
+    private static long After(HttpContext context)
     {
         // The year 9999, the last that a DateTimeOffset can have.
         const long Max = 253_402_300_799_999;
-        return RequestTarget.Parameter(target, "after") is not { } text ? 0
+        return RequestTarget.Parameter(context, "after") is not { } text ? 0
             : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var at) && at <= Max ? at
             : throw new ArgumentException($"after: '{text}' is no time in milliseconds since 1970.");
     }

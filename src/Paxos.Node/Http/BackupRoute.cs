@@ -9,10 +9,10 @@ internal sealed class BackupRoute(Func<Stream, CancellationToken, Task> backup)
     public const string Path = "/v1/backup";
     public const string ContentType = "application/zip";
 
-    public async Task<Problem?> HandleAsync(HttpContext context)
+    public void Map(IEndpointRouteBuilder app) => Resource.Map(app, Path, Rule.Admin).Get(CopyAsync);
+
+    private async Task<Problem?> CopyAsync(HttpContext context)
     {
-        if (!HttpMethods.IsGet(context.Request.Method))
-            return Problem.MethodNotAllowed(context.Request.Method, "GET");
         // State machines write their snapshots synchronously.
         context.Features.GetRequiredFeature<IHttpBodyControlFeature>().AllowSynchronousIO = true;
         context.Response.ContentType = ContentType;

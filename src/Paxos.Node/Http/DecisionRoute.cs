@@ -9,30 +9,23 @@ internal sealed class DecisionRoute(IDecisions decisions)
     public const string DecidedHeader = "Paxos-Decided";
     public const string Mine = "mine";
     public const string Theirs = "theirs";
-    private const string Allow = "GET, HEAD, POST";
 
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <param name="encodedName">Percent-encoded, as in the raw target.</param>
-    public async Task<Problem?> HandleAsync(HttpContext context, string encodedName)
-    {
-        var name = RequestTarget.Name(encodedName);
-        var method = context.Request.Method;
-        if (HttpMethods.IsGet(method) || HttpMethods.IsHead(method))
-            return await ReadAsync(context, name);
-        return HttpMethods.IsPost(method) ? await DecideAsync(context, name) : Problem.MethodNotAllowed(method, Allow);
-    }
+    public void Map(IEndpointRouteBuilder app) => Resource.Map(app, Prefix, Rule.Key, hasName: true).GetAndHead(ReadAsync).Post(DecideAsync);
 
-    private async Task<Problem?> ReadAsync(HttpContext context, string name)
+    private async Task<Problem?> ReadAsync(HttpContext context)
     {
+        var name = RequestTarget.Name(context);
         if (await decisions.ReadDecisionAsync(name, context.RequestAborted) is not { } value)
             return Problem.Undecided(name);
         await WriteAsync(context, value);
         return null;
     }
 
-    private async Task<Problem?> DecideAsync(HttpContext context, string name)
+    private async Task<Problem?> DecideAsync(HttpContext context)
     {
+        var name = RequestTarget.Name(context);
         if (await RequestBody.ReadAsync(context, PaxosExtension.MaxDecisionBytes) is not { } body)
             return Problem.TooLarge("decision", PaxosExtension.MaxDecisionBytes);
         if (body.Length == 0)

@@ -1,239 +1,113 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Microsoft.Extensions.Options;
-using Paxos.Actors.Exceptions;
-using Paxos.Actors.Members;
-using Paxos.Actors.Registers;
-using Paxos.Actors.Settings;
-using Paxos.Actors.Users;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Paxos.Remoting;
-using Paxos.ZooKeeper;
-using BadHttpRequestException = Microsoft.AspNetCore.Http.BadHttpRequestException;
 
 namespace Paxos.Node.Http;
 
-/// <summary>The node's HTTP server. It routes requests, and converts exceptions to error responses.</summary>
-/// <remarks>It uses Kestrel without ASP.NET's host, because the host would take a twentieth of the node's start.</remarks>
-internal sealed class HttpServer : IHttpApplication<HttpContext>, IAsyncDisposable
+/// <summary>The node's HTTP server: an ASP.NET Core application with the node's middleware and endpoints.</summary>
+internal sealed class HttpServer(WebApplication app, ClientLimits clients, MetricsRoute metrics) : IAsyncDisposable
 {
     // How long a node that stops waits for running requests.
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly KestrelServer kestrel;
-    private readonly CancellationTokenSource stopping;
-    private readonly ClientLimits clients;
-    private readonly NodePages pages;
-    private readonly BrowserGuard guard;
-    private readonly AccessGuard? access;
-    private readonly MetricsRoute metrics;
-    private readonly Action<Exception> onMistake;
+    public string Url { get; } = app.Urls.First();
 
-    private HttpServer(
-        KestrelServer kestrel,
-        CancellationTokenSource stopping,
-        ClientLimits clients,
-        NodePages pages,
-        BrowserGuard guard,
-        AccessGuard? access,
-        MetricsRoute metrics,
-        IReadOnlyList<Route> routes,
-        Action<Exception> onMistake)
-    {
-        (this.kestrel, this.stopping, this.clients, this.pages) = (kestrel, stopping, clients, pages);
-        (this.guard, this.access, this.metrics, this.onMistake) = (guard, access, metrics, onMistake);
-        Routes = routes;
-    }
+    public IServiceProvider Services => app.Services;
 
-    /// <param name="listen">Port 0: any free port.</param>
-    /// <param name="registers">Null: their paths return 404.</param>
-    /// <param name="onMistake">Called with each exception that is a bug.</param>
-    /// <param name="members">Null: their paths return 404.</param>
-    /// <param name="hosts">The names for <see cref="BrowserGuard"/>. Null: any name.</param>
-    /// <param name="zooKeeper">Null: the paths of ZooKeeper's admin server return 404.</param>
-    /// <param name="https">Null: the server uses HTTP.</param>
-    /// <param name="users">Null: everybody may do everything.</param>
-    /// <param name="audit">Called with a line for each change of the members or users.</param>
-    /// <param name="backup">Writes a backup to a stream. Null: its path returns 404.</param>
-    /// <param name="limits">Null: the defaults.</param>
-    /// <param name="counts">Counts what the limits refuse.</param>
-    /// <param name="activity">Null: its path returns 404.</param>
     /// <exception cref="UsageException">The server cannot listen on the address.</exception>
-    public static async Task<HttpServer> StartAsync(
-        HostPort listen,
-        IDecisions decisions,
-        IRegisterStore? registers,
-        Action<Exception> onMistake,
-        IMembers? members = null,
-        IEnumerable<string>? hosts = null,
-        TimeProvider? time = null,
-        Action<string>? warn = null,
-        ZooKeeperAdmin? zooKeeper = null,
-        ServerCertificates? https = null,
-        UserDirectory? users = null,
-        Action<string>? audit = null,
-        Func<Stream, CancellationToken, Task>? backup = null,
-        HttpLimits? limits = null,
-        PortCounts? counts = null,
-        RecentActivity? activity = null)
+    public static async Task<HttpServer> StartAsync(HttpSetup setup)
     {
-        var endpoint = new IPEndPoint(await ResolveAsync(listen.ToListen()), listen.Port);
-        var clients = new ClientLimits(limits ?? HttpLimits.Default, counts ?? new PortCounts(), warn ?? (_ => { }));
-        var options = new KestrelServerOptions { AddServerHeader = false };
-        clients.Configure(options.Limits);
-        if (https is not null)
-            options.ApplicationServices = ServicesForHttps(clients);
-        options.Listen(endpoint, listening =>
-        {
-            listening.Protocols = HttpProtocols.Http1;
-            listening.Use(next => connection => clients.ServeAsync(connection, next));
-            if (https is not null)
-            {
-                listening.UseHttps(new TlsHandshakeCallbackOptions
-                {
-                    OnConnection = context => ValueTask.FromResult(https.ForConnection(context.Connection.RemoteEndPoint)),
-                });
-            }
-        });
-        var transport = SocketBuffers.TransportOptions();
-        transport.MaxReadBufferSize = clients.ConnectionBufferBytes;
-        var sockets = new GuardedListenerFactory(Options.Create(transport), clients, DescriptorGuard.ForHttp(warn ?? (_ => { })));
-        var kestrel = new KestrelServer(Options.Create(options), sockets, clients);
-        var stopping = new CancellationTokenSource();
-        var pages = new NodePages(() => decisions.Status);
-        var metrics = new MetricsRoute(decisions.Status.Node.ToString());
-        var routes = RouteTable.Create(
-            metrics, decisions, registers, members, users, zooKeeper, new AuditLog(audit ?? (_ => { })), time ?? TimeProvider.System, backup, activity,
-            stopping.Token);
-        var access = users is null ? null : new AccessGuard(users);
-        var server = new HttpServer(
-            kestrel, stopping, clients, pages, new BrowserGuard(hosts ?? ["*"], pages), access, metrics, routes, onMistake);
+        var endpoint = new IPEndPoint(await ResolveAsync(setup.Listen.ToListen()), setup.Listen.Port);
+        var clients = new ClientLimits(setup.Limits, setup.Counts, setup.Warn);
+        var metrics = new MetricsRoute(setup.Decisions.Status.Node.ToString());
+        var app = Build(setup, endpoint, clients);
+        var pipeline = new RequestPipeline(setup, clients, new NodePages(() => setup.Decisions.Status));
+        app.Use(pipeline.AdmitAsync).UseRouting().Use(pipeline.AuthorizeAsync);
+        metrics.Map(app);
+        MapEndpoints(app, setup);
         try
         {
-            await kestrel.StartAsync(server, CancellationToken.None);
+            await app.StartAsync();
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            await server.DisposeAsync();
+            await app.DisposeAsync();
+            clients.Dispose();
             throw new UsageException(e.InnerException is AddressInUseException || e is AddressInUseException
-                ? $"--http: the address {listen} is in use. Stop the program that uses it, or choose another address."
-                : $"--http: cannot listen on {listen}: {e.InnerException?.Message ?? e.Message}");
+                ? $"--http: the address {setup.Listen} is in use. Stop the program that uses it, or choose another address."
+                : $"--http: cannot listen on {setup.Listen}: {e.InnerException?.Message ?? e.Message}");
         }
-        return server;
+        return new HttpServer(app, clients, metrics);
     }
-
-    public string Url => kestrel.Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.First();
-
-    public IReadOnlyList<Route> Routes { get; }
 
     public async ValueTask DisposeAsync()
     {
-        await stopping.CancelAsync();
-        using var patience = new CancellationTokenSource(StopTimeout);
-        await kestrel.StopAsync(patience.Token);
-        kestrel.Dispose();
+        using var timeout = new CancellationTokenSource(StopTimeout);
+        await app.StopAsync(timeout.Token);
+        await app.DisposeAsync();
         metrics.Dispose();
         clients.Dispose();
     }
 
-    HttpContext IHttpApplication<HttpContext>.CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
-
-    async Task IHttpApplication<HttpContext>.ProcessRequestAsync(HttpContext context)
+    private static WebApplication Build(HttpSetup setup, IPEndPoint endpoint, ClientLimits clients)
     {
-        // Otherwise a page of another site could load a register's value as a script, and so read it.
-        context.Response.Headers.XContentTypeOptions = "nosniff";
-        // The guard comes first, so that it guards every path.
-        if ((clients.Refuse(context) ?? guard.Refuse(context.Request)) is { } problem)
+        // The empty builder reads no settings files and no environment variables. Its default content root is the working directory,
+        // which the node may be unable to read.
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
+        builder.WebHost.UseKestrelCore().UseSockets(sockets => sockets.MaxReadBufferSize = clients.ConnectionBufferBytes).ConfigureKestrel(kestrel =>
         {
-            await problem.WriteAsync(context);
-        }
-        else if (!pages.Sent(context.Request) || !NodePages.Admit(context))
-        {
-            await AnswerAsync(context);
-            clients.Count(context.Response.StatusCode);
-        }
+            kestrel.AddServerHeader = false;
+            clients.Configure(kestrel.Limits);
+            kestrel.Listen(endpoint, listening =>
+            {
+                listening.Protocols = HttpProtocols.Http1;
+                listening.Use(next => connection => clients.ServeAsync(connection, next));
+                if (setup.Https is { } https)
+                {
+                    listening.UseHttps(new TlsHandshakeCallbackOptions
+                    {
+                        OnConnection = context => ValueTask.FromResult(https.ForConnection(context.Connection.RemoteEndPoint)),
+                    });
+                }
+            });
+        });
+        builder.Services
+            .AddRoutingCore()
+            .AddSingleton<MatcherPolicy>(new Resource.ExactPathPolicy())
+            .AddSingleton<ILoggerFactory>(clients)
+            .AddSingleton<IHostLifetime>(new NoSignals())
+            .AddSingleton<IMemoryPoolFactory<byte>>(new SocketBuffers())
+            .AddSingleton(DescriptorGuard.ForHttp(setup.Warn))
+            .RemoveAll<IConnectionListenerFactory>()
+            .AddSingleton<IConnectionListenerFactory, GuardedListenerFactory>();
+        return builder.Build();
     }
 
-    void IHttpApplication<HttpContext>.DisposeContext(HttpContext context, Exception? exception)
+    private static void MapEndpoints(WebApplication app, HttpSetup setup)
     {
-    }
+        var (decisions, audit) = (setup.Decisions, new AuditLog(setup.Audit));
+        PageRoutes.Map(app);
+        OpenApiRoute.Map(app);
+        ZooKeeperRoutes.Map(app, setup.ZooKeeper);
+        new ScenarioRoutes().Map(app);
+        new DecisionRoute(decisions).Map(app);
+        new StatusRoutes(decisions, setup.ZooKeeper).Map(app);
+        if (setup.Registers is { } registers)
+            new RegisterRoutes(registers, HasLeader, setup.Time, app.Lifetime.ApplicationStopping).Map(app);
+        if (setup.Members is { } members)
+            new MemberRoutes(members, () => decisions.Status, audit).Map(app);
+        if (setup.Users is { } users)
+            new UserRoutes(users, audit).Map(app);
+        if (setup.Backup is { } backup)
+            new BackupRoute(backup).Map(app);
+        if (setup.Activity is { } activity)
+            new ActivityRoute(activity).Map(app);
 
-    private async Task AnswerAsync(HttpContext context)
-    {
-        try
-        {
-            using var memory = clients.Begin(context);
-            if (await RouteAsync(context) is { } problem)
-                await problem.WriteAsync(context);
-        }
-        catch (Exception e) when (context.RequestAborted.IsCancellationRequested)
-        {
-            // The client has closed the connection. Its operation may still happen.
-            _ = e;
-        }
-        catch (Exception e) when (context.Response.HasStarted)
-        {
-            // The client can only see the error as a broken connection.
-            if (e is not PaxosException)
-                onMistake(e);
-            context.Abort();
-        }
-        catch (NotAppliedException e)
-        {
-            await Problem.From(e).WriteAsync(context);
-        }
-        catch (OutcomeUnknownException e)
-        {
-            await Problem.From(e).WriteAsync(context);
-        }
-        catch (SessionExpiredException e)
-        {
-            // The node's own session has expired. The next request uses a new one.
-            await Problem.Unavailable(Problem.NoLeader, e.Message).WriteAsync(context);
-        }
-        catch (MembershipRefusedException e)
-        {
-            await Problem.From(e).WriteAsync(context);
-        }
-        catch (KeyConflictException e)
-        {
-            await Problem.From(e).WriteAsync(context);
-        }
-        catch (ArgumentException e)
-        {
-            await Problem.BadRequest(e.Message).WriteAsync(context);
-        }
-        catch (BadHttpRequestException e)
-        {
-            await (Problem.BadRequest(e.Message) with { Status = e.StatusCode }).WriteAsync(context);
-        }
-        catch (Exception e)
-        {
-            onMistake(e);
-            await Problem.Internal().WriteAsync(context);
-        }
-    }
-
-    private async Task<Problem?> RouteAsync(HttpContext context)
-    {
-        var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        var path = RequestTarget.Path(target);
-        foreach (var route in Routes)
-        {
-            if (!route.Matches(path))
-                continue;
-            if (access is not null && await access.RefuseAsync(context, route, path, target) is { } refusal)
-                return refusal;
-            return await route.HandleAsync(context, path, target);
-        }
-        return Problem.NotFound(
-            $"There is nothing at '{path}'. The paths are {DecisionRoute.Prefix}{{name}}, {RegisterRoutes.All}, {RegisterRoutes.Prefix}{{key}}, "
-            + $"{MemberRoutes.Members}, {MemberRoutes.Leader}, {StatusRoutes.Status}, {StatusRoutes.Live}, {StatusRoutes.Ready} and {MetricsRoute.Path}.");
+        bool HasLeader() => decisions.Status.Groups.All(group => group.Leader is not null);
     }
 
     private static async Task<IPAddress> ResolveAsync(HostPort listen)
@@ -250,12 +124,11 @@ internal sealed class HttpServer : IHttpApplication<HttpContext>, IAsyncDisposab
         }
     }
 
-    // UseHttps needs some of Kestrel's internal services.
-    private static IServiceProvider ServicesForHttps(ClientLimits clients)
+    // The default lifetime handles SIGTERM and Ctrl+C. The node does that itself, because it stops its parts in order.
+    private sealed class NoSignals : IHostLifetime
     {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore();
-        builder.Services.AddSingleton<ILoggerFactory>(clients);
-        return builder.Build().Services;
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

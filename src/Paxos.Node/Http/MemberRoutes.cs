@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Paxos.Actors.Members;
 using Paxos.Actors.Monitoring;
 using Paxos.Protocol;
@@ -17,20 +18,21 @@ internal sealed class MemberRoutes(IMembers members, Func<NodeStatus> status, Au
 {
     public const string Members = "/v1/members";
     public const string Leader = "/v1/leader";
-    private const string Allow = "POST";
     private const int MaxBytes = 4096;
 
-    public async Task<Problem?> HandleAsync(HttpContext context, string path)
+    public void Map(IEndpointRouteBuilder app)
     {
-        if (!HttpMethods.IsPost(context.Request.Method))
-            return Problem.MethodNotAllowed(context.Request.Method, Allow);
+        Resource.Map(app, Members, Rule.Admin).Post(context => WithBodyAsync(context, Json.Http.MemberRequest, ChangeAsync));
+        Resource.Map(app, Leader, Rule.Admin).Post(context => WithBodyAsync(context, Json.Http.LeaderRequest, TransferAsync));
+    }
+
+    private static async Task<Problem?> WithBodyAsync<T>(HttpContext context, JsonTypeInfo<T> type, Func<HttpContext, T?, Task<Problem?>> handle)
+    {
         if (await RequestBody.ReadAsync(context, MaxBytes) is not { } body)
             return Problem.BadRequest($"The body has more than {MaxBytes} bytes.");
         try
         {
-            return path == Members
-                ? await ChangeAsync(context, JsonSerializer.Deserialize(body, Json.Http.MemberRequest))
-                : await TransferAsync(context, JsonSerializer.Deserialize(body, Json.Http.LeaderRequest));
+            return await handle(context, JsonSerializer.Deserialize(body, type));
         }
         catch (JsonException e)
         {

@@ -20,16 +20,19 @@ internal sealed class MetricsRoute : IDisposable
     /// <param name="node">The id of this node.</param>
     public MetricsRoute(string node) => loaded = new(() => Load(node));
 
-    public async Task<Problem?> HandleAsync(HttpContext context)
-    {
-        await loaded.Value.Scrape(context);
-        return null;
-    }
+    // Every method returns the metrics. The compatibility gate checks this.
+    public void Map(IEndpointRouteBuilder app) => Resource.Map(app, Path, Rule.User).GetAndHead(ScrapeAsync).Otherwise(ScrapeAsync);
 
     public void Dispose()
     {
         if (loaded.IsValueCreated)
             loaded.Value.Metrics.Dispose();
+    }
+
+    private async Task<Problem?> ScrapeAsync(HttpContext context)
+    {
+        await loaded.Value.Scrape(context);
+        return null;
     }
 
     private static (MeterProvider Metrics, RequestDelegate Scrape) Load(string node)

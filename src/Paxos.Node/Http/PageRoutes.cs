@@ -14,12 +14,16 @@ internal static class PageRoutes
 
     private static readonly Dictionary<string, PageFile> Files = Read();
 
-    public static async Task<Problem?> HandleAsync(HttpContext context, string path)
+    public static void Map(IEndpointRouteBuilder app)
     {
-        if (Problem.UnlessRead(context.Request.Method) is { } notRead)
-            return notRead;
-        if (!Files.TryGetValue(path == Index ? "index.html" : path[Prefix.Length..], out var file))
-            return Problem.NotFound($"The page has no file '{path}'.");
+        Resource.Map(app, Index, Rule.Open).GetAndHead(context => SendAsync(context, "index.html"));
+        Resource.Map(app, Prefix, Rule.Open).GetAndHead(context => SendAsync(context, RequestTarget.Rest(context)));
+    }
+
+    private static async Task<Problem?> SendAsync(HttpContext context, string name)
+    {
+        if (!Files.TryGetValue(name, out var file))
+            return Problem.NotFound($"The page has no file '{Prefix}{name}'.");
         var response = context.Response;
         response.Headers.ContentSecurityPolicy = Policy;
         response.Headers["Referrer-Policy"] = "no-referrer";

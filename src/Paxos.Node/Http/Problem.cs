@@ -64,10 +64,6 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
     public static Problem MethodNotAllowed(string method, string allow) =>
         new(405, Prefix + "method-not-allowed", "Method not allowed", $"{method} is not allowed here. Use one of {allow}.") { Allow = allow };
 
-    /// <summary>Returns null for GET and HEAD, the only methods of a path that changes nothing.</summary>
-    public static Problem? UnlessRead(string method) =>
-        HttpMethods.IsGet(method) || HttpMethods.IsHead(method) ? null : MethodNotAllowed(method, "GET, HEAD");
-
     public static Problem TooLarge(string whose, int limit) =>
         new(413, Prefix + "too-large", "The value is too large", $"A {whose}'s value has at most {limit} bytes.");
 
@@ -77,18 +73,20 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
 
     public static Problem Unavailable(string type, string detail) => new(503, type, "Not done, for certain", detail);
 
-    public static Problem From(NotAppliedException e) => e.Reason == NotAppliedReason.QuotaExceeded
-        ? new(507, Prefix + "quota-exceeded", "The quota is reached", e.Message)
-        : Unavailable(TypeOf(e.Reason), e.Message);
-
-    public static Problem From(OutcomeUnknownException e) =>
-        new(504, Prefix + "outcome-unknown", "The outcome is unknown", e.Message);
-
-    public static Problem From(KeyConflictException e) =>
-        new(422, Prefix + "key-conflict", "The idempotency key was used for something else", e.Message);
-
-    public static Problem From(MembershipRefusedException e) =>
-        new(409, Prefix + "membership-refused", "The members were not changed, for certain", e.Message);
+    /// <summary>Returns null if the exception is a bug.</summary>
+    public static Problem? From(Exception e) => e switch
+    {
+        NotAppliedException { Reason: NotAppliedReason.QuotaExceeded } => new(507, Prefix + "quota-exceeded", "The quota is reached", e.Message),
+        NotAppliedException { Reason: var reason } => Unavailable(TypeOf(reason), e.Message),
+        OutcomeUnknownException => new(504, Prefix + "outcome-unknown", "The outcome is unknown", e.Message),
+        // The node's own session has expired. The next request uses a new one.
+        SessionExpiredException => Unavailable(NoLeader, e.Message),
+        MembershipRefusedException => new(409, Prefix + "membership-refused", "The members were not changed, for certain", e.Message),
+        KeyConflictException => new(422, Prefix + "key-conflict", "The idempotency key was used for something else", e.Message),
+        ArgumentException => BadRequest(e.Message),
+        BadHttpRequestException { StatusCode: var status } => BadRequest(e.Message) with { Status = status },
+        _ => null,
+    };
 
     public static Problem NotImported(string detail) => new(409, Prefix + "import-refused", "Nothing was imported", detail);
 

@@ -20,35 +20,30 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
 
     private readonly RegisterWatch watch = new(registers, hasLeader, time, stopping);
 
-    /// <param name="encodedKey">Percent-encoded, as in the raw target.</param>
-    public async Task<Problem?> HandleAsync(HttpContext context, string encodedKey, string target)
+    public void Map(IEndpointRouteBuilder app)
     {
-        var key = RequestTarget.Name(encodedKey);
-        var method = context.Request.Method;
-        if (HttpMethods.IsGet(method) || HttpMethods.IsHead(method))
-            return IsWatch(context, target) ? await watch.HandleAsync(context, key, isPrefix: false) : await ReadAsync(context, key, target);
-        if (HttpMethods.IsPut(method))
-            return await WriteAsync(context, key, target);
-        return HttpMethods.IsDelete(method) ? await DeleteAsync(context, key) : Problem.MethodNotAllowed(method, "GET, HEAD, PUT, DELETE");
+        Resource.Map(app, All, Rule.Prefix).GetAndHead(ListAsync);
+        Resource.Map(app, Prefix, Rule.Key, hasName: true).GetAndHead(ReadAsync).Put(WriteAsync).Delete(DeleteAsync);
     }
 
-    public async Task<Problem?> HandleAllAsync(HttpContext context, string target)
+    private async Task<Problem?> ListAsync(HttpContext context)
     {
-        if (Problem.UnlessRead(context.Request.Method) is { } notRead)
-            return notRead;
-        var prefix = RequestTarget.Parameter(target, "prefix") ?? "";
-        if (IsWatch(context, target))
+        var prefix = RequestTarget.Parameter(context, "prefix") ?? "";
+        if (IsWatch(context))
             return await watch.HandleAsync(context, prefix, isPrefix: true);
         var page = await registers.RangeAsync(
-            prefix, RequestTarget.Parameter(target, "after"), Limit(target), ConsistencyOf(target), context.RequestAborted);
+            prefix, RequestTarget.Parameter(context, "after"), Limit(context), ConsistencyOf(context), context.RequestAborted);
         RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Key.Length + item.Value.Length));
         await context.Response.WriteAsJsonAsync(RangeDocument.From(page), Json.Http.RangeDocument, cancellationToken: context.RequestAborted);
         return null;
     }
 
-    private async Task<Problem?> ReadAsync(HttpContext context, string key, string target)
+    private async Task<Problem?> ReadAsync(HttpContext context)
     {
-        if (await registers.ReadAsync(key, ConsistencyOf(target), context.RequestAborted) is not { } item)
+        var key = RequestTarget.Name(context);
+        if (IsWatch(context))
+            return await watch.HandleAsync(context, key, isPrefix: false);
+        if (await registers.ReadAsync(key, ConsistencyOf(context), context.RequestAborted) is not { } item)
             return Problem.NoRegister(key);
         var known = VersionTag.IsKnown(context.Request.Headers.IfNoneMatch, item.Version);
         context.Response.Headers.ETag = VersionTag.Of(item.Version);
@@ -63,10 +58,11 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
         return null;
     }
 
-    private async Task<Problem?> WriteAsync(HttpContext context, string key, string target)
+    private async Task<Problem?> WriteAsync(HttpContext context)
     {
+        var key = RequestTarget.Name(context);
         var condition = VersionTag.OfWrite(context.Request.Headers, mayBeAbsent: true);
-        var ttl = Ttl(target);
+        var ttl = Ttl(context);
         var idempotencyKey = IdempotencyKeyOf(context);
         if (await RequestBody.ReadAsync(context, IRegisterStore.MaxValueBytes) is not { } value)
             return Problem.TooLarge("register", IRegisterStore.MaxValueBytes);
@@ -78,8 +74,9 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
         return null;
     }
 
-    private async Task<Problem?> DeleteAsync(HttpContext context, string key)
+    private async Task<Problem?> DeleteAsync(HttpContext context)
     {
+        var key = RequestTarget.Name(context);
         var condition = VersionTag.OfWrite(context.Request.Headers, mayBeAbsent: false);
         var deleted = await registers.DeleteAsync(key, condition, IdempotencyKeyOf(context), context.RequestAborted);
         if (!deleted.Happened)
@@ -89,7 +86,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     }
 
     // A response to HEAD has no body.
-    private static bool IsWatch(HttpContext context, string target) => RequestTarget.Parameter(target, "watch") switch
+    private static bool IsWatch(HttpContext context) => RequestTarget.Parameter(context, "watch") switch
     {
         null or "false" => false,
         "true" when HttpMethods.IsGet(context.Request.Method) => true,
@@ -97,16 +94,16 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
         var other => throw new ArgumentException($"watch: '{other}' is neither true nor false."),
     };
 
-    private static Consistency ConsistencyOf(string target) => RequestTarget.Parameter(target, "consistency") switch
+    private static Consistency ConsistencyOf(HttpContext context) => RequestTarget.Parameter(context, "consistency") switch
     {
         null or "linearizable" => Consistency.Linearizable,
         "local" => Consistency.Local,
         var other => throw new ArgumentException($"consistency: '{other}' is neither linearizable nor local."),
     };
 
-    private static TimeSpan? Ttl(string target)
+    private static TimeSpan? Ttl(HttpContext context)
     {
-        if (RequestTarget.Parameter(target, "ttl") is not { } text)
+        if (RequestTarget.Parameter(context, "ttl") is not { } text)
             return null;
         const decimal Millisecond = 0.001m;
         return decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
@@ -116,9 +113,9 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
             : throw new ArgumentException($"ttl: '{text}' is no number of seconds from 0.001 to {MaxTtlSeconds}.");
     }
 
-    private static int Limit(string target)
+    private static int Limit(HttpContext context)
     {
-        if (RequestTarget.Parameter(target, "limit") is not { } text)
+        if (RequestTarget.Parameter(context, "limit") is not { } text)
             return DefaultLimit;
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is >= 1 and <= MaxLimit
             ? limit

@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.AspNetCore.Http.Features;
 using Paxos.Actors.Decisions;
 
 namespace Paxos.Node.Http;
@@ -12,25 +13,30 @@ internal static class RequestTarget
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Returns the path, still encoded. A proxy may send a scheme and a host before it.</summary>
-    public static string Path(string target)
+    public static string Path(HttpContext context)
     {
+        var target = Raw(context);
         if (!target.StartsWith('/') && target.IndexOf("://", StringComparison.Ordinal) is var scheme and > 0)
             target = target.IndexOf('/', scheme + 3) is var path and > 0 ? target[path..] : "/";
         var query = target.IndexOf('?');
         return query >= 0 ? target[..query] : target;
     }
 
-    /// <summary>Decodes and checks the name of a decision or the key of a register.</summary>
-    public static string Name(string encoded)
+    /// <summary>Returns the path after the prefix of the request's <see cref="Resource"/>, still encoded.</summary>
+    public static string Rest(HttpContext context) => context.Request.Path.Value![Resource.Of(context)!.Path.Length..];
+
+    /// <summary>Decodes and checks the name or the key at the end of the path.</summary>
+    public static string Name(HttpContext context)
     {
-        if (Decode(encoded) is not { } name)
+        if (Decode(Rest(context)) is not { } name)
             throw new ArgumentException("The name is not percent-encoded UTF-8: write a byte as % and two hexadecimal digits.");
         return InstanceName.Problem(name) is { } wrong ? throw new ArgumentException(wrong) : name;
     }
 
     /// <summary>Returns a decoded parameter of the query, or null. A '+' is a space, as in HTML forms.</summary>
-    public static string? Parameter(string target, string name)
+    public static string? Parameter(HttpContext context, string name)
     {
+        var target = Raw(context);
         var query = target.IndexOf('?');
         string? found = null;
         foreach (var pair in query < 0 ? [] : target[(query + 1)..].Split('&'))
@@ -79,4 +85,6 @@ internal static class RequestTarget
     }
 
     public static string Encode(string name) => string.Join('/', name.Split('/').Select(Uri.EscapeDataString));
+
+    private static string Raw(HttpContext context) => context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
 }

@@ -40,42 +40,42 @@ internal sealed class ScenarioRoutes
     private static readonly SemaphoreSlim Running = new(1);
     private int waiting;
 
-    public async Task<Problem?> HandleAllAsync(HttpContext context, string target)
+    public void Map(IEndpointRouteBuilder app)
     {
-        if (HttpMethods.IsPost(context.Request.Method))
-            return await PlayAsync(context, target);
-        if (!HttpMethods.IsGet(context.Request.Method) && !HttpMethods.IsHead(context.Request.Method))
-            return Problem.MethodNotAllowed(context.Request.Method, "GET, HEAD, POST");
+        Resource.Map(app, All, Rule.User).GetAndHead(ListAsync).Post(PlayBodyAsync);
+        Resource.Map(app, Prefix, Rule.User).GetAndHead(PlayBuiltInAsync);
+    }
+
+    private static async Task<Problem?> ListAsync(HttpContext context)
+    {
         await context.Response.WriteAsJsonAsync(BuiltIn.Value, Json.Http.ScenariosDocument, cancellationToken: context.RequestAborted);
         return null;
     }
 
-    /// <param name="name">The name of a built-in scenario, or its number.</param>
-    public async Task<Problem?> HandleAsync(HttpContext context, string name, string target)
+    private async Task<Problem?> PlayBuiltInAsync(HttpContext context)
     {
-        if (Problem.UnlessRead(context.Request.Method) is { } notRead)
-            return notRead;
-        if (RequestTarget.Parameter(target, "what-if") == "true" && ScenarioLibrary.WithWhatIf.Contains(name))
+        var name = RequestTarget.Rest(context);
+        if (RequestTarget.Parameter(context, "what-if") == "true" && ScenarioLibrary.WithWhatIf.Contains(name))
         {
             context.Response.ContentType = "application/json; charset=utf-8";
             await context.Response.WriteAsync(ScenarioLibrary.WhatIf(name), context.RequestAborted);
             return null;
         }
         return ScenarioLibrary.Open(name) is { } scenario
-            ? await PlayAsync(context, () => scenario, target)
+            ? await PlayAsync(context, () => scenario)
             : Problem.NotFound($"There is no scenario '{name}'. {All} lists them.");
     }
 
-    private async Task<Problem?> PlayAsync(HttpContext context, string target)
+    private async Task<Problem?> PlayBodyAsync(HttpContext context)
     {
         if (await RequestBody.ReadAsync(context, MaxBytes) is not { } body)
             return Problem.BadRequest($"The scenario has more than {MaxBytes} bytes.");
-        return await PlayAsync(context, () => Scenario.Parse(Encoding.UTF8.GetString(body), "scenario"), target);
+        return await PlayAsync(context, () => Scenario.Parse(Encoding.UTF8.GetString(body), "scenario"));
     }
 
-    private async Task<Problem?> PlayAsync(HttpContext context, Func<Scenario> open, string target)
+    private async Task<Problem?> PlayAsync(HttpContext context, Func<Scenario> open)
     {
-        var protocol = RequestTarget.Parameter(target, "protocol");
+        var protocol = RequestTarget.Parameter(context, "protocol");
         if (protocol is not null && !ProtocolNames.All.Contains(protocol))
             return Problem.BadRequest($"'{protocol}' is no protocol. The protocols: {string.Join(", ", ProtocolNames.All)}.");
         try

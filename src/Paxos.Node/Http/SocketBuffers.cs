@@ -1,7 +1,5 @@
 using System.Buffers;
-using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Paxos.Node.Http;
 
@@ -20,21 +18,6 @@ internal sealed class SocketBuffers : MemoryPool<byte>, IMemoryPoolFactory<byte>
 
     public override int MaxBufferSize => BufferBytes;
 
-    /// <summary>Returns the default options, but with these buffers.</summary>
-    public static SocketTransportOptions TransportOptions()
-    {
-        var options = new SocketTransportOptions();
-        try
-        {
-            SetFactory(options, new SocketBuffers());
-        }
-        catch (MissingMethodException)
-        {
-            // If a later Kestrel lacks this setter, it uses its default buffers. Large requests are then slower.
-        }
-        return options;
-    }
-
     public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => this;
 
     public override IMemoryOwner<byte> Rent(int minBufferSize = -1) => new Rented(arrays, Math.Max(minBufferSize, BufferBytes));
@@ -42,10 +25,6 @@ internal sealed class SocketBuffers : MemoryPool<byte>, IMemoryPoolFactory<byte>
     protected override void Dispose(bool disposing)
     {
     }
-
-    // The public way to set the factory needs ASP.NET's host, which would slow down the start.
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "set_MemoryPoolFactory")]
-    private static extern void SetFactory(SocketTransportOptions options, IMemoryPoolFactory<byte> factory);
 
     private sealed class Rented(ArrayPool<byte> arrays, int length) : IMemoryOwner<byte>
     {

@@ -10,24 +10,24 @@ internal sealed class StatusRoutes(IDecisions decisions, ZooKeeperAdmin? zooKeep
     public const string Live = "/health/live";
     public const string Ready = "/health/ready";
 
-    public async Task<Problem?> HandleAsync(HttpContext context, string path)
+    public void Map(IEndpointRouteBuilder app)
     {
-        if (Problem.UnlessRead(context.Request.Method) is { } notRead)
-            return notRead;
-        switch (path)
-        {
-            case Status:
-                await context.Response.WriteAsJsonAsync(
-                    StatusDocument.From(decisions.Status, zooKeeper?.Status),
-                    Json.Http.StatusDocument,
-                    cancellationToken: context.RequestAborted);
-                return null;
-            case Ready when NotReady(decisions.Status) is { } why:
-                return why;
-            default:
-                await context.Response.WriteAsync(path == Ready ? "ready\n" : "live\n", context.RequestAborted);
-                return null;
-        }
+        Resource.Map(app, Status, Rule.User).GetAndHead(ReadAsync);
+        Resource.Map(app, Live, Rule.Open).GetAndHead(context => WriteAsync(context, "live\n"));
+        Resource.Map(app, Ready, Rule.Open).GetAndHead(async context => NotReady(decisions.Status) ?? await WriteAsync(context, "ready\n"));
+    }
+
+    private async Task<Problem?> ReadAsync(HttpContext context)
+    {
+        var document = StatusDocument.From(decisions.Status, zooKeeper?.Status);
+        await context.Response.WriteAsJsonAsync(document, Json.Http.StatusDocument, cancellationToken: context.RequestAborted);
+        return null;
+    }
+
+    private static async Task<Problem?> WriteAsync(HttpContext context, string text)
+    {
+        await context.Response.WriteAsync(text, context.RequestAborted);
+        return null;
     }
 
     private static Problem? NotReady(NodeStatus status) => status.Missing is not { } missing ? null : status.State switch

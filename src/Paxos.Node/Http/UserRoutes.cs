@@ -15,29 +15,23 @@ internal sealed class UserRoutes(UserDirectory users, AuditLog audit)
     public const string Prefix = All + "/";
     private const int MaxBytes = 64 * 1024;
 
-    public async Task<Problem?> ListAsync(HttpContext context)
+    public void Map(IEndpointRouteBuilder app)
     {
-        if (Problem.UnlessRead(context.Request.Method) is { } notRead)
-            return notRead;
+        Resource.Map(app, All, Rule.SomeAdmin).GetAndHead(ListAsync);
+        Resource.Map(app, Prefix, Rule.SomeAdmin, hasName: true).Put(AddAsync).Delete(RemoveAsync);
+    }
+
+    private async Task<Problem?> ListAsync(HttpContext context)
+    {
         var all = await users.ReadAsync(context.RequestAborted);
         var managed = all.Values.Where(user => Refuse(context, user) is null).Select(user => user with { TokenHash = null });
         await context.Response.WriteAsJsonAsync(new UsersDocument([.. managed]), Json.Http.UsersDocument, cancellationToken: context.RequestAborted);
         return null;
     }
 
-    /// <param name="encodedName">Percent-encoded, as in the raw target.</param>
-    public async Task<Problem?> HandleAsync(HttpContext context, string encodedName)
+    private async Task<Problem?> AddAsync(HttpContext context)
     {
-        var name = RequestTarget.Name(encodedName);
-        if (HttpMethods.IsPut(context.Request.Method))
-            return await AddAsync(context, name);
-        return HttpMethods.IsDelete(context.Request.Method)
-            ? await RemoveAsync(context, name)
-            : Problem.MethodNotAllowed(context.Request.Method, "PUT, DELETE");
-    }
-
-    private async Task<Problem?> AddAsync(HttpContext context, string name)
-    {
+        var name = RequestTarget.Name(context);
         if (await RequestBody.ReadAsync(context, MaxBytes) is not { } body)
             return Problem.BadRequest($"The body has more than {MaxBytes} bytes.");
         User? user;
@@ -58,8 +52,9 @@ internal sealed class UserRoutes(UserDirectory users, AuditLog audit)
             ?? await ChangeAsync(context, new UserChange(name, null, user), "added", "exists already. Remove it first.");
     }
 
-    private async Task<Problem?> RemoveAsync(HttpContext context, string name)
+    private async Task<Problem?> RemoveAsync(HttpContext context)
     {
+        var name = RequestTarget.Name(context);
         if ((await users.ReadAsync(context.RequestAborted)).GetValueOrDefault(name) is not { } user)
             return Problem.NoUser(name);
         return Refuse(context, user)

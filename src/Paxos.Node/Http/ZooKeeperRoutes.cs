@@ -21,16 +21,35 @@ internal sealed class ZooKeeperRoutes(ZooKeeperAdmin admin)
     public const int MaxChildren = 1000;
     private const int MaxImportBytes = 1024 * 1024;
 
-    public async Task<Problem?> ImportAsync(HttpContext context)
+    /// <param name="admin">Null: the node does not serve ZooKeeper's clients.</param>
+    public static void Map(IEndpointRouteBuilder app, ZooKeeperAdmin? admin)
     {
-        if (HttpMethods.IsGet(context.Request.Method) && admin.Server is { } started)
+        var import = Resource.Map(app, Import, Rule.Admin);
+        if (admin is null)
         {
-            var target = ImportTarget.Of(started.Options) with { QuotaBytes = started.QuotaBytes };
-            await context.Response.WriteAsJsonAsync(target, Json.Http.ImportTarget, cancellationToken: context.RequestAborted);
-            return null;
+            import.Otherwise(_ => Task.FromResult<Problem?>(
+                Problem.NotFound("This node does not serve ZooKeeper's clients. Start all nodes with --zookeeper.")));
+            return;
         }
-        if (!HttpMethods.IsPost(context.Request.Method))
+        var routes = new ZooKeeperRoutes(admin);
+        import.Get(routes.DescribeTargetAsync).Post(routes.ImportAsync);
+        // ZooKeeper's own access control lists do not apply here.
+        Resource.Map(app, Nodes, Rule.Admin).GetAndHead(routes.ReadAsync);
+        Resource.Map(app, All, Rule.ReadAll).GetAndHead(routes.RunCommandAsync);
+        Resource.Map(app, Prefix, Rule.ReadAll).GetAndHead(routes.RunCommandAsync);
+    }
+
+    private async Task<Problem?> DescribeTargetAsync(HttpContext context)
+    {
+        if (admin.Server is not { } server)
             return Problem.MethodNotAllowed(context.Request.Method, "GET, POST");
+        var target = ImportTarget.Of(server.Options) with { QuotaBytes = server.QuotaBytes };
+        await context.Response.WriteAsJsonAsync(target, Json.Http.ImportTarget, cancellationToken: context.RequestAborted);
+        return null;
+    }
+
+    private async Task<Problem?> ImportAsync(HttpContext context)
+    {
         if (await RequestBody.ReadAsync(context, MaxImportBytes) is not { } command)
             return Problem.BadRequest($"The body has more than {MaxImportBytes} bytes.");
         if (admin.Server is not { } server)
@@ -38,17 +57,15 @@ internal sealed class ZooKeeperRoutes(ZooKeeperAdmin admin)
         return await server.ImportAsync(command, context.RequestAborted) is { } refusal ? Problem.NotImported(refusal) : null;
     }
 
-    public async Task<Problem?> ReadAsync(HttpContext context, string target)
+    private async Task<Problem?> ReadAsync(HttpContext context)
     {
-        if (Problem.UnlessRead(context.Request.Method) is { } notRead)
-            return notRead;
         if (admin.Server is not { } server)
             return Problem.Unavailable(Problem.Forming, "This node has not started yet.");
-        var path = RequestTarget.Parameter(target, "path") ?? "/";
+        var path = RequestTarget.Parameter(context, "path") ?? "/";
         if (await server.ReadAsync(path, context.RequestAborted) is not var (node, names))
             return Problem.NotFound($"ZooKeeper's tree has no node '{path}'.");
         RequestMemory.Of(context).Reserve(node.Data?.Length ?? 0);
-        var after = RequestTarget.Parameter(target, "after") ?? "";
+        var after = RequestTarget.Parameter(context, "after") ?? "";
         names.Sort(StringComparer.Ordinal);
         var children = names.SkipWhile(name => string.CompareOrdinal(name, after) <= 0).Take(MaxChildren + 1).ToList();
         var next = children.Count > MaxChildren ? children[MaxChildren - 1] : null;
@@ -58,15 +75,13 @@ internal sealed class ZooKeeperRoutes(ZooKeeperAdmin admin)
         return null;
     }
 
-    public async Task<Problem?> HandleAsync(HttpContext context, string path, string target)
+    private async Task<Problem?> RunCommandAsync(HttpContext context)
     {
-        if (Problem.UnlessRead(context.Request.Method) is { } notRead)
-            return notRead;
-        var isList = path.Length <= Prefix.Length;
+        var isList = RequestTarget.Rest(context).Length == 0;
         context.Response.ContentType = isList ? "text/html; charset=utf-8" : "application/json";
         var answer = isList
             ? ZooKeeperAdmin.List()
-            : admin.Answer(RequestTarget.Name(path[Prefix.Length..]), RequestTarget.Parameter(target, "traceMask"));
+            : admin.Answer(RequestTarget.Name(context), RequestTarget.Parameter(context, "traceMask"));
         await context.Response.WriteAsync(answer, context.RequestAborted);
         return null;
     }

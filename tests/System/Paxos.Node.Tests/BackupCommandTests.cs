@@ -13,7 +13,7 @@ public sealed class BackupCommandTests : IAsyncLifetime
     private string NewFile => Path.Combine(directory, "new.backup");
 
     public async Task InitializeAsync() => server = await HttpServer.StartAsync(
-        new HostPort("127.0.0.1", 0), new StandInDecisions(), registers: null, mistakes.Add, backup: (stream, ct) => backup(stream, ct));
+        new(new HostPort("127.0.0.1", 0), new StandInDecisions(), Registers: null, mistakes.Add) { Backup = (stream, ct) => backup(stream, ct) });
 
     public async Task DisposeAsync()
     {

@@ -23,7 +23,8 @@ public sealed class HungEndpointTests : IAsyncLifetime, IDisposable
     {
         hung.Start();
         _ = AcceptAsync();
-        server = await HttpServer.StartAsync(new HostPort("127.0.0.1", 0), new StandInDecisions(), new StandInRegisters(), _ => { }, members);
+        server = await HttpServer.StartAsync(
+            new(new HostPort("127.0.0.1", 0), new StandInDecisions(), new StandInRegisters(), _ => { }) { Members = members });
     }
 
     public async Task DisposeAsync()

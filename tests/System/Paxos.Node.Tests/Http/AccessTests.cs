@@ -3,6 +3,8 @@ using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Akka.Event;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Users;
 using Paxos.Node.Http;
@@ -25,7 +27,7 @@ public sealed class AccessTests : IAsyncLifetime
         new() { Name = "root", Admin = [""] },
     ];
 
-    // The path in the route table, a request, and the users who may send it. Every route must be here.
+    // The path of the resource, a request, and the users who may send it. Every route must be here.
     private static readonly (string Route, string Method, string Target, string Allowed)[] Table =
     [
         (DecisionRoute.Prefix, "GET", "/v1/decisions/a/x", "reader writer lead reader-of-all root"),
@@ -52,6 +54,7 @@ public sealed class AccessTests : IAsyncLifetime
         (StatusRoutes.Ready, "GET", "/health/ready", "nobody reader writer lead reader-of-all root"),
         (PageRoutes.Index, "GET", "/", "nobody reader writer lead reader-of-all root"),
         (PageRoutes.Prefix, "GET", "/page/style.css", "nobody reader writer lead reader-of-all root"),
+        (OpenApiRoute.Path, "GET", "/openapi.json", "nobody reader writer lead reader-of-all root"),
         (ActivityRoute.Path, "GET", "/v1/activity", "reader writer lead reader-of-all root"),
         (ScenarioRoutes.All, "GET", "/v1/scenarios", "reader writer lead reader-of-all root"),
         (ScenarioRoutes.Prefix, "GET", "/v1/scenarios/1", "reader writer lead reader-of-all root"),
@@ -89,18 +92,16 @@ public sealed class AccessTests : IAsyncLifetime
         directoryOfUsers.Open(log);
         foreach (var user in Users)
             await AddAsync(user);
-        server = await HttpServer.StartAsync(
-            new HostPort("127.0.0.1", 0),
-            new StandInDecisions(),
-            registers,
-            mistakes.Add,
-            new MemberHttpTests.StandInMembers(),
-            zooKeeper: new ZooKeeperAdmin(),
-            https: new ServerCertificates("HTTPS", PathOf("a"), PathOf("authority"), NoLogger.Instance),
-            users: directoryOfUsers,
-            audit: audit.Add,
-            backup: (_, _) => Task.CompletedTask,
-            activity: activity);
+        server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), new StandInDecisions(), registers, mistakes.Add)
+        {
+            Members = new MemberHttpTests.StandInMembers(),
+            ZooKeeper = new ZooKeeperAdmin(),
+            Https = new ServerCertificates("HTTPS", PathOf("a"), PathOf("authority"), NoLogger.Instance),
+            Users = directoryOfUsers,
+            Audit = audit.Add,
+            Backup = (_, _) => Task.CompletedTask,
+            Activity = activity,
+        });
     }
 
     public async Task DisposeAsync()
@@ -111,8 +112,12 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Every_route_is_in_the_table() =>
-        Assert.Equal(server.Routes.Select(route => route.Path).Order(), Table.Select(row => row.Route).Distinct().Order());
+    public void Every_route_is_in_the_table()
+    {
+        var endpoints = server.Services.GetRequiredService<EndpointDataSource>().Endpoints;
+        var paths = endpoints.Select(endpoint => endpoint.Metadata.GetRequiredMetadata<Resource>().Path);
+        Assert.Equal(paths.Distinct().Order(), Table.Select(row => row.Route).Distinct().Order());
+    }
 
     [Theory]
     [MemberData(nameof(Requests))]

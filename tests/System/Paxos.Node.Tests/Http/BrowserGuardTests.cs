@@ -16,8 +16,11 @@ public sealed class BrowserGuardTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        server = await HttpServer.StartAsync(
-            new HostPort("127.0.0.1", 0), decisions, registers, _ => { }, new MemberHttpTests.StandInMembers(), ["node-a", "*.example.com"]);
+        server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), decisions, registers, _ => { })
+        {
+            Members = new MemberHttpTests.StandInMembers(),
+            Hosts = ["node-a", "*.example.com"],
+        });
         http.BaseAddress = new Uri(server.Url);
         port = http.BaseAddress.Port;
     }

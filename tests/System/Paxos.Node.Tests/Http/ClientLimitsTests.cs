@@ -118,17 +118,16 @@ public sealed class ClientLimitsTests : IAsyncLifetime
     }
 
     private async Task StartAsync(string setting) => server = await HttpServer.StartAsync(
-        new HostPort("127.0.0.1", 0),
-        new StandInDecisions(),
-        new StandInRegisters(),
-        _ => { },
-        warn: warning =>
+        new(new HostPort("127.0.0.1", 0), new StandInDecisions(), new StandInRegisters(), _ => { })
         {
-            lock (warnings)
-                warnings.Add(warning);
-        },
-        limits: new HttpLimits(ConfigurationFactory.ParseString(setting).WithFallback(PaxosExtension.DefaultConfig().GetConfig(HttpLimits.Path))),
-        counts: counts);
+            Warn = warning =>
+            {
+                lock (warnings)
+                    warnings.Add(warning);
+            },
+            Limits = new HttpLimits(ConfigurationFactory.ParseString(setting).WithFallback(PaxosExtension.DefaultConfig().GetConfig(HttpLimits.Path))),
+            Counts = counts,
+        });
 
     private long Refusals(string limit) => counts.RefusalsOf(PortCounts.Http, limit).Count;
 

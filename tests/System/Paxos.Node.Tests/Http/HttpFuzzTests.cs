@@ -48,7 +48,10 @@ public sealed class HttpFuzzTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        server = await HttpServer.StartAsync(new HostPort("127.0.0.1", 0), new StandInDecisions(), new StandInRegisters(), mistakes.Add, new MemberHttpTests.StandInMembers());
+        server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), new StandInDecisions(), new StandInRegisters(), mistakes.Add)
+        {
+            Members = new MemberHttpTests.StandInMembers(),
+        });
         port = new Uri(server.Url).Port;
     }
 

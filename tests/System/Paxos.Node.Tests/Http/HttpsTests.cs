@@ -14,12 +14,10 @@ public sealed class HttpsTests : IAsyncLifetime
     {
         await CreateAsync("ours", "a=127.0.0.1", "app");
         await CreateAsync("theirs", "b=127.0.0.1", "app");
-        server = await HttpServer.StartAsync(
-            new HostPort("127.0.0.1", 0),
-            new StandInDecisions(),
-            new StandInRegisters(),
-            _ => { },
-            https: new ServerCertificates("HTTPS", PathOf("ours", "a"), PathOf("ours", "authority"), NoLogger.Instance));
+        server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), new StandInDecisions(), new StandInRegisters(), _ => { })
+        {
+            Https = new ServerCertificates("HTTPS", PathOf("ours", "a"), PathOf("ours", "authority"), NoLogger.Instance),
+        });
     }
 
     public async Task DisposeAsync()

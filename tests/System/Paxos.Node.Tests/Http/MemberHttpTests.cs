@@ -19,7 +19,8 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        server = await HttpServer.StartAsync(new HostPort("127.0.0.1", 0), new StandInDecisions(), registers: null, mistakes.Add, members);
+        server = await HttpServer.StartAsync(
+            new(new HostPort("127.0.0.1", 0), new StandInDecisions(), Registers: null, mistakes.Add) { Members = members });
         http.BaseAddress = new Uri(server.Url);
     }
 

@@ -14,7 +14,7 @@ public sealed partial class PageTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        server = await HttpServer.StartAsync(new HostPort("127.0.0.1", 0), new StandInDecisions(), new StandInRegisters(), _ => { });
+        server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), new StandInDecisions(), new StandInRegisters(), _ => { }));
         http.BaseAddress = new Uri(server.Url);
     }
 

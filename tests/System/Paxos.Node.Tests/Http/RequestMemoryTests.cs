@@ -104,7 +104,7 @@ public sealed class RequestMemoryTests
     }
 
     private Task<HttpServer> StartAsync(string settings) => HttpServer.StartAsync(
-        new HostPort("127.0.0.1", 0), decisions, new StandInRegisters(), _ => { }, limits: Limits(settings), counts: counts);
+        new(new HostPort("127.0.0.1", 0), decisions, new StandInRegisters(), _ => { }) { Limits = Limits(settings), Counts = counts });
 
     private sealed class Body : MemoryStream
     {

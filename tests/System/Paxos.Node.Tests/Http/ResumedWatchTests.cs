@@ -58,7 +58,8 @@ public sealed class ResumedWatchTests : RegisterServer
     {
         await using var cluster = await PaxosCluster.StartAsync(nodes: 1, settings: "paxos.log.watch-history-events = 1");
         var registers = cluster["a"].Registers;
-        await using var server = await HttpServer.StartAsync(new HostPort("127.0.0.1", 0), new StandInDecisions { HasLeader = true }, registers, _ => { });
+        await using var server = await HttpServer.StartAsync(
+            new(new HostPort("127.0.0.1", 0), new StandInDecisions { HasLeader = true }, registers, _ => { }));
         using var http = new HttpClient { BaseAddress = new Uri(server.Url) };
         for (var events = 0; events < 7; events++)
             await WatchAsync(registers, _ => { }, http, new Stream(events, false), new Stream(events, false), new Stream(All, false));

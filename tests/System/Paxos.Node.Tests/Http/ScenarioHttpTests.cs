@@ -14,7 +14,7 @@ public sealed class ScenarioHttpTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        server = await HttpServer.StartAsync(new HostPort("127.0.0.1", 0), new StandInDecisions(), registers: null, mistakes.Add);
+        server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), new StandInDecisions(), Registers: null, mistakes.Add));
         http.BaseAddress = new Uri(server.Url);
     }
 

@@ -1,8 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Options;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.DependencyInjection;
 using Paxos.Node.Http;
 
 namespace Paxos.Node.Tests.Http;
@@ -12,7 +11,8 @@ public sealed class SocketBuffersTests
     [Fact]
     public async Task This_version_of_Kestrel_uses_the_larger_buffers()
     {
-        var transport = new SocketTransportFactory(Options.Create(SocketBuffers.TransportOptions()), NullLoggerFactory.Instance);
+        await using var server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), new StandInDecisions(), Registers: null, _ => { }));
+        var transport = server.Services.GetRequiredService<IConnectionListenerFactory>();
         await using var listener = await transport.BindAsync(new IPEndPoint(IPAddress.Loopback, 0));
         using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await client.ConnectAsync(listener.EndPoint);

@@ -17,7 +17,7 @@ public abstract class TwoServers : IAsyncLifetime
     public async Task InitializeAsync()
     {
         foreach (var registers in (StandInRegisters[])[First, Second])
-            servers.Add(await HttpServer.StartAsync(new HostPort("127.0.0.1", 0), new StandInDecisions(), registers, _ => { }));
+            servers.Add(await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), new StandInDecisions(), registers, _ => { })));
         // The first request of a process takes long, and a command would go on to the second server.
         using var http = new HttpClient();
         foreach (var server in servers)

@@ -1,0 +1,44 @@
+using Paxos.Actors.Members;
+using Paxos.Actors.Registers;
+using Paxos.Actors.Settings;
+using Paxos.Actors.Users;
+using Paxos.Remoting;
+using Paxos.ZooKeeper;
+
+namespace Paxos.Node.Http;
+
+/// <summary>What an <see cref="HttpServer"/> serves, and how. The paths of a service that is null return 404.</summary>
+/// <param name="Listen">Port 0: any free port.</param>
+/// <param name="OnMistake">Called with each exception that is a bug.</param>
+internal sealed record HttpSetup(HostPort Listen, IDecisions Decisions, IRegisterStore? Registers, Action<Exception> OnMistake)
+{
+    public IMembers? Members { get; init; }
+
+    public ZooKeeperAdmin? ZooKeeper { get; init; }
+
+    public RecentActivity? Activity { get; init; }
+
+    /// <summary>Writes a backup to a stream.</summary>
+    public Func<Stream, CancellationToken, Task>? Backup { get; init; }
+
+    /// <summary>Null: everybody may do everything.</summary>
+    public UserDirectory? Users { get; init; }
+
+    /// <summary>Null: the server uses HTTP.</summary>
+    public ServerCertificates? Https { get; init; }
+
+    /// <summary>The names for <see cref="BrowserGuard"/>.</summary>
+    public IEnumerable<string> Hosts { get; init; } = ["*"];
+
+    public HttpLimits Limits { get; init; } = HttpLimits.Default;
+
+    /// <summary>Counts what the limits refuse.</summary>
+    public PortCounts Counts { get; init; } = new();
+
+    public Action<string> Warn { get; init; } = _ => { };
+
+    /// <summary>Called with a line for each change of the members or users.</summary>
+    public Action<string> Audit { get; init; } = _ => { };
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+}

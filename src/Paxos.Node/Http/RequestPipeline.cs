@@ -1,0 +1,77 @@
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Node.Http;
+
+/// <summary>The middleware before and after the router. It checks every request, and converts exceptions to error responses.</summary>
+internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, NodePages pages)
+{
+    private readonly BrowserGuard browsers = new(setup.Hosts, pages);
+    private readonly AccessGuard? access = setup.Users is null ? null : new(setup.Users);
+
+    /// <summary>Runs before the router, so that the limits and the browser checks apply to every path.</summary>
+    public async Task AdmitAsync(HttpContext context, RequestDelegate next)
+    {
+        // Otherwise a page of another site could load a register's value as a script, and so read it.
+        context.Response.Headers.XContentTypeOptions = "nosniff";
+        if ((clients.Refuse(context) ?? browsers.Refuse(context.Request)) is { } problem)
+        {
+            await problem.WriteAsync(context);
+        }
+        else if (!pages.Sent(context.Request) || !NodePages.Admit(context))
+        {
+            await AnswerAsync(context, next);
+            clients.Count(context.Response.StatusCode);
+        }
+    }
+
+    /// <summary>Runs after the router, and applies the access rule of the endpoint that the router has chosen.</summary>
+    public async Task AuthorizeAsync(HttpContext context, RequestDelegate next)
+    {
+        if (Resource.Of(context) is not { } resource)
+            await NotFound(context.Request.Path.Value!).WriteAsync(context);
+        else if (access is not null && await access.RefuseAsync(context, resource.Rule) is { } refusal)
+            await refusal.WriteAsync(context);
+        else
+            await next(context);
+    }
+
+    private async Task AnswerAsync(HttpContext context, RequestDelegate next)
+    {
+        try
+        {
+            using var memory = clients.Begin(context);
+            var path = RequestTarget.Path(context);
+            // The targets of OPTIONS * and CONNECT are not paths.
+            if (!path.StartsWith('/'))
+            {
+                await NotFound(path).WriteAsync(context);
+                return;
+            }
+            // The router, the access rules and the handlers all see the raw path. The implicit conversion from a string would decode it.
+            context.Request.Path = new PathString(path);
+            await next(context);
+        }
+        catch (Exception) when (context.RequestAborted.IsCancellationRequested)
+        {
+            // The client has closed the connection. Its operation may still happen.
+        }
+        catch (Exception e) when (context.Response.HasStarted)
+        {
+            // The client can only see the error as a broken connection.
+            if (e is not PaxosException)
+                setup.OnMistake(e);
+            context.Abort();
+        }
+        catch (Exception e)
+        {
+            var problem = Problem.From(e);
+            if (problem is null)
+                setup.OnMistake(e);
+            await (problem ?? Problem.Internal()).WriteAsync(context);
+        }
+    }
+
+    private static Problem NotFound(string path) => Problem.NotFound(
+        $"There is nothing at '{path}'. The paths are {DecisionRoute.Prefix}{{name}}, {RegisterRoutes.All}, {RegisterRoutes.Prefix}{{key}}, "
+        + $"{MemberRoutes.Members}, {MemberRoutes.Leader}, {StatusRoutes.Status}, {StatusRoutes.Live}, {StatusRoutes.Ready} and {MetricsRoute.Path}.");
+}

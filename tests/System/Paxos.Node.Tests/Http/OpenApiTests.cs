@@ -1,0 +1,205 @@
+using System.Net.Http.Headers;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.OpenApi;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
+using Paxos.Actors.Settings;
+using Paxos.Actors.Users;
+using Paxos.Node.Http;
+using Paxos.ZooKeeper;
+
+namespace Paxos.Node.Tests.Http;
+
+/// <summary>Holds docs/reference/openapi.json against the endpoints and the responses of a server with all features.</summary>
+public sealed partial class OpenApiTests : IAsyncLifetime, IDisposable
+{
+    private const string Register = "/v1/registers/{key}";
+    private const string Decision = "/v1/decisions/{name}";
+
+    private static readonly string Text = File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "openapi.json"));
+    private static readonly JsonNode Document = JsonNode.Parse(Text)!;
+    private static readonly string[] ApiHeaders = ["ETag", "Retry-After", "WWW-Authenticate", "Allow", DecisionRoute.DecidedHeader];
+
+    private readonly StandInDecisions decisions = new() { HasLeader = true };
+    private readonly RecentActivity activity = new(new CallTimes(), TimeProvider.System);
+    private readonly HttpClient http = new();
+    private HttpServer server = null!;
+
+    public async Task InitializeAsync()
+    {
+        var users = new UserDirectory(TimeSpan.FromHours(1), TimeProvider.System);
+        var log = new StandInUserLog(users.NewMachine());
+        users.Open(log);
+        var token = Token.Create("root");
+        await log.ApplyAsync(new UserChange("root", null, new User { Name = "root", Admin = [""], TokenHash = Token.Hash(token) }));
+        server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), decisions, new StandInRegisters(), _ => { })
+        {
+            Members = new MemberHttpTests.StandInMembers(),
+            ZooKeeper = new ZooKeeperAdmin(),
+            Users = users,
+            Backup = (_, _) => Task.CompletedTask,
+            Activity = activity,
+        });
+        http.BaseAddress = new Uri(server.Url);
+        http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
+    }
+
+    public Task DisposeAsync() => server.DisposeAsync().AsTask();
+
+    public void Dispose() => http.Dispose();
+
+    [Fact]
+    public void The_document_is_valid_OpenAPI()
+    {
+        var (document, diagnostic) = OpenApiDocument.Parse(Text, "json");
+
+        Assert.Empty(diagnostic!.Errors);
+        Assert.Empty(diagnostic.Warnings);
+        Assert.Empty(document!.Validate(ValidationRuleSet.GetDefaultRuleSet()));
+    }
+
+    [Fact]
+    public async Task A_node_serves_the_document() => Assert.Equal(Text, await http.GetStringAsync(OpenApiRoute.Path));
+
+    [Fact]
+    public void The_endpoints_are_the_documented_operations_and_need_the_documented_authentication()
+    {
+        var mapped =
+            from endpoint in server.Services.GetRequiredService<EndpointDataSource>().Endpoints
+            let resource = endpoint.Metadata.GetRequiredMetadata<Resource>()
+            where resource.Path is not (PageRoutes.Index or PageRoutes.Prefix)
+            // An endpoint without methods answers those that its path does not support.
+            from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? []
+            select $"{method} {resource.Path} open={resource.Rule == Rule.Open}";
+        var documented =
+            from path in Document["paths"]!.AsObject()
+            from operation in path.Value!.AsObject()
+            select $"{operation.Key.ToUpperInvariant()} {Parameter().Replace(path.Key, "")} open={operation.Value!["security"] is JsonArray { Count: 0 }}";
+
+        Assert.Equal(mapped.Order(), documented.Order());
+    }
+
+    [Fact]
+    public async Task The_responses_for_registers_and_decisions_are_as_documented()
+    {
+        await ExpectAsync(404, "GET", Register, "a/b");
+        await ExpectAsync(201, "PUT", Register, "a/b", "1");
+        await ExpectAsync(200, "PUT", Register, "a/b", "2");
+        await ExpectAsync(412, "PUT", Register, "a/b", "3", ("If-None-Match", "*"));
+        await ExpectAsync(400, "PUT", Register, "a/b?ttl=0", "3");
+        await ExpectAsync(200, "GET", Register, "a/b");
+        await ExpectAsync(200, "HEAD", Register, "a/b");
+        await ExpectAsync(304, "GET", Register, "a/b", header: ("If-None-Match", "*"));
+        await ExpectAsync(200, "GET", "/v1/registers");
+        await ExpectAsync(204, "DELETE", Register, "a/b");
+        await ExpectAsync(404, "GET", Decision, "d");
+        await ExpectAsync(200, "POST", Decision, "d", "blue");
+        await ExpectAsync(200, "GET", Decision, "d");
+        decisions.Failure = new NotAppliedException(NotAppliedReason.NoQuorum, "no quorum");
+        await ExpectAsync(503, "POST", Decision, "d", "blue");
+        await ExpectAsync(403, "GET", Decision, "d", header: ("Sec-Fetch-Site", "cross-site"));
+        await ExpectAsync(401, "GET", Decision, "d", header: ("Authorization", "Bearer wrong"));
+    }
+
+    [Fact]
+    public async Task The_responses_for_operators_are_as_documented()
+    {
+        activity.Sample();
+        activity.Add("info", "A line.");
+        foreach (var path in (string[])["/v1/status", "/v1/activity", "/v1/users", "/v1/backup", "/health/live", "/metrics", "/commands"])
+            await ExpectAsync(200, "GET", path);
+        decisions.Protocol = ProtocolNames.Raft;
+        await ExpectAsync(200, "GET", "/v1/status");
+        decisions.State = NodeState.Forming;
+        await ExpectAsync(503, "GET", "/health/ready");
+        await ExpectAsync(200, "POST", "/v1/members", body: """{"action":"add","id":"d"}""");
+        await ExpectAsync(200, "POST", "/v1/leader", body: """{"id":"a"}""");
+        await ExpectAsync(204, "PUT", "/v1/users/{name}", "ann", """{"read":["a"]}""");
+        await ExpectAsync(409, "PUT", "/v1/users/{name}", "ann", """{"read":["b"]}""");
+        await ExpectAsync(204, "DELETE", "/v1/users/{name}", "ann");
+        await ExpectAsync(200, "GET", "/commands/{name}", "ruok");
+        await ExpectAsync(503, "GET", "/v1/zookeeper/nodes");
+    }
+
+    [Fact]
+    public async Task The_responses_for_scenarios_are_as_documented()
+    {
+        await ExpectAsync(200, "GET", "/v1/scenarios");
+        await ExpectAsync(200, "GET", "/v1/scenarios/{name}", "1");
+        await ExpectAsync(200, "GET", "/v1/scenarios/{name}", "17-the-second-proposer?what-if=true");
+        await ExpectAsync(404, "GET", "/v1/scenarios/{name}", "none");
+        await ExpectAsync(400, "POST", "/v1/scenarios", body: "nonsense");
+    }
+
+    /// <param name="rest">Replaces the parameter in the path.</param>
+    private async Task ExpectAsync(int status, string method, string path, string rest = "", string? body = null, (string, string)? header = null)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), Parameter().Replace(path, rest));
+        request.Content = body is null ? null : new StringContent(body);
+        if (header is var (name, value))
+            request.Headers.Add(name, value);
+        using var response = await http.SendAsync(request);
+
+        Assert.Equal(status, (int)response.StatusCode);
+        var where = $"{method} {path} {status}";
+        var documented = Resolve(Document["paths"]![path]?[method.ToLowerInvariant()]?["responses"]![$"{status}"], where);
+        foreach (var sent in ApiHeaders.Where(each => response.Headers.NonValidated.Contains(each) || response.Content.Headers.NonValidated.Contains(each)))
+            Resolve(documented["headers"]?[sent], $"{where} {sent}");
+        var content = await response.Content.ReadAsStringAsync();
+        if (content.Length == 0)
+            return;
+        var type = response.Content.Headers.ContentType?.MediaType ?? "*/*";
+        var media = Resolve(documented["content"]?[type], $"{where} {type}");
+        if (type.EndsWith("json", StringComparison.Ordinal))
+            Check(JsonNode.Parse(content), media["schema"], where);
+    }
+
+    // Stricter than JSON Schema: a field that the schema does not name is an error.
+    private static void Check(JsonNode? value, JsonNode? reference, string where)
+    {
+        var schema = Resolve(reference, where);
+        // The document uses oneOf only for an object or null.
+        if (schema["oneOf"] is JsonArray choices)
+        {
+            Check(value, choices[value is null ? 1 : 0], where);
+            return;
+        }
+        var types = schema["type"] is JsonArray several ? Texts(several) : [$"{schema["type"]}"];
+        Assert.True(types.Contains(TypeOf(value)) || (TypeOf(value) == "integer" && types.Contains("number")), $"{where} is {TypeOf(value)}.");
+        if (schema["enum"] is { } allowed)
+            Assert.Contains($"{value}", Texts(allowed));
+        foreach (var item in value as JsonArray ?? [])
+            Check(item, schema["items"], $"{where}[]");
+        if (value is not JsonObject fields)
+            return;
+        Assert.All(Texts(schema["required"]), name => Assert.True(fields.ContainsKey(name), $"{where}.{name} is missing."));
+        foreach (var (name, field) in fields)
+        {
+            if ((schema["properties"]?[name] ?? schema["additionalProperties"]) is var expected and not JsonValue)
+                Check(field, expected, $"{where}.{name}");
+        }
+    }
+
+    private static string TypeOf(JsonNode? value) => value?.GetValueKind() switch
+    {
+        null => "null",
+        JsonValueKind.True or JsonValueKind.False => "boolean",
+        JsonValueKind.Number when value.AsValue().TryGetValue<long>(out _) => "integer",
+        var kind => $"{kind}".ToLowerInvariant(),
+    };
+
+    private static List<string> Texts(JsonNode? array) => [.. (array as JsonArray ?? []).Select(item => $"{item}")];
+
+    private static JsonNode Resolve(JsonNode? node, string where)
+    {
+        Assert.True(node is not null, $"{where} is not documented.");
+        return node["$ref"] is { } target ? $"{target}".Split('/').Skip(1).Aggregate(Document, (parent, name) => parent[name]!) : node;
+    }
+
+    [GeneratedRegex(@"\{\w+\}")]
+    private static partial Regex Parameter();
+}
