@@ -32,7 +32,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
 
     private readonly string certificate = Tls.Of(Context.System) is { } tls ? CallerName.Of(tls.Certificate) : "";
     private readonly ILoggingAdapter log = Context.GetLogger();
-    private readonly OutageLog outage = new();
+    private readonly LogThrottle outages = new(LogThrottle.TenMinutes, Context.GetLogger(), () => Context.System.Scheduler.MonotonicClock);
     private TimeSpan servedAt = Context.System.Scheduler.MonotonicClock;
 
     // The key is a member's own address. The value is the address at which the member answered, because a contact may spell it differently.
@@ -270,14 +270,17 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
 
     private void LogOutage()
     {
+        const string Key = "no member";
         if (current is not null)
+        {
             servedAt = Monotonic;
-        if (!outage.IsDue(Monotonic - servedAt > settings.SilentAfter, Monotonic))
-            return;
-        if (current is null)
-            log.Warning("No member of the cluster answers. The contacts are {0}.", string.Join(", ", contacts));
-        else
-            log.Info("The member at {0} answers, and gets the calls.", current.Address);
+            if (outages.End(Key))
+                log.Info("The member at {0} answers, and gets the calls.", current.Address);
+        }
+        else if (Monotonic - servedAt > settings.SilentAfter)
+        {
+            outages.Warn($"No member of the cluster answers. The contacts are {string.Join(", ", contacts)}.", Key);
+        }
     }
 
     private void PingContacts()

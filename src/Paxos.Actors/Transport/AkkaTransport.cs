@@ -30,7 +30,7 @@ internal sealed class AkkaTransport : ITransport
     private readonly PeerLinks links;
     private readonly long silentAfterMs;
     private readonly long maxQueuedBytes;
-    private readonly FailureLog drops;
+    private readonly LogThrottle drops;
     private NodeId self;
     private IActorRef endpoint = ActorRefs.Nobody;
     private IActorRef? processes;
@@ -45,7 +45,7 @@ internal sealed class AkkaTransport : ITransport
         silentAfterMs = (long)system.Settings.Config.GetTimeSpan("paxos.silent-after").TotalMilliseconds;
         maxQueuedBytes = new BufferLimits(system.Settings.Config.GetConfig("paxos")).QueuedForNode;
         var log = Logging.GetLogger(system, typeof(AkkaTransport));
-        drops = new FailureLog(line => log.Warning("{0}", line));
+        drops = new LogThrottle(LogThrottle.TenMinutes, log);
     }
 
     public void Start(NodeId self, IActorRef endpoint)

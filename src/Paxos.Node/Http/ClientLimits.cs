@@ -31,7 +31,7 @@ internal sealed class ClientLimits : ILoggerFactory
     private readonly ConnectionLimit connections;
     private readonly PartitionedRateLimiter<IPAddress>? rate;
     private readonly PortCounts.Refusals overRate;
-    private readonly FailureLog failures;
+    private readonly LogThrottle failures;
     private readonly SharedBuffer buffered;
 
     public ClientLimits(HttpLimits settings, PortCounts counts, Action<string> warn)
@@ -40,7 +40,7 @@ internal sealed class ClientLimits : ILoggerFactory
         connections = new ConnectionLimit(
             PortCounts.Http, settings.MaxConnections, settings.MaxConnectionsPerAddress, HttpLimits.Path, counts, warn);
         overRate = counts.RefusalsOf(PortCounts.Http, "max-requests-per-second");
-        failures = new FailureLog(warn);
+        failures = new LogThrottle(LogThrottle.TenMinutes, warn);
         buffered = new SharedBuffer(settings.MaxBufferedBytes);
         if (settings.MaxRequestsPerSecond > 0)
         {

@@ -16,7 +16,7 @@ internal sealed class ServerCertificates
 {
     private readonly string server;
     private readonly Credentials credentials;
-    private readonly FailureLog failures;
+    private readonly LogThrottle failures;
 
     /// <param name="server">The name of the server in the log, such as HTTPS.</param>
     /// <param name="authorityFile">Empty: the authorities of the operating system.</param>
@@ -29,7 +29,7 @@ internal sealed class ServerCertificates
     {
         this.server = server;
         this.credentials = credentials;
-        failures = new FailureLog(line => log.Warning("{0}", line));
+        failures = new LogThrottle(LogThrottle.TenMinutes, log);
     }
 
     /// <summary>Returns the certificates of an actor system.</summary>

@@ -14,12 +14,11 @@ internal sealed class ConnectionLimit
     private readonly int max;
     private readonly int maxPerAddress;
     private readonly string settings;
-    private readonly Action<string> warn;
     private readonly PortCounts.Refusals overMax;
     private readonly PortCounts.Refusals overMaxPerAddress;
     private readonly Dictionary<IPAddress, int> counts = [];
     private readonly HashSet<IPAddress> nodes = [];
-    private readonly OutageLog warnings = new(TimeSpan.FromMinutes(1));
+    private readonly LogThrottle warnings;
     private int total;
 
     /// <param name="max">0: no limit.</param>
@@ -27,7 +26,8 @@ internal sealed class ConnectionLimit
     /// <param name="settings">The section with both settings.</param>
     public ConnectionLimit(string port, int max, int maxPerAddress, string settings, PortCounts all, Action<string> warn)
     {
-        (this.max, this.maxPerAddress, this.settings, this.warn) = (max, maxPerAddress, settings, warn);
+        (this.max, this.maxPerAddress, this.settings) = (max, maxPerAddress, settings);
+        warnings = new LogThrottle(LogThrottle.Minute, warn);
         overMax = all.RefusalsOf(port, "max-connections");
         overMaxPerAddress = all.RefusalsOf(port, "max-connections-per-address");
         all.Observe(port, () => total);
@@ -91,8 +91,7 @@ internal sealed class ConnectionLimit
     private bool Refuse(PortCounts.Refusals refusals, string reason, string setting)
     {
         refusals.Add();
-        if (warnings.IsDue(isOut: true, TimeSpan.FromMilliseconds(Environment.TickCount64)))
-            warn($"{reason}. Further ones are closed ({settings}.{setting}).");
+        warnings.Warn($"{reason}. Further ones are closed ({settings}.{setting}).", key: settings);
         return false;
     }
 }

@@ -12,22 +12,19 @@ internal sealed class DescriptorGuard
     // As in etcd. If the limit is low, an eighth of it is enough.
     private const int MaxReserved = 150;
 
-    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
-
     /// <summary>The number of file descriptors that this process may open.</summary>
     public static readonly int Limit = ReadLimit();
     private static readonly int Reserved = Math.Min(MaxReserved, Limit / 8);
 
     private readonly string refused;
     private readonly int reserved;
-    private readonly Action<string> warn;
-    private long? warnedAtMs;
+    private readonly LogThrottle warnings;
 
     private DescriptorGuard(string refused, int reserved, Action<string> warn)
     {
         this.refused = refused;
         this.reserved = reserved;
-        this.warn = warn;
+        warnings = new LogThrottle(LogThrottle.Minute, warn);
     }
 
     public static DescriptorGuard ForHttp(Action<string> warn) => new("HTTP connections", Reserved, warn);
@@ -40,14 +37,9 @@ internal sealed class DescriptorGuard
     {
         if (accepted.Handle < Limit - reserved)
             return true;
-        var nowMs = Environment.TickCount64;
-        if (warnedAtMs is null || nowMs - warnedAtMs >= WarningInterval.TotalMilliseconds)
-        {
-            warnedAtMs = nowMs;
-            warn(
-                $"New {refused} are closed, because most of the {Limit} file descriptors are in use. Raise the limit (ulimit -n), or look for "
-                + "clients that do not close their connections.");
-        }
+        warnings.Warn(
+            $"New {refused} are closed, because most of the {Limit} file descriptors are in use. Raise the limit (ulimit -n), or look for "
+            + "clients that do not close their connections.");
         return false;
     }
 

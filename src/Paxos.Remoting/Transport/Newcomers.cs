@@ -7,7 +7,7 @@ namespace Paxos.Remoting;
 internal sealed class Newcomers(int max, Func<Connection, bool> isNode, PortCounts.Refusals refusals, Action<string> warn)
 {
     private readonly List<Connection> waiting = [];
-    private readonly OutageLog warnings = new(TimeSpan.FromMinutes(1));
+    private readonly LogThrottle warnings = new(LogThrottle.Minute, warn);
 
     public void Add(Connection connection)
     {
@@ -22,11 +22,10 @@ internal sealed class Newcomers(int max, Func<Connection, bool> isNode, PortCoun
             oldest = waiting[at];
             waiting.RemoveAt(at);
             refusals.Add();
-            if (warnings.IsDue(isOut: true, TimeSpan.FromMilliseconds(Environment.TickCount64)))
-            {
-                warn($"More than {max} connections have begun a TLS handshake or a first message, and have not finished it. The oldest one is "
-                    + $"closed, here from {oldest.RemoteAddress.Host} (paxos.limits.nodes.max-handshakes).");
-            }
+            warnings.Warn(
+                $"More than {max} connections have begun a TLS handshake or a first message, and have not finished it. The oldest one is "
+                + $"closed, here from {oldest.RemoteAddress.Host} (paxos.limits.nodes.max-handshakes).",
+                key: "max-handshakes");
         }
         oldest.Close();
     }

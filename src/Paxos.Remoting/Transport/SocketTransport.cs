@@ -29,7 +29,7 @@ internal sealed class SocketTransport : Transport
     // Null: no connection uses TLS.
     private readonly Tls? tls;
     private readonly bool opensTls;
-    private readonly FailureLog failures;
+    private readonly LogThrottle failures;
     private readonly PeriodicTimer certificateChecks = new(CertificateCheckInterval);
     private readonly ConnectionLimit limit;
     private readonly Newcomers newcomers;
@@ -47,7 +47,7 @@ internal sealed class SocketTransport : Transport
         settings = new TransportSettings(config);
         MaximumPayloadBytes = settings.MaxFrameBytes;
         Log = Logging.GetLogger(system, typeof(SocketTransport));
-        failures = new FailureLog(Warn);
+        failures = new LogThrottle(LogThrottle.TenMinutes, Warn);
         var counts = PortCounts.Of(system);
         var limits = new PortLimits(system.Settings.Config);
         limit = new ConnectionLimit(PortCounts.Nodes, limits.MaxConnections, limits.MaxConnectionsPerAddress, PortLimits.Path, counts, Warn);

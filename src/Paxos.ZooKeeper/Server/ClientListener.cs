@@ -32,8 +32,8 @@ internal sealed class ClientListener : IAsyncDisposable
             server.Options.MaxConnectionsPerAddress,
             "paxos.zookeeper",
             paxos.Ports,
-            server.Troubles.Warn);
-        descriptors = DescriptorGuard.ForZooKeeper(server.Troubles.Warn);
+            server.Log.Warn);
+        descriptors = DescriptorGuard.ForZooKeeper(server.Log.Warn);
         Listen(server.Address, server.Options.Address, null);
         Listen(server.SecureAddress, server.Options.SecureAddress, certificates);
         meter = new ZooKeeperMeter(paxos, () => server.Status);
@@ -53,7 +53,7 @@ internal sealed class ClientListener : IAsyncDisposable
             new Ensemble(() => paxos.Status),
             options,
             await ResolveAsync(options.Address, ct).ConfigureAwait(false),
-            new TroubleLog(paxos.Logger, paxos.Ports),
+            new ServerLog(paxos.Logger, paxos.Ports),
             TimeProvider.System)
         {
             DataDirectory = new DirectoryInfo(paxos.Settings.DataDirectory),
@@ -126,7 +126,7 @@ internal sealed class ClientListener : IAsyncDisposable
             {
                 if (ending.IsCancellationRequested)
                     return;
-                Server.Troubles.OnAcceptFailed(e);
+                Server.Log.OnAcceptFailed(e);
                 await Task.Delay(AcceptRetryDelay).ConfigureAwait(false);
             }
         }
@@ -160,7 +160,7 @@ internal sealed class ClientListener : IAsyncDisposable
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
-                Server.Troubles.OnBug(e);
+                Server.Log.OnBug(e);
             }
         }
     }
@@ -179,11 +179,11 @@ internal sealed class ClientListener : IAsyncDisposable
             }
             catch (FormatException e) when (!reader.IsTooLong)
             {
-                Server.Troubles.OnGarbage(client.Address.Address, e.Message);
+                Server.Log.OnGarbage(client.Address.Address, e.Message);
             }
             catch (FormatException e)
             {
-                Server.Troubles.OnLimit("max-request-bytes", $"{client.Address.Address} has sent too much at once. {e.Message}");
+                Server.Log.OnLimit("max-request-bytes", $"{client.Address.Address} has sent too much at once. {e.Message}");
             }
             finally
             {
@@ -198,7 +198,7 @@ internal sealed class ClientListener : IAsyncDisposable
         using var timer = new Timer(
             _ =>
             {
-                Server.Troubles.OnLimit("first-request-within", "A connection without a request is closed");
+                Server.Log.OnLimit("first-request-within", "A connection without a request is closed");
                 client.Close();
             },
             null,
@@ -210,7 +210,7 @@ internal sealed class ClientListener : IAsyncDisposable
             return await reader.ReadAsync().ConfigureAwait(false);
         if (word[0] == ClientStream.FirstByteOfTls)
         {
-            Server.Troubles.OnTls(client.Address.Address);
+            Server.Log.OnTls(client.Address.Address);
             return null;
         }
         var mask = Server.Words.NeedsArgument(word) ? await reader.ReadArgumentAsync().ConfigureAwait(false) : null;

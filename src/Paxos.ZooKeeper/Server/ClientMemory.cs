@@ -5,7 +5,7 @@ using Paxos.Actors.Settings;
 namespace Paxos.ZooKeeper.Server;
 
 /// <summary>Limits the bytes that all connections of a server keep in memory together. Any thread may use it.</summary>
-internal sealed class ClientMemory(ZooKeeperOptions options, TroubleLog troubles)
+internal sealed class ClientMemory(ZooKeeperOptions options, ServerLog serverLog)
 {
     /// <summary>A connection that holds no more than this is never closed for its bytes.</summary>
     public const int SmallBytes = 64 * 1024;
@@ -28,7 +28,7 @@ internal sealed class ClientMemory(ZooKeeperOptions options, TroubleLog troubles
         if (part.Bytes <= Math.Max(before, SmallBytes) || part.TotalLoad < CloseAtLoad)
             return true;
         part.Close();
-        troubles.OnLimit("max-buffered-bytes", $"Too many bytes wait in all connections. The one of {client} has {bytes}, and is closed");
+        serverLog.OnLimit("max-buffered-bytes", $"Too many bytes wait in all connections. The one of {client} has {bytes}, and is closed");
         return false;
     }
 

@@ -153,12 +153,12 @@ internal sealed class Connection
     {
         if (WatchBytes is { IsFull: true })
         {
-            server.Troubles.OnLimit("max-watch-bytes", $"{Address} has watches of {WatchBytes.Bytes} bytes, and gets no more");
+            server.Log.OnLimit("max-watch-bytes", $"{Address} has watches of {WatchBytes.Bytes} bytes, and gets no more");
             return false;
         }
         if (server.Options.MaxWatchesPerConnection is var max && (max == 0 || watches < max))
             return true;
-        server.Troubles.OnLimit("max-watches-per-connection", $"{Address} has {watches} watches, and gets no more");
+        server.Log.OnLimit("max-watches-per-connection", $"{Address} has {watches} watches, and gets no more");
         return false;
     }
 
@@ -270,7 +270,7 @@ internal sealed class Connection
     // As Apache's server does with the first request that is not one to authenticate.
     private void RefuseStranger(in ClientRequest request)
     {
-        server.Troubles.OnNotAuthenticated(Address.Address, server.Options.AuthSchemes);
+        server.Log.OnNotAuthenticated(Address.Address, server.Options.AuthSchemes);
         Reply(request, 0, ErrorCode.NotAuthenticated, default);
         CloseAfterReplies();
     }
@@ -313,7 +313,7 @@ internal sealed class Connection
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // The log calls this method while it applies a command. An exception would become the result of the command on this node only.
-            server.Troubles.OnBug(e);
+            server.Log.OnBug(e);
             Close();
         }
         if (room is { } reader && !IsFull)

@@ -23,7 +23,7 @@ internal sealed class Handshake(ZooKeeperServer server, LocalTree local)
                 return null;
             if (request.SessionId == 0 && server.Options.MaxSessions is > 0 and var max && local.Tree?.Sessions.Count >= max)
             {
-                server.Troubles.OnLimit("max-sessions", $"There are {max} sessions, and no new ones are opened");
+                server.Log.OnLimit("max-sessions", $"There are {max} sessions, and no new ones are opened");
                 return null;
             }
         }

@@ -79,7 +79,7 @@ internal sealed class SessionTracker(
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            server.Troubles.OnBug(e);
+            server.Log.OnBug(e);
         }
     }
 
@@ -103,7 +103,7 @@ internal sealed class SessionTracker(
     {
         if (next == Mode)
             return;
-        server.Troubles.OnMode(next);
+        server.Log.OnMode(next);
         lock (local.Gate)
         {
             Mode = next;
@@ -144,7 +144,7 @@ internal sealed class SessionTracker(
                 exceeded = Quotas.Exceeded(local.Tree.Tree);
             }
             foreach (var (path, usage, limits) in exceeded)
-                server.Troubles.OnQuota(path, usage, limits);
+                server.Log.OnQuota(path, usage, limits);
             if (!isKnown)
                 await server.ApplyAsync(CommandKind.SetMembers, new SetMembers(members)).ConfigureAwait(false);
         }

@@ -93,7 +93,7 @@ internal sealed class WriteProcessor(Connection connection, ZooKeeperServer serv
             await earlier.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             var isPossible = server.TakesParts();
             if (!isPossible)
-                server.Troubles.OnLimit("max-request-bytes", $"{connection.Address} has sent more than 1 MiB at once, which needs log rules 5 (docs/operations/upgrade.md)");
+                server.Log.OnLimit("max-request-bytes", $"{connection.Address} has sent more than 1 MiB at once, which needs log rules 5 (docs/operations/upgrade.md)");
             foreach (var part in LargeBatches.Split(batch, encoded).TakeWhile(_ => isPossible && !connection.IsClosed))
             {
                 var sentAt = server.NowMs;

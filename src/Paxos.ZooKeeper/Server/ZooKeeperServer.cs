@@ -24,12 +24,12 @@ internal sealed class ZooKeeperServer
         Ensemble ensemble,
         ZooKeeperOptions options,
         IPEndPoint? address,
-        TroubleLog troubles,
+        ServerLog serverLog,
         TimeProvider time)
     {
-        (this.machine, Ensemble, Options, Address, Troubles, Time) = (machine, ensemble, options, address, troubles, time);
+        (this.machine, Ensemble, Options, Address, Log, Time) = (machine, ensemble, options, address, serverLog, time);
         AtomicBroadcast = machine;
-        Memory = new ClientMemory(options, troubles);
+        Memory = new ClientMemory(options, serverLog);
         GroupCommit = new GroupCommit(options.GroupCommitMinWrites, options.GroupCommitMaxDelay, local.Gate, time);
         tracker = new SessionTracker(this, local, ensemble, machine);
         handshake = new Handshake(this, local);
@@ -65,7 +65,7 @@ internal sealed class ZooKeeperServer
     /// <summary>The size of the state that this node can hold. 0: no limit.</summary>
     public long QuotaBytes { get; init; }
 
-    public TroubleLog Troubles { get; }
+    public ServerLog Log { get; }
 
     public FourLetterWords Words { get; }
 
@@ -177,7 +177,7 @@ internal sealed class ZooKeeperServer
     public void OnFailed(Connection connection, Exception reason)
     {
         if (reason is not PaxosException or CommandFailedException)
-            Troubles.OnBug(reason);
+            Log.OnBug(reason);
         lock (local.Gate)
             connection.Close();
     }

@@ -21,7 +21,7 @@ public sealed class ClientMemoryTests
         new Ensemble(() => throw new NotSupportedException()),
         new ZooKeeperOptions { MaxBufferedBytes = MaxBytes, MaxWatchBytes = MaxBytes },
         new IPEndPoint(IPAddress.Loopback, 2181),
-        new TroubleLog(NoLogger.Instance),
+        new ServerLog(NoLogger.Instance),
         new VirtualTime(() => 0, (_, _) => { }));
 
     public ClientMemoryTests()

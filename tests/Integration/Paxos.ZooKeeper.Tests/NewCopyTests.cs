@@ -27,7 +27,7 @@ public sealed class NewCopyTests
         new Ensemble(Status),
         new ZooKeeperOptions(),
         new IPEndPoint(IPAddress.Loopback, 2181),
-        new TroubleLog(NoLogger.Instance),
+        new ServerLog(NoLogger.Instance),
         new VirtualTime(() => nowMs, (_, _) => { }));
 
     [Fact]

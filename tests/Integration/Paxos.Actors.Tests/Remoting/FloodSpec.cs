@@ -99,7 +99,7 @@ public sealed class FloodSpec : IDisposable
     public void Failures_that_all_differ_do_not_flood_the_log()
     {
         var lines = new List<string>();
-        var log = new FailureLog(lines.Add);
+        var log = new LogThrottle(LogThrottle.TenMinutes, lines.Add);
         for (var i = 0; i < 1000; i++)
             log.Warn($"failure {i}");
         // A new minute may begin during the test.

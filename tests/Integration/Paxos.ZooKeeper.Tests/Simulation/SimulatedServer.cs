@@ -72,13 +72,13 @@ internal sealed class SimulatedServer(SimulatedNode node, LogSimulation world)
         if (process?.Machine.IsRunning != true)
         {
             var machine = new SimulatedMachine(node, () => Tree, world);
-            var troubles = new TroubleLog(new BugLog(OnBug));
+            var serverLog = new ServerLog(new BugLog(OnBug));
             var time = new VirtualTime(() => (long)node.Now.MonotonicMs, (delay, fire) =>
             {
                 world.Marks.Hit(true, StormMarks.WriteWaited);
                 node.At(world.Schedule.NowUs + (long)delay.TotalMicroseconds, () => machine.Soon(fire));
             });
-            var server = new ZooKeeperServer(machine, new Ensemble(Status), Options, new IPEndPoint(IPAddress.Loopback, 2181), troubles, time);
+            var server = new ZooKeeperServer(machine, new Ensemble(Status), Options, new IPEndPoint(IPAddress.Loopback, 2181), serverLog, time);
             (process, round) = ((server, machine), Task.CompletedTask);
         }
         if (round.IsCompleted)
