@@ -47,7 +47,7 @@ internal sealed class AccessGuard(UserDirectory users)
         var client = certificate is null ? null : names.GetValue(certificate, NodeCertificate.ClientIn);
         if (token is null && client is null && certificate is not null)
         {
-            var name = Tls.Text(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false));
+            var name = UntrustedText.Printable(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false));
             return new((null, $"The certificate {Tls.Name(certificate)} names no user. {NodeCertificate.HowToNameUser(name)} Or send a token."));
         }
         return users.AuthenticateAsync(token, client, mayBeRemoved, context.RequestAborted);

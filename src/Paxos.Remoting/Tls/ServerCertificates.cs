@@ -79,7 +79,7 @@ internal sealed class ServerCertificates
         {
             var problem = certificate is null
                 ? needsClient ? "It has no certificate" : null
-                : identity.Trust.Problem(chain, errors, isClient: true) is { } wrong ? $"Its certificate ({Tls.Text(certificate.Subject)}) {wrong}" : null;
+                : identity.Trust.Problem(chain, errors, isClient: true) is { } wrong ? $"Its certificate ({UntrustedText.Printable(certificate.Subject)}) {wrong}" : null;
             if (problem is not null)
                 refuse(problem);
             return problem is null;

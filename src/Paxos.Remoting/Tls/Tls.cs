@@ -3,7 +3,6 @@ using System.Net.Security;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -162,15 +161,5 @@ internal sealed class Tls
     }
 
     /// <summary>Returns the subject of a certificate for a log line. An attacker may have chosen it.</summary>
-    public static string Name(X509Certificate2 certificate) => Text(certificate.Subject);
-
-    /// <summary>Returns a name from a certificate for a log line.</summary>
-    public static string Text(string distinguishedName)
-    {
-        const int MaxLength = 100;
-        var name = new StringBuilder();
-        foreach (var character in distinguishedName.Take(MaxLength))
-            name.Append(char.IsControl(character) ? '?' : character);
-        return name.ToString();
-    }
+    public static string Name(X509Certificate2 certificate) => UntrustedText.Printable(certificate.Subject);
 }

@@ -69,7 +69,7 @@ internal sealed class Trust(X509Certificate2Collection authorities)
     private static string Foreign(List<X509ChainElement> elements, X509ChainStatusFlags status) =>
         "is from another authority. All nodes and clients need certificates from one authority (paxos.tls.authority)"
         + (status.HasFlag(X509ChainStatusFlags.PartialChain) && elements is [.., var last]
-            ? $". If its issuer {Tls.Text(last.Certificate.Issuer)} is an intermediate of that authority, add the intermediate to the certificate's file"
+            ? $". If its issuer {UntrustedText.Printable(last.Certificate.Issuer)} is an intermediate of that authority, add the intermediate to the certificate's file"
             : "");
 
     private bool IsTrusted(X509Certificate2 certificate) =>

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Text;
+using Paxos.Remoting;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Server;
 using Paxos.ZooKeeper.Tree;
@@ -74,7 +75,7 @@ internal static class ImportCheck
         (AccessRules.X509, _) => target.HasTls ? null : "Users of the scheme x509 are locked out until paxos.zookeeper.secure-address is set.",
         (AccessRules.World or AccessRules.Ip, _) when AccessRules.IsValid(entry, default) => null,
         (AccessRules.Ip, _) => "Clients are locked out by ACLs of the scheme ip that name no IPv4 network.",
-        var (scheme, _) => $"The scheme '{Printable(scheme ?? "")}' is not supported, so its users are locked out. Give these znodes other ACLs.",
+        var (scheme, _) => $"The scheme '{UntrustedText.Printable(scheme ?? "", MaxPathLength)}' is not supported, so its users are locked out. Give these znodes other ACLs.",
     };
 
     // If no algorithm makes such a digest, it locked its user out before too.
@@ -100,8 +101,6 @@ internal static class ImportCheck
     }
 
     private static string Named(List<string> paths) =>
-        $"This concerns {string.Join(", ", paths.Order(StringComparer.Ordinal).Take(MaxNamed).Select(Printable))}"
+        $"This concerns {string.Join(", ", paths.Order(StringComparer.Ordinal).Take(MaxNamed).Select(path => UntrustedText.Printable(path, MaxPathLength)))}"
         + (paths.Count > MaxNamed ? $" and {paths.Count - MaxNamed} more znodes." : ".");
-
-    private static string Printable(string text) => string.Concat(text.Take(MaxPathLength).Select(each => char.IsControl(each) ? '?' : each));
 }

@@ -28,7 +28,7 @@ internal static class ClientTls
                 // An exception, because false would lose the reason.
                 return problem is null
                     ? certificate is not null
-                    : throw new AuthenticationException($"The node's certificate ({Tls.Text(certificate?.Subject ?? "")}) {problem}");
+                    : throw new AuthenticationException($"The node's certificate ({UntrustedText.Printable(certificate?.Subject ?? "")}) {problem}");
             },
         };
     }
