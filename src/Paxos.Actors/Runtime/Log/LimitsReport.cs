@@ -1,15 +1,14 @@
 using Akka.Event;
 using Paxos.Protocol.Log;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Log;
 
 /// <summary>Publishes how much memory a replica uses, and warns of the quota and of idempotency keys that are forgotten early.</summary>
 internal sealed class LimitsReport(LogContext log, ILoggingAdapter logger)
 {
-    private const long WarnEveryMs = 10 * 60 * 1000;
-
+    private readonly LogThrottle throttle = new(LogThrottle.TenMinutes, logger);
     private long evictions;
-    private long? warnedMs;
 
     public void Show(Replica replica)
     {
@@ -25,12 +24,8 @@ internal sealed class LimitsReport(LogContext log, ILoggingAdapter logger)
             return;
         log.Board.Counts.KeyEvictions.Add(replica.KeyEvictions - evictions);
         evictions = replica.KeyEvictions;
-        if (Environment.TickCount64 - warnedMs < WarnEveryMs)
-            return;
-        warnedMs = Environment.TickCount64;
-        logger.Warning(
-            "Group {0} forgets idempotency keys before paxos.log.idempotency-keep is over, because they have reached their limit. If a caller "
-            + "repeats such a command, it is applied again. Raise paxos.log.idempotency-max-bytes on all nodes.",
-            log.Group.Group);
+        throttle.Warn(
+            $"Group {log.Group.Group} forgets idempotency keys before paxos.log.idempotency-keep is over, because they have reached their limit. "
+            + "If a caller repeats such a command, it is applied again. Raise paxos.log.idempotency-max-bytes on all nodes.");
     }
 }

@@ -13,7 +13,8 @@ internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter log = Context.GetLogger();
-    private readonly Dictionary<NodeId, (TimeSpan KnownSince, OutageLog Outage)> peers = [];
+    private readonly LogThrottle outages = new(LogThrottle.TenMinutes, Context.GetLogger());
+    private readonly Dictionary<NodeId, TimeSpan> knownSince = [];
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -27,28 +28,28 @@ internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers
         if (message is not Tick || node.Board.State != NodeState.Running)
             return;
         var current = node.Status.Read().Peers;
-        foreach (var removed in peers.Keys.Except(current.Select(peer => peer.Id)).ToList())
-            peers.Remove(removed);
+        foreach (var removed in knownSince.Keys.Except(current.Select(peer => peer.Id)).ToList())
+        {
+            knownSince.Remove(removed);
+            outages.End(removed.ToString());
+        }
         foreach (var peer in current)
             Log(peer);
     }
 
     private void Log(PeerStatus peer)
     {
-        if (!peers.TryGetValue(peer.Id, out var known))
-            peers.Add(peer.Id, known = (Now, new OutageLog()));
+        knownSince.TryAdd(peer.Id, Now);
         // A node that has just started has not heard the others yet.
-        var silence = peer.HeardAgo ?? Now - known.KnownSince;
+        var silence = peer.HeardAgo ?? Now - knownSince[peer.Id];
         var isSilent = silence >= node.Settings.SilentAfter;
         // The problem is known only after the next attempt to reach the node.
         if (isSilent && peer.Problem is null && silence < node.Settings.SilentAfter + Interval)
             return;
-        if (!known.Outage.IsDue(isSilent, Now))
-            return;
         var tried = peer.Problem is null ? "" : $" It was tried at {peer.Problem}.";
         if (isSilent)
-            log.Warning("Node {0} is silent: nothing has been heard from it for {1:F0} s.{2}", peer.Id, silence.TotalSeconds, tried);
-        else
+            outages.Warn($"Node {peer.Id} is silent: nothing has been heard from it for {silence.TotalSeconds:F0} s.{tried}", peer.Id.ToString());
+        else if (outages.End(peer.Id.ToString()))
             log.Info("Node {0} is heard again.", peer.Id);
     }
 

@@ -84,14 +84,6 @@ public sealed class OutageSpec : IAsyncLifetime
         Assert.True(logged.Count < 60, Logged());
     }
 
-    [Fact]
-    public void An_outage_is_due_when_it_begins_at_long_intervals_and_when_it_is_over()
-    {
-        var outage = new OutageLog();
-        var due = Enumerable.Range(0, 60).Where(minute => outage.IsDue(isOut: minute is >= 5 and < 30, TimeSpan.FromMinutes(minute)));
-        Assert.Equal([5, 15, 25, 30], due);
-    }
-
     private PaxosExtension Node(string id) => PaxosExtension.For(systems[id]);
 
     private TimeSpan? SilenceOfC() => Node("a").Status.Peers.Single(peer => peer.Id.ToString() == "c").HeardAgo;

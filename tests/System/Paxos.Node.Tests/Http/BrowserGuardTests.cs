@@ -176,6 +176,6 @@ public sealed class BrowserGuardTests : IAsyncLifetime, IDisposable
             request.Content = new StringContent("blue");
         foreach (var (name, value) in headers)
             request.Headers.TryAddWithoutValidation(name, value);
-        return await http.SendAsync(request);
+        return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
     }
 }
