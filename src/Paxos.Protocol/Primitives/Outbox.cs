@@ -1,17 +1,18 @@
 namespace Paxos.Protocol;
 
+/// <summary>Performs the effects of a role. A host implements the journal and the timers only if its role uses them.</summary>
 internal interface IHost
 {
     /// <summary>
     /// Begins to write the event. The host calls <see cref="Outbox.Persisted"/> when it is durable, in the order of the events.
     /// </summary>
-    void Persist(Event @event);
+    void Persist(Event @event) => throw new NotSupportedException($"{GetType().Name} has no journal.");
 
     void Send(NodeId to, Message message);
 
-    void StartTimer(Timer timer, TimeSpan min, TimeSpan max);
+    void StartTimer(Timer timer, TimeSpan min, TimeSpan max) => throw new NotSupportedException($"{GetType().Name} has no timers.");
 
-    void StopTimer(Timer timer);
+    void StopTimer(Timer timer) => throw new NotSupportedException($"{GetType().Name} has no timers.");
 
     void Tell(Effect.Told told);
 }

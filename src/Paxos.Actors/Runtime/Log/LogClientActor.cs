@@ -237,8 +237,6 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     private static TimeSpan Monotonic => Context.System.Scheduler.MonotonicClock;
 
-    void IHost.Persist(Event @event) => throw new NotSupportedException("A client writes nothing.");
-
     void IHost.Send(NodeId to, Message message)
     {
         if (open is null)

@@ -156,8 +156,6 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         log.Board.Rules = replica.Rules;
     }
 
-    void IHost.Persist(Event @event) => throw new NotSupportedException("A learner keeps snapshots, not events.");
-
     void IHost.Send(NodeId to, Message message)
     {
         if (to == node.Self.Id)

@@ -205,8 +205,6 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         watches.Tell(PoisonPill.Instance);
     }
 
-    void IHost.Persist(Event @event) => throw new NotSupportedException("The life of a group writes nothing.");
-
     void IHost.StartTimer(Protocol.Timer timer, TimeSpan min, TimeSpan max) => Timers.StartSingleTimer(timer, timer, min);
 
     void IHost.StopTimer(Protocol.Timer timer) => Timers.Cancel(timer);

@@ -82,8 +82,6 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
         return false;
     }
 
-    void IHost.Persist(Event @event) => throw new NotSupportedException("The failure detector writes no events.");
-
     // Does not use a GroupContext, because another group may need a member that this group does not know.
     void IHost.Send(NodeId to, Message message)
     {

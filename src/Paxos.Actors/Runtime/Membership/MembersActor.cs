@@ -79,8 +79,6 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
 
     private static TimeSpan Monotonic => Context.System.Scheduler.MonotonicClock;
 
-    void IHost.Persist(Event @event) => throw new NotSupportedException("The members are written in the log.");
-
     void IHost.Send(NodeId to, Message message)
     {
         if (to == node.Self.Id)
@@ -88,10 +86,6 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
         else
             open?.Log.Group.Send(to, "", message);
     }
-
-    void IHost.StartTimer(Protocol.Timer timer, TimeSpan min, TimeSpan max) => throw new NotSupportedException("The changes of members need no timer.");
-
-    void IHost.StopTimer(Protocol.Timer timer) => throw new NotSupportedException("The changes of members need no timer.");
 
     void IHost.Tell(Effect.Told told)
     {

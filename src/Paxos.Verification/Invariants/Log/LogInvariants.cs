@@ -185,8 +185,6 @@ internal sealed class LogInvariants
     /// <summary>Returns the time when this entry was first proposed for the slot, in milliseconds.</summary>
     public ulong ProposedMs(ulong slot, Entry entry) => proposedAtMs[(slot, entry)];
 
-    public void Stuck(string what) => Break(LogInvariant.Progress, what);
-
     public (Ballot Ballot, Entry Entry)? ChosenAt(ulong slot) => chosen.TryGetValue(slot, out var at) ? at : null;
 
     // A batch contains the time of its first proposal. A batch that a deposed leader left behind does not advance the log's time.

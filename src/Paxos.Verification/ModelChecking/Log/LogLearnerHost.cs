@@ -102,8 +102,6 @@ internal sealed class LogLearnerHost : IHost, ILogConsumer, ISnapshotSource, ISn
             Act(install => snapshots.Install(install));
     }
 
-    void IHost.Persist(Event @event) => throw new InvalidOperationException("A learner writes no events.");
-
     void IHost.Send(NodeId to, Message message)
     {
         if (message is Applied)

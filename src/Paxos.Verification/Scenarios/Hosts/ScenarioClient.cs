@@ -72,8 +72,6 @@ internal sealed class ScenarioClient(NodeHost node, LogScene scene, ulong boot) 
         outbox.Add(effects, this);
     }
 
-    void IHost.Persist(Event @event) => throw new NotSupportedException("A client writes nothing.");
-
     void IHost.Send(NodeId to, Message message)
     {
         if (message is Submit submit)

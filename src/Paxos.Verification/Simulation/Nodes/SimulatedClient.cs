@@ -154,8 +154,6 @@ internal sealed class SimulatedClient : IHost
             world.Schedule.In(0, () => ended(outcome, value));
     }
 
-    void IHost.Persist(Event @event) => throw new NotSupportedException("A client writes nothing.");
-
     void IHost.Send(NodeId to, Message message)
     {
         if (message is Submit submit)

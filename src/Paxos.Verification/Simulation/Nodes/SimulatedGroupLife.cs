@@ -67,8 +67,6 @@ internal sealed class SimulatedGroupLife : IHost
         outbox.Add(effects, this);
     }
 
-    void IHost.Persist(Event @event) => throw new NotSupportedException("The life of a group writes nothing.");
-
     void IHost.Send(NodeId to, Message message) => world.Send(node, to, message, log.Group);
 
     void IHost.StartTimer(Timer timer, TimeSpan min, TimeSpan max) => timers.Start(timer, min, max);

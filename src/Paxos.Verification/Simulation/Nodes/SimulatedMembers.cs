@@ -2,7 +2,6 @@ using Paxos.Protocol;
 using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Members;
-using Timer = Paxos.Protocol.Timer;
 
 namespace Paxos.TestKit.Simulation;
 
@@ -75,18 +74,12 @@ internal sealed class SimulatedMembers : IHost, IMembershipView
     bool IMembershipView.HaveDecisionsMoved(Configuration configuration) =>
         !world.Options.WaitsForDecisions || configuration.HasQuorum(voter => node.OpenEpochOf(voter) >= configuration.VoterEpoch);
 
-    void IHost.Persist(Event @event) => throw new NotSupportedException("The members are written in the log.");
-
     void IHost.Send(NodeId to, Message message)
     {
         var request = (Reconfigure)message;
         world.Administrator.Requested(request);
         world.Send(node, to, request);
     }
-
-    void IHost.StartTimer(Timer timer, TimeSpan min, TimeSpan max) => throw new NotSupportedException("The changes of members need no timer.");
-
-    void IHost.StopTimer(Timer timer) => throw new NotSupportedException("The changes of members need no timer.");
 
     void IHost.Tell(Effect.Told told)
     {
