@@ -1,7 +1,7 @@
 # Checks for Debian packages and installs them.
 
 installed() { # PACKAGE...
-  (($(dpkg-query -W -f='${db:Status-Status}\n' "$@" 2>/dev/null | grep -cx installed) >= $#))
+  (($(dpkg-query -W -f='${db:Status-Status}\n' "$@" 2>/dev/null | grep -cx installed || true) >= $#))
 }
 
 need() { # PACKAGE...: succeeds if the packages are installed; installs missing packages if it runs as root
