@@ -3,6 +3,7 @@ using System.Reflection.PortableExecutable;
 using System.Text.Json;
 using Paxos.Actors;
 using Paxos.Actors.Registers;
+using Paxos.Actors.Settings;
 using Paxos.Node.Bench;
 using Paxos.Node.Client;
 

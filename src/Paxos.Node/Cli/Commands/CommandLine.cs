@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Paxos.Actors.Settings;
 
 namespace Paxos.Node.Commands;
 

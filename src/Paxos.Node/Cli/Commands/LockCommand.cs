@@ -3,6 +3,7 @@ using System.CommandLine;
 using System.Runtime.InteropServices;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
+using Paxos.Actors.Settings;
 using Paxos.Coordination;
 using Paxos.Node.Client;
 using Paxos.Node.Locks;

@@ -2,6 +2,7 @@ using System.Text;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using Paxos.Actors;
+using Paxos.Actors.Settings;
 using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Configuration;

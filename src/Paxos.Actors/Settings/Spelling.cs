@@ -1,10 +1,10 @@
-namespace Paxos.Node;
+namespace Paxos.Actors.Settings;
 
 internal static class Spelling
 {
-    /// <summary>Returns null if all candidates differ in more than two letters, or in at least half of them.</summary>
+    /// <summary>Returns null if all candidates differ in more than two letters, or in at least half of them. Case is ignored.</summary>
     public static string? Nearest(string word, IEnumerable<string> candidates) => candidates
-        .Select(candidate => (candidate, distance: Distance(word, candidate)))
+        .Select(candidate => (candidate, distance: Distance(word.ToLowerInvariant(), candidate.ToLowerInvariant())))
         .Where(pair => pair.distance <= 2 && pair.distance * 2 < word.Length)
         .OrderBy(pair => pair.distance)
         .Select(pair => pair.candidate)

@@ -1,0 +1,25 @@
+namespace Paxos.Actors.Settings;
+
+/// <summary>Reads a path as a shell would have, for the places where no shell has seen it: files, variables and <c>--option=~/x</c>.</summary>
+internal static class TypedPath
+{
+    /// <summary>Returns the path without quotes around it, and with the home directory in place of a leading <c>~</c>.</summary>
+    public static string Meant(string typed)
+    {
+        var path = typed.Trim() is ['"', .., '"'] or ['\'', .., '\''] ? typed.Trim()[1..^1] : typed;
+        var home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
+        var isInHome = path == "~" || path.StartsWith("~/", StringComparison.Ordinal) || (OperatingSystem.IsWindows() && path.StartsWith(@"~\", StringComparison.Ordinal));
+        return isInHome && home.Length > 0 ? home + path[1..] : path;
+    }
+
+    /// <summary>Returns <see cref="Meant"/>, unless the literal path is in use. Earlier versions took every path literally.</summary>
+    /// <param name="isInUse">Returns true if the literal path has data that must not be left behind.</param>
+    public static string Resolve(string typed, Func<string, bool> isInUse, Action<string> warn)
+    {
+        var meant = Meant(typed);
+        if (meant == typed || !isInUse(typed))
+            return meant;
+        warn($"{typed} is taken literally, because {Path.GetFullPath(typed)} is in use. If you mean {meant}, move it there.");
+        return typed;
+    }
+}
