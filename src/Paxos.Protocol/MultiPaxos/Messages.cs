@@ -13,7 +13,7 @@ public readonly record struct Proposal(ulong Slot, Ballot Ballot, Entry Entry)
 /// <param name="From">
 /// The first slot to report. 0 asks the local acceptor to begin with the first slot that it does not know to be chosen.
 /// </param>
-public sealed record Prepare(Ballot Ballot, ulong From) : Message
+public sealed record Prepare(Ballot Ballot, ulong From) : LogPrepare
 {
     public override string ToString() => $"Prepare({Ballot}, from {From})";
 }
@@ -23,7 +23,7 @@ public sealed record Prepare(Ballot Ballot, ulong From) : Message
 /// <param name="TrimmedThrough">The acceptor does not have the entries up to this slot any more.</param>
 /// <param name="ChosenThrough">All slots up to this one are chosen, and their entries in this page are the chosen ones.</param>
 public sealed record Promise(
-    Ballot Ballot, ulong From, EquatableArray<Proposal> Accepted, ulong Next, ulong TrimmedThrough, ulong ChosenThrough) : Message
+    Ballot Ballot, ulong From, EquatableArray<Proposal> Accepted, ulong Next, ulong TrimmedThrough, ulong ChosenThrough) : LogPromise
 {
     public override string ToString()
     {
@@ -41,20 +41,20 @@ public sealed record Promise(
 }
 
 /// <summary>Phase 2a, proposer to acceptors. Also says which slots are chosen, like <see cref="Chosen"/>.</summary>
-public sealed record Accept(Ballot Ballot, ulong Slot, Entry Entry, ulong First, ulong ChosenThrough) : Message
+public sealed record Accept(Ballot Ballot, ulong Slot, Entry Entry, ulong First, ulong ChosenThrough) : LogAccept
 {
     public override string ToString() =>
         $"Accept({Ballot}, {Slot}: {Entry}{(ChosenThrough >= First ? $", chosen {First}-{ChosenThrough}" : "")})";
 }
 
 /// <summary>Phase 2b, acceptor to proposer.</summary>
-public sealed record Accepted(Ballot Ballot, ulong Slot) : Message
+public sealed record Accepted(Ballot Ballot, ulong Slot) : LogAccepted
 {
     public override string ToString() => $"Accepted({Ballot}, {Slot})";
 }
 
 /// <summary>Acceptor to proposer. Refuses this ballot, because the acceptor has promised a higher one.</summary>
-public sealed record Nack(Ballot Ballot, Ballot Promised) : Message
+public sealed record Nack(Ballot Ballot, Ballot Promised) : LogNack
 {
     public override string ToString() => $"Nack({Ballot}, promised {Promised})";
 }
@@ -67,7 +67,7 @@ public sealed record Nack(Ballot Ballot, Ballot Promised) : Message
 /// <param name="Through">0: no slot is chosen yet.</param>
 /// <param name="WantsLearned">Asks for <see cref="Learned"/>.</param>
 /// <param name="IsToVote">True if the receiver is to become a voter, and must begin to keep the log on its disk.</param>
-public sealed record Chosen(Ballot Ballot, ulong First, ulong Through, bool WantsLearned = false, bool IsToVote = false) : Message
+public sealed record Chosen(Ballot Ballot, ulong First, ulong Through, bool WantsLearned = false, bool IsToVote = false) : LogChosen
 {
     public override string ToString() => $"Chosen({Ballot}, {First}-{Through})";
 

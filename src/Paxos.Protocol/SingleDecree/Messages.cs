@@ -9,25 +9,25 @@ public readonly record struct Proposal(Ballot Ballot, Value Value)
 }
 
 /// <summary>Phase 1a: asks an acceptor to accept nothing below this ballot, and to report what it has accepted.</summary>
-public sealed record Prepare(Ballot Ballot) : InstanceMessage
+public sealed record Prepare(Ballot Ballot) : DecisionPrepare
 {
     public override string ToString() => $"Prepare({Ballot})";
 }
 
 /// <summary>Phase 1b: the acceptor has promised, and reports the last proposal that it has accepted.</summary>
-public sealed record Promise(Ballot Ballot, Proposal? Accepted) : InstanceMessage
+public sealed record Promise(Ballot Ballot, Proposal? Accepted) : DecisionPromise
 {
     public override string ToString() => Accepted is { } accepted ? $"Promise({Ballot}, accepted {accepted})" : $"Promise({Ballot})";
 }
 
 /// <summary>Phase 2a: asks an acceptor to accept this value.</summary>
-public sealed record Accept(Ballot Ballot, Value Value) : InstanceMessage
+public sealed record Accept(Ballot Ballot, Value Value) : DecisionAccept
 {
     public override string ToString() => $"Accept({Ballot}, {Value})";
 }
 
 /// <summary>Phase 2b: the acceptor has accepted the value.</summary>
-public sealed record Accepted(Ballot Ballot) : InstanceMessage
+public sealed record Accepted(Ballot Ballot) : DecisionAccepted
 {
     public override string ToString() => $"Accepted({Ballot})";
 }
@@ -35,7 +35,7 @@ public sealed record Accepted(Ballot Ballot) : InstanceMessage
 /// <summary>
 /// An acceptor refuses this ballot, because it has promised a higher one. If the message is lost, the proposer only loses time.
 /// </summary>
-public sealed record Nack(Ballot Ballot, Ballot Promised) : InstanceMessage
+public sealed record Nack(Ballot Ballot, Ballot Promised) : DecisionNack
 {
     public override string ToString() => $"Nack({Ballot}, promised {Promised})";
 }
@@ -59,7 +59,7 @@ public sealed record Learn : InstanceMessage
     public override string ToString() => "Learn";
 }
 
-public sealed record Chosen(Value Value) : InstanceMessage
+public sealed record Chosen(Value Value) : DecisionChosen
 {
     public override string ToString() => $"Chosen({Value})";
 }

@@ -21,9 +21,13 @@ public sealed class Fault
         this.matches = matches;
         this.what = what;
         left = times;
+        Times = times;
     }
 
     internal FaultKind Kind { get; }
+
+    /// <summary><see cref="int.MaxValue"/>: the fault has no limit.</summary>
+    internal int Times { get; }
 
     internal TimeSpan By { get; init; }
 

@@ -14,15 +14,15 @@ namespace Paxos.TestKit.Network;
 /// <para>
 /// Decisions use the messages in <see cref="Paxos.Protocol.SingleDecree"/>. Registers and state machines use
 /// <see cref="Paxos.Protocol.MultiPaxos"/> and <see cref="Paxos.Protocol.Log"/>, and each has its own group. Some messages,
-/// such as Promise, exist in two of these namespaces, so check your using directives. Messages between the log's roles on one node do not
-/// go through this network.
+/// such as Promise, exist in two of these namespaces. Their names DecisionPromise and LogPromise are unique. Messages between the log's
+/// roles on one node do not go through this network.
 /// </para>
 /// <para>
 /// Invalid names throw a <see cref="FormatException"/>. In a cluster, an unknown node throws an <see cref="ArgumentException"/>.
 /// </para>
 /// </remarks>
 /// <example><code>
-/// var lost = network.Lose&lt;Promise&gt;(from: "b", times: 1);
+/// var lost = network.Lose&lt;DecisionPromise&gt;(from: "b", times: 1);
 /// ...
 /// Assert.Equal(1, lost.Fired);
 /// </code></example>
@@ -97,20 +97,27 @@ public sealed class FaultyNetwork
     /// </summary>
     /// <param name="within">The timeout. Null: 60 seconds.</param>
     /// <exception cref="SpecFailedException">Some faults did not happen in time. The message names them.</exception>
-    public async Task AllFiredAsync(TimeSpan? within = null)
+    public Task AllFiredAsync(TimeSpan? within = null) => AllAsync(_ => 1, "Never fired", within);
+
+    /// <summary>Like <see cref="AllFiredAsync"/>, but a fault with <c>times: 2</c> must have happened twice.</summary>
+    /// <inheritdoc cref="AllFiredAsync"/>
+    public Task AllExhaustedAsync(TimeSpan? within = null) =>
+        AllAsync(fault => fault.Times == int.MaxValue ? 1 : fault.Times, "Fired too seldom", within);
+
+    private async Task AllAsync(Func<Fault, int> times, string failure, TimeSpan? within)
     {
         List<Fault> meant;
         lock (gate)
             meant = faults.FindAll(fault => fault.Kind != FaultKind.Watch);
         try
         {
-            await Task.WhenAll(meant.Select(fault => fault.FiredAsync(within: within))).ConfigureAwait(false);
+            await Task.WhenAll(meant.Select(fault => fault.FiredAsync(times(fault), within))).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            var idle = meant.FindAll(fault => fault.Fired == 0);
+            var idle = meant.FindAll(fault => fault.Fired < times(fault));
             if (idle.Count > 0)
-                throw new SpecFailedException($"Never fired: {string.Join("; ", idle)}.");
+                throw new SpecFailedException($"{failure}: {string.Join("; ", idle)}.");
         }
     }
 

@@ -21,7 +21,7 @@ public sealed class DeadLeaderSpec
         var other = cluster.Names.First(node => node != leader);
         Assert.Equal(5, await StockOn(cluster, other).ApplyAsync(new Move("tea", 5)));
 
-        var unheard = cluster.Network.Lose<Accepted>(group: "stock");
+        var unheard = cluster.Network.Lose<LogAccepted>(group: "stock");
         var sold = StockOn(cluster, other).ApplyAsync(new Move("tea", -2));
         await unheard.FiredAsync();
         await cluster.CrashAsync(leader);

@@ -10,8 +10,9 @@ public sealed class LostAcceptsSpec
     public async Task Lost_accepts_are_sent_again_and_what_clients_are_told_stays_linearizable()
     {
         await using var cluster = await PaxosCluster.StartAsync(nodes: 3);
-        cluster.Network.Lose<Accept>(times: 4);
-        cluster.Network.Lose<Accepted>(times: 2);
+        // No write completes until an Accept has reached another node, and its answer has come back.
+        var accepts = cluster.Network.Lose<LogAccept>(times: 4, group: "default");
+        var answers = cluster.Network.Lose<LogAccepted>(times: 2, group: "default");
 
         await Task.WhenAll(cluster.Names.Select(async node =>
         {
@@ -24,7 +25,7 @@ public sealed class LostAcceptsSpec
         }));
 
         await cluster.AllAppliedAsync();
-        await cluster.Network.AllFiredAsync();
+        Assert.Equal((4, 2), (accepts.Fired, answers.Fired));
         Assert.Equal(30, cluster.History.Count);
         cluster.History.AssertLinearizable();
     }

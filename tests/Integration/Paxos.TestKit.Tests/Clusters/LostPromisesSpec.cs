@@ -9,12 +9,12 @@ public sealed class LostPromisesSpec
     public async Task Lost_promises_are_asked_for_again()
     {
         await using var cluster = await PaxosCluster.StartAsync(nodes: 3);
-        cluster.Network.Lose<Promise>(from: "b", to: "a", times: 2);
-        cluster.Network.Lose<Promise>(from: "c", to: "a", times: 1);
+        // Node a needs the promise of one other node, and asks both until it has one.
+        var lost = cluster.Network.Lose<DecisionPromise>(to: "a", times: 3);
 
         Assert.Equal("blue", await cluster["a"].DecideAsync("t-shirt/color", "blue"));
-        Assert.Equal("blue", await cluster["b"].DecideAsync("t-shirt/color", "red"));
+        Assert.Equal(3, lost.Fired);
 
-        await cluster.Network.AllFiredAsync();
+        Assert.Equal("blue", await cluster["b"].DecideAsync("t-shirt/color", "red"));
     }
 }

@@ -1,0 +1,21 @@
+namespace Paxos.Protocol.SingleDecree;
+
+// MultiPaxos has messages of the same names. With these base types, one file can import both namespaces and name either kind.
+
+/// <summary>The <see cref="Prepare"/> of a decision, under a name that is unique.</summary>
+public abstract record DecisionPrepare : InstanceMessage;
+
+/// <summary>The <see cref="Promise"/> of a decision, under a name that is unique.</summary>
+public abstract record DecisionPromise : InstanceMessage;
+
+/// <summary>The <see cref="Accept"/> of a decision, under a name that is unique.</summary>
+public abstract record DecisionAccept : InstanceMessage;
+
+/// <summary>The <see cref="Accepted"/> of a decision, under a name that is unique.</summary>
+public abstract record DecisionAccepted : InstanceMessage;
+
+/// <summary>The <see cref="Nack"/> of a decision, under a name that is unique.</summary>
+public abstract record DecisionNack : InstanceMessage;
+
+/// <summary>The <see cref="Chosen"/> of a decision, under a name that is unique.</summary>
+public abstract record DecisionChosen : InstanceMessage;
