@@ -1,6 +1,7 @@
+using Paxos.Node;
 using Paxos.Node.Commands;
 using Paxos.Node.Local;
 
 if (args is [NodeCommand.Name, ..])
     ThreadSettings.Apply();
-return await CommandLine.RunAsync(args, Console.Out, Console.Error);
+return await CommandLine.RunAsync(args, Surroundings.OfProcess());

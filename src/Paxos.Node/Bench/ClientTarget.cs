@@ -29,7 +29,7 @@ internal sealed class ClientTarget(IEnumerable<string> contacts, string tls = ""
     {
         var text = Encoding.UTF8.GetString(value);
         var decided = await Client.DecideAsync(name, text, ct);
-        return new Answer.Decided(decided, decided == text);
+        return new Answer.Decided(Encoding.UTF8.GetBytes(decided), decided == text);
     });
 
     public Task<Answer> WriteAsync(Uri endpoint, string key, byte[] value, Condition condition, TimeSpan? ttl, CancellationToken ct) => AnswerAsync(async () =>

@@ -21,26 +21,30 @@ internal sealed class LoadBench(IReadOnlyList<Uri> endpoints, IBenchOperation op
 
     private readonly Latencies latencies = new(TimeSpan.TicksPerMinute);
     private string? firstFailure;
+    private (string Name, long Count) phase = ("preparing", 0);
+    private long done;
 
     public string? FirstFailure => firstFailure;
+
+    public FormattableString Progress => $"{phase.Name}: {Volatile.Read(ref done):N0} of {phase.Count:N0} operations";
 
     public async Task<BenchResult> RunAsync(string op, int sizeBytes, long total, CancellationToken ct)
     {
         // Leases could expire while watches are opened, so the watches come first.
         if (watches is not null)
             await watches.OpenAsync(ct);
-        await RoundAsync(0, operation.Prepared, operation.PrepareAsync, answer => answer is Answer.Written, null, ct);
+        await RoundAsync("preparing", 0, operation.Prepared, operation.PrepareAsync, answer => answer is Answer.Written, null, ct);
         if (firstFailure is not null)
             throw new UsageException($"the registers that the run needs could not be written: {firstFailure}");
 
         var warmUp = Math.Max(clients, Math.Min(Math.Max(WarmUpTotal, rate is null ? clients * WarmUpOfEach : 0), total));
-        await RoundAsync(0, warmUp, operation.RunAsync, operation.IsSuccess, null, ct);
+        await RoundAsync("warming up", 0, warmUp, operation.RunAsync, operation.IsSuccess, null, ct);
         latencies.Reset();
         firstFailure = null;
 
         watches?.Begin();
         var started = Stopwatch.GetTimestamp();
-        var (failed, refused) = await RoundAsync(warmUp, total, operation.RunAsync, operation.IsSuccess, watches is null ? null : watches.Expect, ct);
+        var (failed, refused) = await RoundAsync("measuring", warmUp, total, operation.RunAsync, operation.IsSuccess, watches is null ? null : watches.Expect, ct);
         var elapsed = Stopwatch.GetElapsedTime(started);
         return new BenchResult(
             op,
@@ -57,6 +61,7 @@ internal sealed class LoadBench(IReadOnlyList<Uri> endpoints, IBenchOperation op
     }
 
     private async Task<(long Failed, long Refused)> RoundAsync(
+        string name,
         long first,
         long count,
         Func<BenchTurn, CancellationToken, Task<Answer>> ask,
@@ -67,6 +72,7 @@ internal sealed class LoadBench(IReadOnlyList<Uri> endpoints, IBenchOperation op
         // The first operation of each client has the client's number. Then each client takes the next free one.
         var (last, failed, refused) = (first + clients - 1, 0L, 0L);
         var began = Stopwatch.GetTimestamp();
+        (phase, done) = ((name, count), 0);
         await Task.WhenAll(Enumerable.Range(0, clients).Select(async index =>
         {
             var endpoint = endpoints[index % endpoints.Count];
@@ -75,6 +81,7 @@ internal sealed class LoadBench(IReadOnlyList<Uri> endpoints, IBenchOperation op
             {
                 var turn = new BenchTurn(index, endpoint, n, await StartAsync(began, n - first, ct));
                 var answer = await ask(turn, deadline.Next());
+                Interlocked.Increment(ref done);
                 ct.ThrowIfCancellationRequested();
                 if (isSuccess(answer))
                 {

@@ -10,6 +10,9 @@ internal static class ExitCode
     /// <summary>The user's input is wrong. Nothing was tried.</summary>
     public const int Usage = 2;
 
+    /// <summary>No node has served a read. So <see cref="Refused"/> from a read always is an answer, such as a missing key.</summary>
+    public const int NotServed = 2;
+
     /// <summary>The operation may have happened.</summary>
     public const int Unknown = 3;
 

@@ -14,7 +14,7 @@ internal sealed class NodeLog(TextWriter output, string? format)
     public void Write(string line) => output.WriteLine(Own(line, format));
 
     public void Warn(string line) =>
-        output.WriteLine(format == Json ? ToJson(new LogLine(DateTime.UtcNow, "warning", line, nameof(Paxos))) : $"warning: {line}");
+        output.WriteLine(format == Json ? ToJson(new LogLine(DateTime.UtcNow, "warning", line, nameof(Paxos))) : $"warning: {Printable.Line(line)}");
 
     /// <summary>Writes an event of Akka's log. Text has no stack traces, because most problems of a node are not bugs.</summary>
     public void Write(LogEvent entry)
@@ -35,12 +35,12 @@ internal sealed class NodeLog(TextWriter output, string? format)
         var message = entry.Message?.ToString() ?? "";
         if (entry.Cause is { } cause && !message.Contains(cause.Message, StringComparison.Ordinal))
             message += $" ({cause.Message})";
-        return string.Join(' ', message.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
+        return Printable.Line(string.Join(' ', message.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)));
     }
 
     /// <summary>Returns a line of the program itself in the format of the log.</summary>
     public static string Own(string line, string? format) =>
-        format == Json ? ToJson(new LogLine(DateTime.UtcNow, "info", line, nameof(Paxos))) : line;
+        format == Json ? ToJson(new LogLine(DateTime.UtcNow, "info", line, nameof(Paxos))) : Printable.Line(line);
 
     private static string ToJson(LogLine line) => JsonSerializer.Serialize(line, LogJson.OneLine.LogLine);
 }

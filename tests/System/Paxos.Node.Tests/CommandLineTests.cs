@@ -77,7 +77,32 @@ public sealed class CommandLineTests
     [InlineData("paxos lock: NAME is empty", "lock", "", "--", "true")]
     [InlineData("there is no option '--wiat'. Did you mean '--wait'?", "lock", "--wiat", "5", "reports", "--", "true")]
     [InlineData("there is no option '--wiat'. Did you mean '--wait'?", "lock", "reports", "--wiat", "5", "--", "true")]
-    [InlineData("--timeout: '0' is no whole number from 1 to 86400", "lock", "reports", "--timeout", "0", "--", "true")]
+    [InlineData("--timeout: '0' is not from 1 to 86400 seconds", "lock", "reports", "--timeout", "0", "--", "true")]
+    [InlineData("this command has no option '--prefix'. These have it: get, watch.", "delete", "--prefix", "k")]
+    [InlineData("there is no option '--tll'. Did you mean '--ttl'?", "set", "--tll", "5", "k", "v")]
+    [InlineData("there is no option '--cacert'. Did you mean '--authority'?", "--cacert", "ca.pem", "get", "k")]
+    [InlineData("there is no command 'put'. Did you mean 'set'?", "put", "k", "v")]
+    [InlineData("there is no command 'gte'", "help", "gte")]
+    [InlineData("--endpoints needs a command", "--endpoints", "h:1")]
+    [InlineData("--ttl needs a value: --ttl DURATION.", "set", "k", "v", "--ttl")]
+    [InlineData("--ttl is there more than once.", "set", "k", "v", "--ttl", "1", "--ttl", "2")]
+    [InlineData("--ttl: '1,5' is no duration", "set", "k", "v", "--ttl", "1,5")]
+    [InlineData("--ttl: '1:30' is no duration", "set", "k", "v", "--ttl", "1:30")]
+    [InlineData("--size: '4k' is no whole number from 1 to 1048576. The units are", "bench", "--size", "4k")]
+    [InlineData("--if-absent is on or off, and cannot be 'maybe'", "set", "k", "--if-absent=maybe")]
+    [InlineData("use 'paxos set --if-absent'", "cas", "k", "0", "v")]
+    [InlineData("--keys-only needs --prefix", "get", "k", "--keys-only")]
+    [InlineData("--count prints one number", "get", "--prefix", "k", "--count", "--limit", "1")]
+    [InlineData("--raw prints one value", "get", "--prefix", "k", "--raw")]
+    [InlineData("--endpoints: 'localhost' is no HOST:PORT", "status", "--endpoints", "localhost")]
+    [InlineData("Leave out '/v1'", "status", "--endpoints", "http://h:1/v1")]
+    [InlineData("':8080' has no host", "status", "--endpoints", ":8080")]
+    [InlineData("FILE: there is no directory 'no-such-folder'", "backup", "no-such-folder/x")]
+    [InlineData("FILE: '.' is a directory", "backup", ".")]
+    [InlineData("--save: there is no directory 'no-such-folder'", "users", "add", "ann", "--read", "a", "--save", "no-such-folder/x")]
+    [InlineData("--svg: there is no directory 'no-such-folder'", "scenario", "5", "--svg", "no-such-folder/x.svg")]
+    [InlineData("--data: the path is empty", "restore", "x", "--id", "a", "--data", "")]
+    [InlineData("there is no script for 'fish'", "completion", "fish")]
     public async Task A_mistake_is_named_and_ends_with_exit_code_2(string says, params string[] args)
     {
         var run = await CommandLineRun.Of(args);
@@ -267,11 +292,13 @@ public sealed class CommandLineTests
 
 internal sealed record CommandLineRun(int ExitCode, string Output, string Error)
 {
-    public static async Task<CommandLineRun> Of(params string[] args)
+    public static Task<CommandLineRun> Of(params string[] args) => Of(process => process, args);
+
+    public static async Task<CommandLineRun> Of(Func<Surroundings, Surroundings> change, params string[] args)
     {
         using var output = new StringWriter { NewLine = "\n" };
         using var error = new StringWriter { NewLine = "\n" };
-        var exitCode = await CommandLine.RunAsync(args, TextWriter.Synchronized(output), TextWriter.Synchronized(error));
+        var exitCode = await CommandLine.RunAsync(args, change(new Surroundings(TextWriter.Synchronized(output), TextWriter.Synchronized(error))));
         return new CommandLineRun(exitCode, output.ToString(), error.ToString());
     }
 }

@@ -53,7 +53,7 @@ public sealed class RegisterCommandTests : TwoServers
         Assert.Contains("it may be chosen", await ExpectAsync(3, "", "set", "color", "blue"));
         First.Failure = Refusal();
         Assert.Contains("not written, for certain", await ExpectAsync(1, "", "set", "color", "blue"));
-        await ExpectAsync(3, "", "get", "color");
+        await ExpectAsync(2, "", "get", "color");
 
         static NotAppliedException Refusal() => new(NotAppliedReason.NoQuorum, "no leader");
     }

@@ -95,7 +95,7 @@ public sealed class WatchCommandTests : TwoServers, IDisposable
 
         var run = await CommandLineRun.Of("watch", "color", "--endpoints", Endpoints);
 
-        Assert.Equal(1, run.ExitCode);
+        Assert.Equal(2, run.ExitCode);
         Assert.Contains("no node can serve the watch now", run.Error);
         Assert.Contains($"{Servers[1].Url}: no leader", run.Error);
     }

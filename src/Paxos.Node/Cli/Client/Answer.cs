@@ -1,3 +1,4 @@
+using System.Text;
 using Paxos.Actors;
 using Paxos.Node.Http;
 using Paxos.ZooKeeper.Apache;
@@ -14,7 +15,10 @@ internal abstract record Answer
     public abstract record Unsettled(string Detail) : Answer;
 
     /// <param name="Mine">The decided value is the one that was proposed.</param>
-    public sealed record Decided(string Value, bool Mine) : Settled;
+    public sealed record Decided(byte[] Bytes, bool Mine) : Settled
+    {
+        public string Value => Encoding.UTF8.GetString(Bytes);
+    }
 
     public sealed record Found(ulong Version, byte[] Value) : Settled;
 

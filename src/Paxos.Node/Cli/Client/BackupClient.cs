@@ -10,6 +10,9 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
     // A node that sends nothing for so long has stopped or is cut off.
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
+    /// <summary>The bytes that the current node has sent.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>The file appears when it is complete and was checked.</summary>
     public async Task<Outcome> FetchAsync(string path, CancellationToken ct)
     {
@@ -43,9 +46,7 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         {
             using (response)
             {
-                // A file that a crash has left may have another mode.
-                File.Delete(part);
-                await using var file = PrivateFiles.Open(part, FileMode.CreateNew);
+                await using var file = Create(part);
                 await CopyAsync(await response.Content.ReadAsStreamAsync(patience.Token), file, patience);
                 file.Flush();
                 FileSync.Sync(file.SafeFileHandle, part);
@@ -78,13 +79,30 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         }
     }
 
-    private static async Task CopyAsync(Stream from, Stream to, CancellationTokenSource patience)
+    // No other node could help with this failure.
+    private static FileStream Create(string part)
+    {
+        try
+        {
+            // A file that a crash has left may have another mode.
+            File.Delete(part);
+            return PrivateFiles.Open(part, FileMode.CreateNew);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new UsageException($"FILE cannot be created: {e.Message}");
+        }
+    }
+
+    private async Task CopyAsync(Stream from, Stream to, CancellationTokenSource patience)
     {
         var buffer = new byte[64 * 1024];
+        Bytes = 0;
         while (await from.ReadAsync(buffer, patience.Token) is > 0 and var count)
         {
             patience.CancelAfter(Patience);
             await to.WriteAsync(buffer.AsMemory(0, count), patience.Token);
+            Bytes += count;
         }
     }
 

@@ -43,7 +43,7 @@ internal sealed class NodeClient : IDisposable
         },
         async (response, token) =>
             response.StatusCode == HttpStatusCode.OK && response.Headers.TryGetValues(DecisionRoute.DecidedHeader, out var decided)
-                ? new Answer.Decided(await response.Content.ReadAsStringAsync(token), decided.Contains(DecisionRoute.Mine))
+                ? new Answer.Decided(await response.Content.ReadAsByteArrayAsync(token), decided.Contains(DecisionRoute.Mine))
                 : null,
         // Without a quorum, this node has not proposed the value, but another value may be decided.
         isWrite: false,

@@ -52,9 +52,10 @@ internal sealed class RegisterClient(NodeClient node)
             isWrite: true,
             ct);
 
-    public Task<Answer> RangeAsync(Uri endpoint, string prefix, string? after, Consistency consistency, CancellationToken ct)
+    public Task<Answer> RangeAsync(Uri endpoint, string prefix, string? after, int? limit, Consistency consistency, CancellationToken ct)
     {
-        var query = $"?prefix={Uri.EscapeDataString(prefix)}{Query(consistency, '&')}" + (after is null ? "" : $"&after={Uri.EscapeDataString(after)}");
+        var query = $"?prefix={Uri.EscapeDataString(prefix)}{Query(consistency, '&')}" + (after is null ? "" : $"&after={Uri.EscapeDataString(after)}")
+            + (limit is null ? "" : $"&limit={limit}");
         return node.SendAsync(
             () => new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, RegisterRoutes.All + query)),
             async (response, token) =>

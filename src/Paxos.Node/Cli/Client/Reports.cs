@@ -4,6 +4,11 @@ internal sealed record DecideReport(string Name, string Value, bool Mine, string
 
 internal sealed record TokenReport(string Name, string Token);
 
+internal sealed record CountReport(long Count);
+
+/// <param name="Problem">Why the node does not serve, or null.</param>
+internal sealed record HealthReport(string Endpoint, bool Serves, string? Problem);
+
 /// <param name="Value">In base64.</param>
 internal sealed record RegisterReport(string Key, ulong Version, byte[] Value, string Endpoint);
 

@@ -13,7 +13,7 @@ internal static class BackupCommands
 {
     public static Command Backup()
     {
-        var file = new Argument<string>("FILE") { Description = "A new file for the copy" };
+        var file = new PathArgument("FILE") { Description = "A new file for the copy" };
         return ClientCommand.Create(
             "backup",
             "Copy all data of a running cluster to a file",
@@ -21,10 +21,13 @@ internal static class BackupCommands
             async (parsed, run, ct) =>
             {
                 var path = parsed.GetRequiredValue(file);
+                Paths.CheckNewFile(file.Name, path);
                 if (Path.Exists(path))
                     throw new UsageException($"{path} exists already. Choose a new name, or delete it first.");
                 using var node = run.Connect();
-                var outcome = await new BackupClient(node, run.Endpoints).FetchAsync(path, ct);
+                var client = new BackupClient(node, run.Endpoints);
+                run.Terminal.Progress.Show(() => $"copying: {client.Bytes / 1e6:N1} MB so far");
+                var outcome = await client.FetchAsync(path, ct);
                 if (outcome.Answer is not Answer.Copied { Summary: var summary })
                     return await run.FailAsync(outcome, "no complete backup was made:", "no backup was made:");
                 var report = new BackupReport(path, summary.Cluster, summary.Groups, summary.Decisions, new FileInfo(path).Length, [.. summary.OmittedGroups]);
@@ -38,9 +41,9 @@ internal static class BackupCommands
 
     public static Command Restore()
     {
-        var file = new Argument<string>("FILE") { Description = "A file that 'paxos backup' has made" };
+        var file = new PathArgument("FILE") { Description = "A file that 'paxos backup' has made" };
         var id = new Option<string>("--id") { Description = "Id of the new cluster's first node", HelpName = "ID", Required = true };
-        var data = new Option<string>("--data") { Description = "New directory for the node's data", HelpName = "DIR", Required = true };
+        var data = new PathOption("--data") { Description = "New directory for the node's data", HelpName = "DIR", Required = true };
         var cluster = new Option<string?>("--cluster") { Description = "Name of the new cluster [default: the old name]", HelpName = "NAME" };
         var protocol = ProtocolOption.Create(" [default: as before]");
         var succession = new SuccessionOptions();
@@ -55,18 +58,19 @@ internal static class BackupCommands
             parsed.GetValue(cluster),
             parsed.GetValue(protocol),
             succession.Read(parsed),
-            parsed.InvocationConfiguration,
+            Terminal.Of(parsed),
             ct));
         return command;
     }
 
     private static async Task<int> RestoreAsync(
-        string file, string id, string data, string? cluster, string? protocol, RestoreOptions options, InvocationConfiguration console, CancellationToken ct)
+        string file, string id, string data, string? cluster, string? protocol, RestoreOptions options, Terminal console, CancellationToken ct)
     {
         if (!NodeId.IsValid(id))
             throw new UsageException($"--id: '{id}' is no node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ .");
         try
         {
+            console.Progress.Show($"restoring {file}");
             var summary = await PaxosBackup.RestoreAsync(file, data, options, new NodeId(id), cluster, protocol, ct);
             await console.Output.WriteLineAsync($"{data} has {Describe(summary)}.");
             await WarnOfOmittedAsync(summary, console.Error);

@@ -3,7 +3,6 @@ using System.Reflection.PortableExecutable;
 using System.Text.Json;
 using Paxos.Actors;
 using Paxos.Actors.Registers;
-using Paxos.Actors.Settings;
 using Paxos.Node.Bench;
 using Paxos.Node.Client;
 
@@ -27,15 +26,14 @@ internal static class BenchCommand
 
     public static Command Create()
     {
-        var op = new Option<string>("--op") { Description = $"Operation to measure: {string.Join(", ", Ops)}", HelpName = "OP", DefaultValueFactory = _ => Write };
-        var over = new Option<string>("--over")
+        var op = new ChoiceOption("--op", "operation", $"Operation to measure: {string.Join(", ", Ops)}", Ops) { HelpName = "OP", DefaultValueFactory = _ => Write };
+        var over = new ChoiceOption("--over", "way", $"How the clients connect: {Client} (Akka.Remote, like an app) or {Http}", Client, Http)
         {
-            Description = $"How the clients connect: {Client} (Akka.Remote, like an app) or {Http}",
             HelpName = "WAY",
             DefaultValueFactory = _ => Client,
         };
         var clients = NumberOption.Create("--clients", "Number of clients. Each one waits for an answer before its next operation", 1, 1, 10_000);
-        var size = NumberOption.Create("--size", "Size of each value in bytes", 256, 1, IRegisterStore.MaxValueBytes);
+        var size = NumberOption.CreateSize("--size", "Size of each value, like 256 or 4KiB", 256, IRegisterStore.MaxValueBytes);
         var total = NumberOption.Create("--total", "Number of operations to measure, after a warm-up", 2000, 1, 100_000_000);
         var rate = NumberOption.CreateOptional("--rate", "Operations per second of all clients together [default: as many as possible]", 1, 10_000_000);
         var keys = NumberOption.Create("--keys", "Number of registers to write or read", 1000, 1, 10_000_000);
@@ -47,15 +45,13 @@ internal static class BenchCommand
             [op, over, clients, size, total, rate, keys, groups, watches],
             async (parsed, run, ct) =>
             {
-                var what = parsed.GetRequiredValue(op);
-                if (!Ops.Contains(what))
-                    throw new UsageException($"--op: there is no operation '{what}'. Use one of {string.Join(", ", Ops)}.{Spelling.Hint(what, Ops)}");
+                var what = parsed.GetRequiredValue(op)!;
+                if (what is Decide or Lease)
+                    ParseProblems.WarnUnused(parsed, $"with --op {what}", keys);
                 var sizeBytes = parsed.GetRequiredValue(size);
                 if (what == Decide && sizeBytes > PaxosExtension.MaxDecisionBytes)
                     throw new UsageException($"--size: a decision has at most {PaxosExtension.MaxDecisionBytes} bytes.");
                 var way = parsed.GetRequiredValue(over);
-                if (way is not (Client or Http))
-                    throw new UsageException($"--over: '{way}' is unknown. Use {Client} or {Http}.{Spelling.Hint(way, [Client, Http])}");
                 if (what == Decide && parsed.GetValue(groups) is not null)
                     throw new UsageException("--groups: only registers have groups, and --op decide uses decisions. Remove --groups.");
                 var clientCount = parsed.GetRequiredValue(clients);
@@ -78,6 +74,8 @@ internal static class BenchCommand
                     throw new UsageException(
                         $"--groups: {parsed.GetValue(groups)} is more than the cluster has. It has {groupsInCluster}, because paxos.registers.groups had this value at its first start.");
                 }
+                if (way == Client)
+                    await run.CheckAppCanConnectAsync(endpoints[0], ct);
                 await using IBenchTarget target = way == Http ? new HttpTarget(client) : new ClientTarget(contacts, run.AppSettings);
                 if (target is ClientTarget remote)
                     await remote.ConnectAsync(endpoints[0], ct);
@@ -102,6 +100,7 @@ internal static class BenchCommand
                         + "run the nodes and this command from 'dotnet publish src/Paxos.Node -c Release -o out'.");
                 }
                 var bench = new LoadBench(endpoints, operation, clientCount, parsed.GetValue(rate), watching);
+                run.Terminal.Progress.Show(() => bench.Progress);
                 var result = await bench.RunAsync(what, sizeBytes, parsed.GetRequiredValue(total), ct);
                 await run.Output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(result, TerminalJson.Indented.BenchResult) : result.ToString());
                 if (bench.FirstFailure is { } failure)

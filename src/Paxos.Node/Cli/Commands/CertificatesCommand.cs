@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.RegularExpressions;
 using Paxos.Node.Certificates;
 using Paxos.Node.Configuration;
 
@@ -16,7 +17,7 @@ internal static class CertificatesCommand
 
     public static Command Create()
     {
-        var directory = new Argument<string>("DIRECTORY")
+        var directory = new PathArgument("DIRECTORY")
         {
             Description = "Directory for the files. If it has no authority yet, one is created",
         };
@@ -30,6 +31,8 @@ internal static class CertificatesCommand
         command.SetAction(async (parsed, _) =>
         {
             var files = new CertificateDirectory(parsed.GetRequiredValue(directory));
+            if (parsed.GetRequiredValue(directory).Contains('='))
+                Terminal.Of(parsed).Warn($"'{parsed.GetRequiredValue(directory)}' is taken as DIRECTORY, and not as a node.");
             var added = Parse(parsed.GetRequiredValue(holders));
             var until = files.Add(added, parsed.GetRequiredValue(days));
             await PrintAsync(parsed.InvocationConfiguration.Output, files, added, until);
@@ -41,7 +44,8 @@ internal static class CertificatesCommand
     private static List<Holder> Parse(string[] words)
     {
         var holders = new List<Holder>();
-        foreach (var word in words)
+        // As in --members, one word may name several nodes.
+        foreach (var word in words.SelectMany(word => Regex.Split(word, "[,;] *(?=[^,;=]+=)")))
         {
             var (name, hosts) = word.Split('=', 2) is [var id, var list] ? (id, list) : (word, null);
             MemberList.CheckId(name, Names);

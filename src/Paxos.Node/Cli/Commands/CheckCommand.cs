@@ -19,15 +19,15 @@ internal static class CheckCommand
         var rounds = NumberOption.Create("--rounds", "Number of ballots of each proposer and reader", suite.Rounds, 1, 5);
         var crashes = NumberOption.Create("--crashes", "Number of crashes", suite.Crashes, 0, 9);
         var maxStates = NumberOption.Create("--max-states", "Give up after N states. Each one needs about 60 bytes of memory", suite.MaxStates, 1, 500_000_000);
-        var protocol = new Option<string?>("--protocol") { Description = "Check a log of two slots that is kept by this protocol [default: one decision]", HelpName = "paxos|raft" };
-        protocol.AcceptOnlyFromAmong([.. ProtocolNames.All]);
+        var protocol = new ChoiceOption(
+            "--protocol", "protocol", "Check a log of two slots that is kept by this protocol: paxos or raft [default: one decision]", [.. ProtocolNames.All]);
         var command = new Command("check", "Check the invariants of the protocol in all possible runs of a small cluster")
         {
             acceptors, proposers, readers, learners, rounds, crashes, protocol, maxStates,
         };
         command.SetAction((parsed, ct) =>
         {
-            var (output, error) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
+            var terminal = Terminal.Of(parsed);
             if (parsed.GetValue(protocol) is { } name)
             {
                 foreach (var option in (Option[])[acceptors, readers, learners])
@@ -43,7 +43,7 @@ internal static class CheckCommand
                     Crashes = Given(crashes) ?? bounds.Crashes,
                     MaxStates = parsed.GetRequiredValue(maxStates),
                 };
-                return RunAsync(log.Validate, progress => Told(LogCheck.Run(log, progress)), output, error, ct);
+                return RunAsync(log.Validate, progress => Told(LogCheck.Run(log, progress)), terminal, ct);
             }
             var one = new CheckOptions
             {
@@ -55,7 +55,7 @@ internal static class CheckCommand
                 Crashes = parsed.GetRequiredValue(crashes),
                 MaxStates = parsed.GetRequiredValue(maxStates),
             };
-            return RunAsync(one.Validate, progress => Told(ExhaustiveCheck.Run(one, progress)), output, error, ct);
+            return RunAsync(one.Validate, progress => Told(ExhaustiveCheck.Run(one, progress)), terminal, ct);
 
             bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
 
@@ -69,7 +69,7 @@ internal static class CheckCommand
     private static (string Text, bool IsComplete) Told(LogCheckResult result) => (result.ToString(), result.IsComplete);
 
     private static async Task<int> RunAsync(
-        Action validate, Func<IProgress<CheckProgress>, (string Text, bool IsComplete)> check, TextWriter output, TextWriter error, CancellationToken ct)
+        Action validate, Func<IProgress<CheckProgress>, (string Text, bool IsComplete)> check, Terminal terminal, CancellationToken ct)
     {
         try
         {
@@ -80,15 +80,21 @@ internal static class CheckCommand
             throw new UsageException(e.Message);
         }
         // The search cannot be cancelled. It ends with the process.
-        var (text, isComplete) = await Task.Run(() => check(new ProgressLines(error)), CancellationToken.None).WaitAsync(ct);
-        await output.WriteAsync(text);
+        var (text, isComplete) = await Task.Run(() => check(new ProgressLines(terminal)), CancellationToken.None).WaitAsync(ct);
+        await terminal.Output.WriteAsync(text);
         return isComplete ? ExitCode.Done : ExitCode.Refused;
     }
 
     // Progress<T> could write a line late, in the middle of the result.
-    private sealed class ProgressLines(TextWriter error) : IProgress<CheckProgress>
+    private sealed class ProgressLines(Terminal terminal) : IProgress<CheckProgress>
     {
-        public void Report(CheckProgress value) => error.WriteLine(string.Create(
-            CultureInfo.InvariantCulture, $"{value.States:N0} states, {value.Waiting:N0} waiting, depth {value.Depth}"));
+        public void Report(CheckProgress value)
+        {
+            FormattableString line = $"{value.States:N0} states, {value.Waiting:N0} waiting, depth {value.Depth}";
+            if (terminal.Progress.IsVisible)
+                terminal.Progress.Show(() => line);
+            else
+                terminal.Error.WriteLine(line.ToString(CultureInfo.InvariantCulture));
+        }
     }
 }

@@ -7,10 +7,14 @@ namespace Paxos.Node.Commands;
 
 /// <param name="Token">The token of the user. Null: there is none.</param>
 internal sealed record ClientRun(
-    string Name, IReadOnlyList<Uri> Endpoints, bool Json, TlsFiles Tls, string? Token, TextWriter Output, TextWriter Error)
+    string Name, IReadOnlyList<Uri> Endpoints, bool Json, TlsFiles Tls, string? Token, Terminal Terminal)
 {
     public const string NobodyThere =
         "none of --endpoints could be reached. Is a cluster running ('paxos up')? Are these the addresses that it printed?";
+
+    public TextWriter Output => Terminal.Output;
+
+    public TextWriter Error => Terminal.Error;
 
     /// <summary>The settings of an app that connects to the nodes over Akka.Remote, as HOCON.</summary>
     public string AppSettings
@@ -27,6 +31,28 @@ internal sealed record ClientRun(
 
     public NodeClient Connect() => new(Tls, Token);
 
+    /// <summary>Refuses at once if the cluster has users, and so admits no app without a certificate.</summary>
+    /// <exception cref="UsageException">The command would wait in vain.</exception>
+    public async Task CheckAppCanConnectAsync(Uri endpoint, CancellationToken ct)
+    {
+        if (Tls.Certificate is not null || Token is null)
+            return;
+        using var anonymous = new NodeClient(Tls);
+        if ((await anonymous.StatusAsync(endpoint, ct)).IsRefused)
+        {
+            throw new UsageException(
+                "--certificate is missing. This command connects to the nodes like an app, and a token alone opens only their HTTP port. "
+                + "Create a certificate with 'paxos certificates DIRECTORY NAME'.");
+        }
+    }
+
+    public async Task<int> FailReadAsync(Outcome outcome, string unknown, string refused)
+    {
+        var code = await FailAsync(outcome, unknown, refused);
+        // With an endpoint, a node has answered that the request is invalid or forbidden.
+        return outcome.Endpoint is null ? ExitCode.NotServed : code;
+    }
+
     public async Task<int> FailAsync(Outcome outcome, string unknown, string refused)
     {
         await Error.WriteLineAsync($"{Name}: " + outcome.ExitCode switch
@@ -38,7 +64,7 @@ internal sealed record ClientRun(
             _ => NobodyThere,
         });
         foreach (var line in outcome.Said)
-            await Error.WriteLineAsync(line);
+            await Error.WriteLineAsync(Printable.Line(line));
         return outcome.ExitCode;
     }
 }

@@ -1,26 +1,25 @@
 using System.CommandLine;
+using Paxos.Node.Configuration;
 
 namespace Paxos.Node.Commands;
 
-/// <summary>The options of all commands that ask a cluster.</summary>
+/// <summary>The options of all commands that ask a cluster. Each has an environment variable, which the option overrides.</summary>
 internal sealed class ClientOptions
 {
     private const string Default = "http://127.0.0.1:8080,http://127.0.0.1:8081,http://127.0.0.1:8082";
-    private const string TokenVariable = "PAXOS_TOKEN";
 
     private readonly Option<string> endpoints = new("--endpoints")
     {
-        Description = "HTTP addresses of the nodes, tried in this order",
-        HelpName = "http://HOST:PORT,...",
-        DefaultValueFactory = _ => Default,
+        Description = $"HTTP addresses of the nodes, tried in this order [default: {ClientVariables.Endpoints}, or {Default}]",
+        HelpName = "HOST:PORT,...",
     };
 
-    private readonly TlsOptions tls = new();
+    private readonly TlsOptions tls = new(hasVariables: true);
 
     // The token itself is no option, because other users of the machine can see the arguments of a process.
-    private readonly Option<string> tokenFile = new("--token-file")
+    private readonly PathOption tokenFile = new("--token-file")
     {
-        Description = $"File with your token, from 'paxos users add' [default: the environment variable {TokenVariable}]",
+        Description = $"File with your token, from 'paxos users add' [default: {ClientVariables.TokenFile}, or the token in {ClientVariables.Token}]",
         HelpName = "FILE",
     };
 
@@ -30,46 +29,69 @@ internal sealed class ClientOptions
     /// <exception cref="UsageException">An option is wrong.</exception>
     public ClientRun Read(string name, ParseResult parsed, bool json)
     {
-        var (addresses, token) = (Parse(parsed.GetRequiredValue(endpoints)), Token(parsed.GetValue(tokenFile)));
+        var terminal = Terminal.Of(parsed);
+        var variables = new ClientVariables(terminal);
+        var (files, token) = (tls.Read(parsed, variables), Token(parsed.GetValue(tokenFile), variables, terminal));
+        var (source, list) = parsed.GetValue(endpoints) is { } given ? (endpoints.Name, given) : variables[ClientVariables.Endpoints] ?? (endpoints.Name, Default);
+        // Credentials make sense only with HTTPS.
+        var addresses = Parse(source, list, files == TlsFiles.None && token is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps, terminal);
         if (token is not null && addresses.Find(address => address.Scheme == Uri.UriSchemeHttp && !address.IsLoopback) is { } open)
-            throw new UsageException($"--endpoints: {open} would get the token without encryption. Use https://.");
-        var console = parsed.InvocationConfiguration;
-        return new ClientRun(name, addresses, json, tls.Read(parsed), token, console.Output, console.Error);
+            throw new UsageException($"{source}: {open} would get the token without encryption. Use https://.");
+        return new ClientRun(name, addresses, json, files, token, terminal);
     }
 
-    private static string? Token(string? file)
+    private string? Token(string? file, ClientVariables variables, Terminal terminal)
+    {
+        if (file is not null)
+            return TokenIn(tokenFile.Name, file);
+        var named = variables[ClientVariables.TokenFile];
+        if (variables[ClientVariables.Token] is not var (name, value))
+            return named is var (source, path) ? TokenIn(source, Paths.Resolve(path, terminal.Warn)) : null;
+        if (named is var (unused, _))
+            terminal.Warn($"the variable {unused} has no effect, because {name} is set.");
+        return Checked(name, value);
+    }
+
+    private static string TokenIn(string source, string file)
     {
         try
         {
-            var token = (file is null ? Environment.GetEnvironmentVariable(TokenVariable) : File.ReadAllText(file))?.Trim();
-            if (file is null && string.IsNullOrEmpty(token))
-                return null;
-            // The message must not contain the token.
-            return token!.Length > 0 && token.All(character => character is > ' ' and < '\x7F')
-                ? token
-                : throw new UsageException($"{file ?? TokenVariable}: this is no token. 'paxos users add' prints one.");
+            return Checked(file, File.ReadAllText(file));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new UsageException($"--token-file: {e.Message}");
+            throw new UsageException(Directory.Exists(file) ? $"{source}: '{file}' is a directory. Name a file." : $"{source}: {e.Message}");
         }
     }
 
-    private static List<Uri> Parse(string endpoints)
+    // The message must not contain the token.
+    private static string Checked(string source, string text)
+    {
+        const string Bearer = "Bearer ";
+        var token = text.Trim().Trim('"', '\'');
+        token = token.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? token[Bearer.Length..] : token;
+        return token.Length > 0 && token.All(character => character is > ' ' and < '\x7F')
+            ? token
+            : throw new UsageException($"{source}: this is no token. 'paxos users add' prints one.");
+    }
+
+    /// <param name="scheme">For an address without one.</param>
+    private static List<Uri> Parse(string source, string endpoints, string scheme, Terminal terminal)
     {
         var parsed = new List<Uri>();
-        foreach (var text in endpoints.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        foreach (var text in HostPort.Split(endpoints))
         {
-            if (!Uri.TryCreate(text, UriKind.Absolute, out var uri)
-                || (uri.Scheme != Uri.UriSchemeHttp && uri.Scheme != Uri.UriSchemeHttps)
-                || uri.PathAndQuery != "/")
-            {
-                throw new UsageException($"--endpoints: '{text}' is no http://HOST:PORT or https://HOST:PORT.");
-            }
-            parsed.Add(uri);
+            var url = text.Contains("://", StringComparison.Ordinal) ? text : $"{scheme}://{HostPort.Parse(text.TrimEnd('/'), source)}";
+            if (!Uri.TryCreate(url, UriKind.Absolute, out var uri) || (uri.Scheme != Uri.UriSchemeHttp && uri.Scheme != Uri.UriSchemeHttps))
+                throw new UsageException($"{source}: '{text}' is no http://HOST:PORT or https://HOST:PORT.");
+            if (uri.PathAndQuery != "/")
+                throw new UsageException($"{source}: '{text}' is no http://HOST:PORT or https://HOST:PORT. Leave out '{uri.PathAndQuery}'.");
+            if (uri.UserInfo.Length > 0)
+                terminal.Warn($"{source}: the user and password before {uri.Authority} have no effect. Use --token-file or --certificate.");
+            parsed.Add(new UriBuilder(uri.Scheme, uri.Host, uri.Port).Uri);
         }
         if (parsed.Count == 0)
-            throw new UsageException("--endpoints: it names no endpoint. Write http://HOST:PORT, or several of them with commas between.");
+            throw new UsageException($"{source}: it names no endpoint. Write HOST:PORT, or several of them with commas between.");
         return parsed;
     }
 }

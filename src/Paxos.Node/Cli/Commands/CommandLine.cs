@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
-using Paxos.Actors.Settings;
 
 namespace Paxos.Node.Commands;
 
@@ -9,20 +7,23 @@ internal static class CommandLine
     // After Ctrl-C, a command that takes longer to end is killed.
     private static readonly TimeSpan TerminationTimeout = TimeSpan.FromSeconds(30);
 
-    public static async Task<int> RunAsync(string[] args, TextWriter output, TextWriter error)
+    // These print as they go, or give the terminal to another program.
+    private static readonly string[] WithoutProgress = [NodeCommand.Name, "up", "watch", LockCommand.Name];
+
+    private static readonly string[] Reading = ["get", "watch", "status", "health", "members", "list"];
+
+    public static async Task<int> RunAsync(string[] args, Surroundings process)
     {
-        var root = new RootCommand("Run and use a cluster of Paxos for Akka.NET.");
         // A node starts sooner if it does not load the code of the other commands.
-        foreach (var command in args is [NodeCommand.Name, ..] ? [NodeCommand.Create()] : AllCommands())
-            root.Add(command);
-        // Without this, an argument that begins with '@' would be read as a file with more arguments.
-        var parsed = root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false });
-        var invocation = new InvocationConfiguration
+        var root = Root(args is [NodeCommand.Name, ..] ? [NodeCommand.Create()] : AllCommands());
+        if (args is [CompletionCommand.Query, .. var words])
+            return CompletionCommand.Answer(root, words, process.Output);
+        var (command, path, _) = TypedArguments.FindCommand(root, args);
+        var name = string.Join(' ', ["paxos", .. path]);
+        using var progress = new ProgressLine(process);
+        var terminal = new Terminal(name, process, progress)
         {
-            Output = output,
-            Error = error,
-            EnableDefaultExceptionHandler = false,
-            ProcessTerminationTimeout = parsed.CommandResult.Command.Name switch
+            ProcessTerminationTimeout = command.Name switch
             {
                 // Passes signals on to its command, and waits for it without a limit.
                 LockCommand.Name => null,
@@ -33,34 +34,49 @@ internal static class CommandLine
         };
         if (args.Length == 0)
         {
-            await root.Parse("--help").InvokeAsync(invocation);
+            await root.Parse("--help").InvokeAsync(terminal);
             return ExitCode.Usage;
         }
-        var name = Path(parsed.CommandResult);
+        // For a read, 1 means that the key is missing, and 3 cannot be true.
+        var isRead = Reading.Contains(command.Name);
         try
         {
+            var parsed = TypedArguments.Parse(root, args);
             if (parsed.Errors.Count > 0)
-                throw new UsageException(Problem(parsed));
-            return await parsed.InvokeAsync(invocation);
+            {
+                Print(terminal, $"{name}: {ParseProblems.Error(parsed)}");
+                Print(terminal, $"See '{name} --help'.");
+                return ExitCode.Usage;
+            }
+            ParseProblems.Warnings(parsed, terminal.Warn);
+            if (!WithoutProgress.Contains(command.Name))
+                progress.Show($"{name} is working");
+            return await parsed.InvokeAsync(terminal);
         }
         catch (UsageException e)
         {
-            Print(error, $"{name}: {e.Message}");
-            if (parsed.Errors.Count > 0)
-                Print(error, $"See '{name} --help'.");
+            Print(terminal, $"{name}: {e.Message}");
             return ExitCode.Usage;
         }
         catch (OperationCanceledException)
         {
-            Print(error, $"{name}: interrupted.");
-            return ExitCode.Refused;
+            Print(terminal, $"{name}: interrupted.");
+            return isRead ? ExitCode.NotServed : ExitCode.Refused;
         }
         catch (IOException e)
         {
             // For example, standard output is a file on a full disk. The command itself may have succeeded.
-            Print(error, $"{name}: {e.Message}");
-            return ExitCode.Unknown;
+            Print(terminal, $"{name}: {e.Message}");
+            return isRead ? ExitCode.NotServed : ExitCode.Unknown;
         }
+    }
+
+    public static RootCommand Root(Command[]? commands = null)
+    {
+        var root = new RootCommand("Run and use a cluster of Paxos for Akka.NET.");
+        foreach (var command in commands ?? AllCommands())
+            root.Add(command);
+        return root;
     }
 
     private static Command[] AllCommands() =>
@@ -75,6 +91,7 @@ internal static class CommandLine
         WriteCommands.Delete(),
         WatchCommand.Create(),
         StatusCommand.Create(),
+        HealthCommand.Create(),
         MembersCommand.Create(),
         MembersCommand.Leader(),
         UsersCommand.Create(),
@@ -88,41 +105,18 @@ internal static class CommandLine
         BenchCommand.Create(),
         LockCommand.Create(),
         ZooKeeperCommand.Create(),
+        CompletionCommand.Create(),
     ];
 
-    private static void Print(TextWriter error, string line)
+    private static void Print(Terminal terminal, string line)
     {
         try
         {
-            error.WriteLine(line);
+            terminal.Error.WriteLine(line);
         }
         catch (IOException)
         {
             // The exit code still reports the failure.
         }
     }
-
-    private static string Problem(ParseResult parsed)
-    {
-        var command = parsed.CommandResult.Command;
-        if (parsed.UnmatchedTokens is [var unknown, ..])
-        {
-            var isOption = unknown.StartsWith('-');
-            var candidates = isOption ? command.Options.Select(option => option.Name) : command.Subcommands.Select(sub => sub.Name);
-            var hint = Spelling.Hint(unknown, candidates);
-            if (isOption)
-                return $"there is no option '{unknown}'.{hint}";
-            return command.Subcommands.Count > 0
-                ? $"there is no command '{unknown}'.{hint}"
-                : $"'{unknown}' is one argument too many. If an argument contains spaces, put it in quotes.";
-        }
-        if (command.Arguments.FirstOrDefault(argument => argument.Arity.MinimumNumberOfValues > 0 && parsed.GetResult(argument) is null or { Tokens.Count: 0 }) is { } missing)
-            return $"{missing.Name} is missing.";
-        if (command.Action is null && command.Subcommands.Count > 0)
-            return $"the subcommand is missing: {string.Join(", ", command.Subcommands.Select(sub => sub.Name))}.";
-        return parsed.Errors[0].Message;
-    }
-
-    private static string Path(CommandResult result) =>
-        result.Command is RootCommand || result.Parent is not CommandResult above ? "paxos" : $"{Path(above)} {result.Command.Name}";
 }

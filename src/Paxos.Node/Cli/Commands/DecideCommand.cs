@@ -11,20 +11,23 @@ internal static class DecideCommand
     public static Command Create()
     {
         var name = new Argument<string>("NAME") { Description = "Name of the decision, like t-shirt/color (1 to 512 bytes)" };
-        var value = new Argument<string>("VALUE") { Description = "Value to propose (1 to 65536 bytes)" };
+        var value = new Argument<string>("VALUE") { Description = "Value to propose (1 to 65536 bytes). Use - to read it from standard input" };
+        var raw = RegisterArguments.Raw();
         return ClientCommand.Create(
             "decide",
             "Propose a value for a name, and print the decided value",
-            [name, value],
-            (parsed, run, ct) => RunAsync(run, parsed.GetRequiredValue(name), parsed.GetRequiredValue(value), ct));
+            [name, value, raw],
+            (parsed, run, ct) => RunAsync(run, parsed.GetRequiredValue(name), parsed.GetRequiredValue(value), parsed.GetValue(raw), ct));
     }
 
-    private static async Task<int> RunAsync(ClientRun run, string name, string text, CancellationToken ct)
+    private static async Task<int> RunAsync(ClientRun run, string name, string text, bool isRaw, CancellationToken ct)
     {
         ArgumentText.Name("NAME", name);
         if (text.Length == 0)
             throw new UsageException("VALUE is empty: give at least one byte.");
-        var value = ArgumentText.Value("VALUE", text, PaxosExtension.MaxDecisionBytes);
+        if (isRaw && run.Json)
+            throw new UsageException("--raw prints one value and nothing else, so it excludes --json.");
+        var value = await PipedAsync(run.Terminal, text, ct) ?? ArgumentText.Value("VALUE", text, PaxosExtension.MaxDecisionBytes);
         using var client = run.Connect();
         // A decision never changes, so several nodes may get the proposal.
         var outcome = await EndpointRound.RunAsync(client, run.Endpoints, (endpoint, token) => client.DecideAsync(endpoint, name, value, token), ct);
@@ -42,10 +45,26 @@ internal static class DecideCommand
         }
         else
         {
-            await run.Output.WriteLineAsync(decided.Value);
+            if (isRaw)
+                run.Terminal.WriteRaw(decided.Bytes);
+            else
+                run.Terminal.WriteValue(decided.Value);
             if (!decided.Mine)
                 await run.Error.WriteLineAsync($"(another value had been decided for '{name}' before: yours was not taken)");
         }
         return ExitCode.Done;
+    }
+
+    // Without input, a dash is the value itself, because released programs may propose it.
+    private static async Task<byte[]?> PipedAsync(Terminal terminal, string text, CancellationToken ct)
+    {
+        if (text != "-")
+            return null;
+        var piped = terminal.Process.IsInputTerminal ? [] : await terminal.ReadInputAsync(PaxosExtension.MaxDecisionBytes, ct);
+        if (piped.Length == 0)
+            terminal.Warn("nothing was piped to this command, so it proposes the value '-' itself.");
+        else if (ArgumentText.Text(piped) is null)
+            throw new UsageException("the standard input is not UTF-8. Other bytes have to be encoded first, in base64 for example.");
+        return piped.Length > 0 ? piped : null;
     }
 }

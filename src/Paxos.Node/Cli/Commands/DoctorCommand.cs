@@ -16,7 +16,7 @@ internal static class DoctorCommand
 
     public static Command Create()
     {
-        var directory = new Argument<string>("DIRECTORY") { Description = "Data directory of a node that is not running" };
+        var directory = new PathArgument("DIRECTORY") { Description = "Data directory of a node that is not running" };
         var json = new Option<bool>("--json") { Description = "Print JSON" };
         var command = new Command("doctor", "Show what a data directory has, and check all of it. Nothing is changed") { directory, json };
         command.SetAction(async (parsed, ct) =>
@@ -28,7 +28,7 @@ internal static class DoctorCommand
             try
             {
                 var report = await Task.Run(() => Examine(path), ct);
-                var lines = parsed.GetValue(json) ? [JsonSerializer.Serialize(report, TerminalJson.Indented.DoctorReport)] : Lines(report);
+                var lines = parsed.GetValue(json) ? [JsonSerializer.Serialize(report, TerminalJson.Indented.DoctorReport)] : Lines(report).Select(Printable.Line);
                 foreach (var line in lines)
                     await console.Output.WriteLineAsync(line);
                 return report.Problems.Count == 0 ? ExitCode.Done : ExitCode.Refused;

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using Paxos.Actors.Registers;
 using Paxos.Node.Client;
+using Paxos.Node.Http;
 
 namespace Paxos.Node.Commands;
 
@@ -18,19 +19,34 @@ internal static class GetCommand
         var prefix = RegisterArguments.Prefix("Print all registers whose keys begin with P, one per line: version, key, value");
         var local = new Option<bool>("--local") { Description = "Read the node's own copy, which may be out of date" };
         var version = new Option<bool>("--version") { Description = "Also print the version, on the line before the value" };
+        var raw = RegisterArguments.Raw();
+        var keysOnly = new Option<bool>("--keys-only") { Description = "With --prefix: print only the keys" };
+        var count = new Option<bool>("--count") { Description = "With --prefix: print only the number of registers" };
+        var limit = NumberOption.CreateOptional("--limit", "With --prefix: print at most N registers. 0: all", 0, int.MaxValue);
         return ClientCommand.Create(
             "get",
             "Print the value of a register",
-            [key, prefix, local, version],
+            [key, prefix, local, version, raw, keysOnly, count, limit],
             (parsed, run, ct) =>
             {
                 var consistency = parsed.GetValue(local) ? Consistency.Local : Consistency.Linearizable;
-                var (what, isPrefix) = RegisterArguments.KeyOrPrefix(parsed.GetValue(key), parsed.GetValue(prefix));
-                return isPrefix ? RangeAsync(run, what, consistency, ct) : RunAsync(run, what, consistency, parsed.GetValue(version), ct);
+                var (what, isPrefix) = RegisterArguments.KeyOrPrefix(parsed, key, prefix);
+                if (parsed.GetValue(raw) && (isPrefix || run.Json || parsed.GetValue(version)))
+                    throw new UsageException("--raw prints one value and nothing else, so it excludes --prefix, --json and --version.");
+                if (parsed.GetValue(count) && (parsed.GetValue(keysOnly) || parsed.GetValue(limit) is not null))
+                    throw new UsageException("--count prints one number, so it excludes --keys-only and --limit.");
+                if (isPrefix)
+                {
+                    var listing = new Listing(parsed.GetValue(keysOnly), parsed.GetValue(count), parsed.GetValue(limit) is > 0 and var most ? most : null);
+                    return RangeAsync(run, what, consistency, listing, ct);
+                }
+                if (((Option[])[keysOnly, count, limit]).FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false }) is { } ofPrefix)
+                    throw new UsageException($"{ofPrefix.Name} needs --prefix.");
+                return RunAsync(run, what, consistency, parsed.GetValue(version), parsed.GetValue(raw), ct);
             });
     }
 
-    private static async Task<int> RunAsync(ClientRun run, string key, Consistency consistency, bool withVersion, CancellationToken ct)
+    private static async Task<int> RunAsync(ClientRun run, string key, Consistency consistency, bool withVersion, bool isRaw, CancellationToken ct)
     {
         using var node = run.Connect();
         var client = new RegisterClient(node);
@@ -41,7 +57,12 @@ internal static class GetCommand
             return ExitCode.Refused;
         }
         if (outcome.Answer is not Answer.Found found)
-            return await run.FailAsync(outcome, Unknown, Refused);
+            return await FailAsync(run, outcome);
+        if (isRaw)
+        {
+            run.Terminal.WriteRaw(found.Value);
+            return ExitCode.Done;
+        }
         if (run.Json)
         {
             var report = new RegisterReport(key, found.Version, found.Value, outcome.Endpoint!.GetLeftPart(UriPartial.Authority));
@@ -49,33 +70,55 @@ internal static class GetCommand
             return ExitCode.Done;
         }
         if (ArgumentText.Text(found.Value) is not { } text)
-            throw new UsageException($"the value of '{key}' is not UTF-8: --json prints it in base64.");
+            throw new UsageException($"the value of '{key}' is not UTF-8: --json prints it in base64, and --raw as it is.");
         if (withVersion)
             await run.Output.WriteLineAsync(found.Version.ToString(CultureInfo.InvariantCulture));
-        await run.Output.WriteLineAsync(text);
+        run.Terminal.WriteValue(text);
         return ExitCode.Done;
     }
 
-    private static async Task<int> RangeAsync(ClientRun run, string prefix, Consistency consistency, CancellationToken ct)
+    private static async Task<int> RangeAsync(ClientRun run, string prefix, Consistency consistency, Listing listing, CancellationToken ct)
     {
         using var node = run.Connect();
         var client = new RegisterClient(node);
-        string? after = null;
+        var (after, seen) = ((string?)null, 0);
+        run.Terminal.Progress.Show(() => $"{seen:N0} registers read");
         do
         {
-            var begin = after;
+            var (begin, size) = (after, listing.IsCount ? RegisterRoutes.MaxLimit : listing.Limit is { } most ? Math.Min(most - seen, RegisterRoutes.MaxLimit) : (int?)null);
             var outcome = await EndpointRound.RunAsync(
-                node, run.Endpoints, (endpoint, token) => client.RangeAsync(endpoint, prefix, begin, consistency, token), ct);
-            if (outcome.Answer is not Answer.Page page)
-                return await run.FailAsync(outcome, Unknown, Refused);
-            // One page per line, for programs.
-            if (run.Json)
-                await run.Output.WriteLineAsync(JsonSerializer.Serialize(page.Range, TerminalJson.Line.RangeDocument));
-            foreach (var item in run.Json ? [] : page.Range.Items)
-                await run.Output.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{item.Version} {item.Key} {RegisterArguments.Print(item.Value)}"));
-            after = page.Range.Next;
+                node, run.Endpoints, (endpoint, token) => client.RangeAsync(endpoint, prefix, begin, size, consistency, token), ct);
+            if (outcome.Answer is not Answer.Page { Range: var page })
+                return await FailAsync(run, outcome);
+            if (!listing.IsCount)
+                Print(run, page, listing.IsKeysOnly);
+            (after, seen) = (page.Next, seen + page.Items.Count);
         }
-        while (after is not null);
+        while (after is not null && seen != listing.Limit);
+        if (listing.IsCount)
+            await run.Output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(new CountReport(seen), TerminalJson.Line.CountReport) : $"{seen}");
         return ExitCode.Done;
     }
+
+    // Also without a permission, because a script would take 1 for a missing key.
+    private static async Task<int> FailAsync(ClientRun run, Outcome outcome)
+    {
+        await run.FailAsync(outcome, Unknown, Refused);
+        return ExitCode.NotServed;
+    }
+
+    private static void Print(ClientRun run, RangeDocument page, bool isKeysOnly)
+    {
+        // One page per line, for programs.
+        if (run.Json)
+        {
+            var shown = isKeysOnly ? page with { Items = [.. page.Items.Select(item => item with { Value = null })] } : page;
+            run.Output.WriteLine(JsonSerializer.Serialize(shown, TerminalJson.Line.RangeDocument));
+            return;
+        }
+        foreach (var item in page.Items)
+            run.Output.WriteLine(Printable.Line(isKeysOnly ? item.Key : $"{item.Version} {item.Key} {RegisterArguments.Print(item.Value)}"));
+    }
+
+    private sealed record Listing(bool IsKeysOnly, bool IsCount, int? Limit);
 }

@@ -3,7 +3,6 @@ using System.CommandLine;
 using System.Runtime.InteropServices;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
-using Paxos.Actors.Settings;
 using Paxos.Coordination;
 using Paxos.Node.Client;
 using Paxos.Node.Locks;
@@ -30,12 +29,14 @@ internal static class LockCommand
     {
         var name = new Argument<string>("NAME") { Description = $"Name of the lock (1 to {MaxNameBytes} bytes). Apps use the same locks" };
         var run = new Argument<string[]>("COMMAND") { Description = "Command to run, with its arguments", Arity = ArgumentArity.OneOrMore };
-        var wait = NumberOption.CreateOptional(
-            "--wait", "How long to wait for the lock. 0: run only if it is free now [default: no limit]", 0, 1_000_000);
-        wait.HelpName = "SECONDS";
-        var seconds = (int)new LockOptions().Timeout.TotalSeconds;
-        var timeout = NumberOption.Create("--timeout", "If this process dies, the next one gets the lock after this time", seconds, 1, 86_400);
-        timeout.HelpName = "SECONDS";
+        var wait = new DurationOption(
+            "--wait", "How long to wait for the lock. 0: run only if it is free now [default: no limit]", TimeSpan.Zero, TimeSpan.FromSeconds(1_000_000));
+        var byDefault = new LockOptions().Timeout;
+        var timeout = new DurationOption(
+            "--timeout",
+            $"If this process dies, the next one gets the lock after this time [default: {byDefault.TotalSeconds}s]",
+            TimeSpan.FromSeconds(1),
+            TimeSpan.FromDays(1));
         var children = new Option<bool>(WaitForChildren)
         {
             Description = "Keep the lock until the command's background processes have ended too (Linux only)",
@@ -54,7 +55,7 @@ internal static class LockCommand
             var lockName = parsed.GetRequiredValue(name);
             // The parser takes an unknown option for an argument.
             if (Array.Find([lockName, words[0]], word => word.StartsWith('-')) is { } unknown)
-                throw new UsageException($"there is no option '{unknown}'.{Spelling.Hint(unknown, command.Options.Select(option => option.Name))}");
+                throw new UsageException(ParseProblems.NoOption(parsed, unknown));
             if (lockName.Length == 0)
                 throw new UsageException("NAME is empty: give the lock a name.");
             ArgumentText.Value("NAME", lockName, MaxNameBytes);
@@ -62,7 +63,7 @@ internal static class LockCommand
                 throw new UsageException($"{WaitForChildren} works only on Linux.");
             try
             {
-                var options = new LockOptions { Timeout = TimeSpan.FromSeconds(parsed.GetRequiredValue(timeout)) };
+                var options = new LockOptions { Timeout = parsed.GetValue(timeout) ?? byDefault };
                 var program = ProgramFile.Find(words[0]);
                 var signals = new ConcurrentQueue<PosixSignal>();
                 var job = new Job(program, words[1..], parsed.GetValue(children));
@@ -82,7 +83,7 @@ internal static class LockCommand
 
     /// <param name="received">Gets all signals that this process receives meanwhile.</param>
     private static async Task<int> RunAsync(
-        ClientRun run, string name, LockOptions options, int? waitSeconds, Job job, ConcurrentQueue<PosixSignal> received)
+        ClientRun run, string name, LockOptions options, TimeSpan? wait, Job job, ConcurrentQueue<PosixSignal> received)
     {
         using var interrupted = new CancellationTokenSource();
         var signals = new ConcurrentQueue<PosixSignal>();
@@ -96,7 +97,7 @@ internal static class LockCommand
         try
         {
             await using var system = new ClientSystem(await ContactsAsync(run, interrupted.Token), run.AppSettings);
-            await using var held = await AcquireAsync(run, system, name, options, waitSeconds, interrupted.Token);
+            await using var held = await AcquireAsync(run, system, name, options, wait, interrupted.Token);
             if (held is null)
                 return ExitCode.NotAcquired;
             interrupted.Token.ThrowIfCancellationRequested();
@@ -130,11 +131,16 @@ internal static class LockCommand
     {
         using var client = run.Connect();
         var problems = new List<string>();
-        await foreach (var (_, answer) in SideBySide.AskAsync(run.Endpoints, client.StatusAsync, ct))
+        await foreach (var (endpoint, answer) in SideBySide.AskAsync(run.Endpoints, client.StatusAsync, ct))
         {
             var status = answer.Status;
             if (status is { Groups: [var first, ..] groups } && groups.Any(group => group.Group == LeaseGroup.Name))
+            {
+                await run.CheckAppCanConnectAsync(endpoint, ct);
                 return [.. first.Configuration.Voters.Select(voter => voter.Address)];
+            }
+            if (answer.IsRefused)
+                throw new UsageException($"{answer.Endpoint} refuses this user: {answer.Problem}{(run.Tls.Certificate is null ? " This command needs --certificate." : "")}");
             if (status is { Groups.Count: > 0 })
                 throw NoLocks();
             problems.Add($"{answer.Endpoint}: {answer.Problem ?? status?.Reason ?? "the node is starting"}");
@@ -145,15 +151,15 @@ internal static class LockCommand
 
     // Returns null if the lock was not acquired in time.
     private static async Task<IHeldLock?> AcquireAsync(
-        ClientRun run, ClientSystem system, string name, LockOptions options, int? waitSeconds, CancellationToken ct)
+        ClientRun run, ClientSystem system, string name, LockOptions options, TimeSpan? wait, CancellationToken ct)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        if (waitSeconds is { } seconds)
-            limit.CancelAfter(seconds == 0 ? AnswerTimeout : TimeSpan.FromSeconds(seconds));
+        if (wait is { } longest)
+            limit.CancelAfter(longest == TimeSpan.Zero ? AnswerTimeout : longest);
         var @lock = system.Paxos.Lock(name, options);
         try
         {
-            if (waitSeconds == 0)
+            if (wait == TimeSpan.Zero)
             {
                 var free = await @lock.TryAcquireAsync(limit.Token);
                 if (free is null)
@@ -202,9 +208,9 @@ internal static class LockCommand
         }
         catch (OperationCanceledException e)
         {
-            why = $"The cluster does not answer: {e.Message}";
-            if (run.Tls.Certificate is null && run.Endpoints.Any(endpoint => endpoint.Scheme == Uri.UriSchemeHttps))
-                why += " If the nodes use TLS between each other, this command needs --certificate and --authority.";
+            why = run.Tls.Certificate is null && run.Endpoints.Any(endpoint => endpoint.Scheme == Uri.UriSchemeHttps)
+                ? "If the nodes use TLS between each other, this command needs --certificate and --authority. Without them, it waits in vain."
+                : $"The cluster does not answer: {e.Message}";
         }
         if (!ct.IsCancellationRequested)
             await run.Error.WriteLineAsync($"{run.Name}: waiting for the lock '{name}'. {why}");

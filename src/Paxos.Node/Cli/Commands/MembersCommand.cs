@@ -12,10 +12,12 @@ internal static class MembersCommand
     private const string Settled = "The last change is done. A majority of the voters has all data and decisions.";
     private const string NotSettled = "The last change is not done yet. Keep all nodes running.";
 
+    private static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(10);
+
     public static Command Create()
     {
         var command = ClientCommand.Create("members", "Show or change the members of a running cluster", [], (_, run, ct) => ListAsync(run, ct));
-        command.Add(Change("add", "Add a node that runs with --join. It gets a vote when it has caught up", takesAddress: true));
+        command.Add(Change("add", "Add a node that runs with --join. Returns when it has caught up and votes", takesAddress: true));
         command.Add(Change("remove", "Remove a node. It may be down", takesAddress: false));
         command.Add(Change("promote", "Give a vote to a learner that has caught up", takesAddress: false));
         command.Add(Change("replace", "Replace a lost node by a new one with the same id, which runs with --join", takesAddress: true));
@@ -39,14 +41,16 @@ internal static class MembersCommand
             Description = "HOST:PORT that the node must have, as a check [default: no check]",
             Arity = ArgumentArity.ZeroOrOne,
         };
+        var wait = new DurationOption(
+            "--wait", $"How long to wait for the node to catch up. 0: do not wait [default: {DefaultWait.TotalMinutes}m]", TimeSpan.Zero, TimeSpan.FromDays(10));
         return ClientCommand.Create(
             action,
             description,
-            takesAddress ? [id, address] : [id],
+            takesAddress ? [id, address, wait] : [id],
             (parsed, run, ct) =>
             {
                 var given = takesAddress && parsed.GetValue(address) is { } text ? HostPort.Parse(text, "ADDRESS").ToString() : null;
-                return ChangeAsync(run, new MemberRequest(action, Checked(parsed.GetRequiredValue(id)), given), ct);
+                return ChangeAsync(run, new MemberRequest(action, Checked(parsed.GetRequiredValue(id)), given), takesAddress ? parsed.GetValue(wait) ?? DefaultWait : TimeSpan.Zero, ct);
             },
             "members");
     }
@@ -62,8 +66,10 @@ internal static class MembersCommand
     private static async Task<int> ListAsync(ClientRun run, CancellationToken ct)
     {
         using var client = run.Connect();
-        await foreach (var (_, (_, status, _)) in SideBySide.AskAsync(run.Endpoints, client.StatusAsync, ct))
+        var said = new List<string>();
+        await foreach (var (_, (endpoint, status, problem)) in SideBySide.AskAsync(run.Endpoints, client.StatusAsync, ct))
         {
+            said.Add($"  {endpoint}: {problem ?? status?.Reason ?? status?.State}");
             // Only a running node knows the current members.
             if (status is { State: "running", Groups: [var group, ..] })
             {
@@ -74,20 +80,27 @@ internal static class MembersCommand
             }
         }
         await run.Error.WriteLineAsync($"{run.Name}: no running member of a cluster answers at --endpoints.");
-        return ExitCode.Refused;
+        said.ForEach(line => run.Error.WriteLine(Printable.Line(line)));
+        return ExitCode.NotServed;
     }
 
-    private static async Task<int> ChangeAsync(ClientRun run, MemberRequest request, CancellationToken ct)
+    private static async Task<int> ChangeAsync(ClientRun run, MemberRequest request, TimeSpan wait, CancellationToken ct)
     {
         using var node = run.Connect();
         var client = new MemberClient(node);
         var outcome = await EndpointRound.RunAsync(node, run.Endpoints, (endpoint, token) => client.ChangeAsync(endpoint, request, token), ct);
-        if (outcome.Answer is Answer.Changed changed)
-        {
-            await PrintAsync(run, changed.Configuration);
+        if (outcome.Answer is not Answer.Changed { Configuration: var members })
+            return await FailAsync(run, outcome, "it is not known whether the members were changed. Look with 'paxos members' before you ask again:");
+        var joining = new JoinWatch(node, run.Endpoints, request.Id!, members.Epoch);
+        run.Terminal.Progress.Show(() => $"{joining.Missing}");
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(wait);
+        var settled = wait == TimeSpan.Zero ? members : await joining.RunAsync(limit.Token);
+        await PrintAsync(run, settled ?? members);
+        if (settled is not null)
             return ExitCode.Done;
-        }
-        return await FailAsync(run, outcome, "it is not known whether the members were changed. Look with 'paxos members' before you ask again:");
+        await run.Error.WriteLineAsync($"{run.Name}: the change was made, but {joining.Missing}. The cluster goes on with it. Look with 'paxos members'.");
+        return ExitCode.Unknown;
     }
 
     private static async Task<int> TransferAsync(ClientRun run, string id, CancellationToken ct)
@@ -120,6 +133,6 @@ internal static class MembersCommand
         }
         await run.Output.WriteLineAsync($"configuration {configuration.Epoch}");
         foreach (var (member, role) in configuration.Voters.Select(voter => (voter, "voter")).Concat(configuration.Learners.Select(learner => (learner, "learner"))))
-            await run.Output.WriteLineAsync($"{member.Id,-8} {role,-8} {member.Address,-22} {member.Http ?? "-"}");
+            await run.Output.WriteLineAsync(Printable.Line($"{member.Id,-8} {role,-8} {member.Address,-22} {member.Http ?? "-"}"));
     }
 }

@@ -12,7 +12,7 @@ internal static class NodeCommand
 
     public static Command Create()
     {
-        var config = new Option<string>("--config") { Description = "HOCON file, like hocon/node-a.conf. The other options override it", HelpName = "FILE" };
+        var config = new PathOption("--config") { Description = "HOCON file, like hocon/node-a.conf. The other options override it", HelpName = "FILE" };
         var id = new Option<string>("--id") { Description = "Id of this node", HelpName = "ID" };
         var bind = new Option<string>("--bind") { Description = "Address to listen on for the other nodes [default: from --members]", HelpName = "HOST:PORT" };
         var http = new Option<string>("--http")
@@ -28,7 +28,7 @@ internal static class NodeCommand
         var join = new Option<bool>("--join") { Description = "If the data directory is empty, start as a new node that waits for 'paxos members add' or 'replace'" };
         var users = new Option<bool>("--users") { Description = "Serve HTTP only to the users of 'paxos users'. Use it on all nodes, with HTTPS" };
         var insecure = new Option<bool>("--insecure") { Description = "Permit ports that other machines can use without authentication" };
-        var logFormat = new Option<string>("--log-format") { Description = "text, or json with one object per line [default: text]", HelpName = "FORMAT" };
+        var logFormat = new ChoiceOption("--log-format", "format", "text, or json with one object per line [default: text]", NodeLog.Text, NodeLog.Json) { HelpName = "FORMAT" };
         var tls = new TlsOptions();
         var command = new Command(Name, "Run one node of a cluster, until Ctrl-C")
         {

@@ -11,8 +11,8 @@ internal static class RecoverCommand
 {
     public static Command Create()
     {
-        var directory = new Argument<string>("DIRECTORY") { Description = "Data directory of a node that is left of the old cluster. It stays as it is" };
-        var data = new Option<string>("--data") { Description = "New directory for the new cluster's first node", HelpName = "DIR", Required = true };
+        var directory = new PathArgument("DIRECTORY") { Description = "Data directory of a node that is left of the old cluster. It stays as it is" };
+        var data = new PathOption("--data") { Description = "New directory for the new cluster's first node", HelpName = "DIR", Required = true };
         var id = new Option<string?>("--id") { Description = "Id of that node [default: the id of the old node]", HelpName = "ID" };
         var cluster = new Option<string?>("--cluster") { Description = "Name of the new cluster [default: the old name]", HelpName = "NAME" };
         var partial = new Option<bool>("--partial") { Description = "Go on without the parts of the directory that are damaged" };
@@ -23,7 +23,7 @@ internal static class RecoverCommand
         };
         command.SetAction(async (parsed, ct) =>
         {
-            var console = parsed.InvocationConfiguration;
+            var console = Terminal.Of(parsed);
             var (from, to) = (parsed.GetRequiredValue(directory), parsed.GetRequiredValue(data));
             if (parsed.GetValue(id) is { } given && !NodeId.IsValid(given))
                 throw new UsageException($"--id: '{given}' is no node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ .");
@@ -33,6 +33,7 @@ internal static class RecoverCommand
             var options = succession.Read(parsed);
             try
             {
+                console.Progress.Show($"recovering from {from}");
                 var old = await ClusterRecovery.RunAsync(from, to, node, parsed.GetValue(cluster), parsed.GetValue(partial), options, ct);
                 foreach (var line in Statement(old, to).Append(SuccessionOptions.Describe(options)).Append(NextStep(node ?? old.Identity.Node)))
                     await console.Output.WriteLineAsync(line);

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Paxos.Actors.Registers;
 
 namespace Paxos.Node.Commands;
@@ -12,37 +11,44 @@ internal static class RegisterArguments
 
     public static Argument<string?> OptionalKey() => new("KEY") { Description = KeyHelp, Arity = ArgumentArity.ZeroOrOne };
 
-    public static Option<string?> Prefix(string description) => new("--prefix") { Description = description, HelpName = "P" };
+    public static Option<string?> Prefix(string description) => new("--prefix") { Description = description, HelpName = "P", Arity = ArgumentArity.ZeroOrOne };
+
+    public static Option<bool> Raw() => new("--raw") { Description = "Print the exact bytes of the value, without a line break" };
+
+    public static DurationOption Ttl() =>
+        new("--ttl", "Delete the register after this time, like 10s or 5m [default: never]", TimeSpan.FromTicks(1), TimeSpan.MaxValue);
 
     public static Argument<string> Value() => new("VALUE") { Description = "Value to write (up to 1048576 bytes). Use - to read it from standard input" };
 
     public static Option<string?> IfVersion() => new("--if-version") { Description = "Only if the register has this version", HelpName = "N" };
 
+    /// <summary>Also takes etcdctl's order, <c>KEY --prefix</c>.</summary>
     /// <exception cref="UsageException">Both or none are given, or the key is not valid.</exception>
-    public static (string What, bool IsPrefix) KeyOrPrefix(string? key, string? prefix) => (key, prefix) switch
+    public static (string What, bool IsPrefix) KeyOrPrefix(ParseResult parsed, Argument<string?> key, Option<string?> prefix)
     {
-        ({ }, null) => (ArgumentText.Name("KEY", key), false),
-        (null, { }) => (prefix, true),
-        _ => throw new UsageException("give either KEY or --prefix P."),
+        if (parsed.GetResult(prefix) is null && parsed.GetValue(key) is { } name)
+            return (ArgumentText.Name("KEY", name), false);
+        if (((string?[])[parsed.GetValue(key), parsed.GetValue(prefix)]).OfType<string>().ToList() is not [var start])
+            throw new UsageException("give either KEY or --prefix P. For all registers, write --prefix \"\".");
+        if (start.StartsWith('/') || start.Contains("//", StringComparison.Ordinal) || start.Any(char.IsControl))
+            Terminal.Of(parsed).Warn($"no key can begin with '{start}'. A key has no leading slash, no two slashes in a row, and no control character.");
+        else if (start.EndsWith('*'))
+            Terminal.Of(parsed).Warn($"the * in '{start}' is taken literally. A prefix needs no wildcard.");
+        return (start, true);
+    }
+
+    public static ulong Version(string argument, string text) => TypedNumber.Parse(text) switch
+    {
+        > 0 and var version => version,
+        var other => throw new UsageException(
+            $"{argument}: '{text}' is no version: give a whole number from 1, as 'paxos get KEY --version' prints it."
+            + (other == 0 ? " For a register that must not exist yet, use 'paxos set --if-absent'." : "")),
     };
 
-    public static ulong Version(string argument, string text) =>
-        ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var version) && version > 0
-            ? version
-            : throw new UsageException($"{argument}: '{text}' is no version: give a whole number from 1, as 'paxos get KEY --version' prints it.");
-
     // "-" reads standard input.
-    public static async Task<byte[]> ReadValueAsync(string text, CancellationToken ct)
-    {
-        if (text != "-")
-            return ArgumentText.Value("VALUE", text, IRegisterStore.MaxValueBytes);
-        await using var input = Console.OpenStandardInput();
-        var bytes = new byte[IRegisterStore.MaxValueBytes + 1];
-        var size = await input.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
-        return size <= IRegisterStore.MaxValueBytes
-            ? bytes[..size]
-            : throw new UsageException($"the standard input has more bytes than a value may have: the limit is {IRegisterStore.MaxValueBytes}.");
-    }
+    public static async Task<byte[]> ReadValueAsync(Terminal terminal, string text, CancellationToken ct) => text == "-"
+        ? await terminal.ReadInputAsync(IRegisterStore.MaxValueBytes, ct)
+        : ArgumentText.Value("VALUE", text, IRegisterStore.MaxValueBytes);
 
     public static string Print(ReadOnlyMemory<byte>? value) =>
         value is not { } bytes ? "" : ArgumentText.Text(bytes.Span) ?? $"({bytes.Length} bytes that are not UTF-8: --json prints them)";

@@ -14,14 +14,15 @@ internal static class ScenarioCommand
     public static Command Create()
     {
         var scenario = new Argument<string?>("NAME|FILE") { Description = "Name of a built-in scenario, or a file [default: list the built-in scenarios]", Arity = ArgumentArity.ZeroOrOne };
-        var svg = new Option<string>("--svg") { Description = "Also draw the scenario into this file", HelpName = "FILE" };
-        var protocol = new Option<string?>("--protocol") { Description = "Play a scenario of a log with this protocol, or with both side by side [default: as in the file]", HelpName = "paxos|raft|both" };
-        protocol.AcceptOnlyFromAmong([.. ProtocolNames.All, Both]);
+        var svg = new PathOption("--svg") { Description = "Also draw the scenario into this file", HelpName = "FILE" };
+        var protocol = new ChoiceOption(
+            "--protocol", "protocol", "Play a scenario of a log with paxos or raft, or with both side by side [default: as in the file]", [.. ProtocolNames.All, Both]);
         var mistake = new Option<string?>("--mistake") { Description = "Show what a mistake in the protocol would do, next to the right run [default: list the mistakes]", HelpName = "NAME", Arity = ArgumentArity.ZeroOrOne };
         var command = new Command("scenario", "Show the protocol step by step") { scenario, protocol, mistake, svg };
         command.SetAction(async (parsed, ct) =>
         {
             var output = parsed.InvocationConfiguration.Output;
+            Paths.CheckNewFile(svg.Name, parsed.GetValue(svg));
             if (parsed.GetResult(mistake) is not null)
             {
                 if (parsed.GetValue(scenario) is not null || parsed.GetValue(protocol) is not null)
@@ -40,7 +41,7 @@ internal static class ScenarioCommand
             }
             try
             {
-                var played = Play(await OpenAsync(name, ct), parsed.GetValue(protocol));
+                var played = Play(await OpenAsync(Paths.Resolve(name, Terminal.Of(parsed).Warn), ct), parsed.GetValue(protocol));
                 await output.WriteLineAsync(played.Text);
                 if (parsed.GetValue(svg) is { } file)
                     await WriteAsync(file, played.Svg(), ct);

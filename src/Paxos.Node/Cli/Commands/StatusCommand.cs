@@ -25,7 +25,7 @@ internal static class StatusCommand
         else
         {
             foreach (var line in StatusTable.Render(all))
-                await run.Output.WriteLineAsync(line);
+                await run.Output.WriteLineAsync(Printable.Line(line));
         }
         if (all.Any(endpoint => endpoint.Status is not null))
             return ExitCode.Done;

@@ -7,10 +7,10 @@ namespace Paxos.Node.Commands;
 /// <summary>The options that <c>paxos restore</c> and <c>paxos recover</c> share.</summary>
 internal sealed class SuccessionOptions
 {
-    private const int MaxGraceSeconds = 24 * 60 * 60;
+    private static readonly TimeSpan DefaultGrace = new RestoreOptions().Grace;
 
-    public Option<int> Grace { get; } = NumberOption.Create(
-        "--grace", "Seconds after the start in which no lock is granted", (int)new RestoreOptions().Grace.TotalSeconds, 0, MaxGraceSeconds);
+    public DurationOption Grace { get; } = new(
+        "--grace", $"Time after the start in which no lock is granted [default: {DefaultGrace.TotalSeconds}s]", TimeSpan.Zero, TimeSpan.FromDays(1));
 
     public Option<string?> Floor { get; } = new("--floor")
     {
@@ -22,9 +22,9 @@ internal sealed class SuccessionOptions
     public RestoreOptions Read(ParseResult parsed)
     {
         var text = parsed.GetValue(Floor) ?? "0";
-        if (!ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var floor) || floor > RestoreOptions.MaxFloor)
+        if (TypedNumber.Parse(text) is not { } floor || floor > RestoreOptions.MaxFloor)
             throw new UsageException($"--floor: '{text}' is no whole number from 0 to {RestoreOptions.MaxFloor}.");
-        return new RestoreOptions { Grace = TimeSpan.FromSeconds(parsed.GetValue(Grace)), Floor = floor };
+        return new RestoreOptions { Grace = parsed.GetValue(Grace) ?? DefaultGrace, Floor = floor };
     }
 
     /// <summary>Tells the operator what the clients of the old cluster will see.</summary>

@@ -17,6 +17,8 @@ namespace Paxos.Node.Commands;
 [JsonSerializable(typeof(LeaderDocument))]
 [JsonSerializable(typeof(ImportReport))]
 [JsonSerializable(typeof(TokenReport))]
+[JsonSerializable(typeof(CountReport))]
+[JsonSerializable(typeof(HealthReport[]))]
 [JsonSerializable(typeof(BackupReport))]
 [JsonSerializable(typeof(UsersDocument))]
 [JsonSerializable(typeof(DoctorReport))]

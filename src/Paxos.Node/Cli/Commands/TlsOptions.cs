@@ -4,27 +4,32 @@ using Paxos.Node.Configuration;
 namespace Paxos.Node.Commands;
 
 /// <summary>The options that name the certificates for TLS.</summary>
-internal sealed class TlsOptions
+internal sealed class TlsOptions(bool hasVariables = false)
 {
-    private readonly Option<string> certificate = new("--certificate")
+    private readonly PathOption certificate = new("--certificate")
     {
-        Description = "Use TLS with this certificate and private key: a file from 'paxos certificates', or a directory such as a Kubernetes secret",
+        Description = "Use TLS with this certificate and private key: a file from 'paxos certificates', or a directory such as a Kubernetes secret"
+            + (hasVariables ? $" [default: {ClientVariables.Certificate}]" : ""),
         HelpName = "FILE",
     };
 
-    private readonly Option<string> authority = new("--authority")
+    private readonly PathOption authority = new("--authority")
     {
-        Description = "Certificate of the authority that signs all certificates [default: the authorities of this machine]",
+        Description = "Certificate of the authority that signs all certificates "
+            + $"[default: {(hasVariables ? $"{ClientVariables.Authority}, or " : "")}the authorities of this machine]",
         HelpName = "FILE",
     };
 
     public IReadOnlyList<Option> All => [certificate, authority];
 
-    public TlsFiles Read(ParseResult parsed) => new(Checked(parsed, certificate), Checked(parsed, authority));
+    public TlsFiles Read(ParseResult parsed, ClientVariables? variables = null) => new(
+        Checked(parsed, certificate, variables?[ClientVariables.Certificate]), Checked(parsed, authority, variables?[ClientVariables.Authority]));
 
-    private static string? Checked(ParseResult parsed, Option<string> option)
+    private static string? Checked(ParseResult parsed, PathOption option, (string Name, string Value)? variable)
     {
-        var file = parsed.GetValue(option);
-        return file is null || Path.Exists(file) ? file : throw new UsageException($"{option.Name}: there is no file '{file}'.");
+        var (source, file) = (option.Name, parsed.GetValue(option));
+        if (file is null && variable is var (name, value))
+            (source, file) = (name, Paths.Resolve(value, Terminal.Of(parsed).Warn));
+        return file is null || Path.Exists(file) ? file : throw new UsageException($"{source}: there is no file '{file}'.");
     }
 }

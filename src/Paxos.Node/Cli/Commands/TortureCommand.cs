@@ -13,35 +13,40 @@ internal static class TortureCommand
         var seed = NumberOption.Create("--seed", "Seed of the first simulation. The next ones count up from it", 1, 0, 1_000_000_000);
         var steps = NumberOption.Create("--steps", "Number of steps in all simulations together", 10_000_000, 1, 2_000_000_000);
         var cores = NumberOption.Create("--cores", "Number of simulations that run at the same time", Environment.ProcessorCount, 1, 1_024);
-        var output = new Option<string>("--out") { Description = "Directory for the file of a simulation that breaks an invariant", HelpName = "DIR", DefaultValueFactory = _ => "." };
-        var protocol = new Option<string>("--protocol") { Description = "Protocol that keeps the log: paxos or raft", HelpName = "NAME", DefaultValueFactory = _ => ProtocolNames.Paxos };
-        protocol.AcceptOnlyFromAmong([.. ProtocolNames.All]);
-        var replay = new Option<string>("--replay") { Description = "Replay the simulation in this file step by step, and run no others", HelpName = "FILE" };
+        var output = new PathOption("--out") { Description = "Directory for the file of a simulation that breaks an invariant", HelpName = "DIR", DefaultValueFactory = _ => "." };
+        var protocol = ProtocolOption.Create(" [default: paxos]");
+        var replay = new PathOption("--replay") { Description = "Replay the simulation in this file step by step, and run no others", HelpName = "FILE" };
         var command = new Command("torture", "Check the invariants of the protocol in simulated clusters with random faults ('storms')")
         {
             seed, steps, cores, protocol, output, replay,
         };
-        command.SetAction((parsed, ct) => parsed.GetValue(replay) is { } file
-            ? ReplayAsync(file, parsed.InvocationConfiguration.Output, ct)
-            : RunAsync(
+        command.SetAction((parsed, ct) =>
+        {
+            if (parsed.GetValue(replay) is { } file)
+            {
+                ParseProblems.WarnUnused(parsed, "with --replay", seed, steps, cores, protocol, output);
+                return ReplayAsync(file, parsed.InvocationConfiguration.Output, ct);
+            }
+            return RunAsync(
                 parsed.GetRequiredValue(seed),
                 parsed.GetRequiredValue(steps),
                 parsed.GetRequiredValue(cores),
-                parsed.GetRequiredValue(protocol),
+                parsed.GetValue(protocol) ?? ProtocolNames.Paxos,
                 parsed.GetRequiredValue(output),
-                parsed.InvocationConfiguration.Output,
-                parsed.InvocationConfiguration.Error,
-                ct));
+                Terminal.Of(parsed),
+                ct);
+        });
         return command;
     }
 
-    private static async Task<int> RunAsync(int seed, int steps, int cores, string protocol, string directory, TextWriter output, TextWriter error, CancellationToken ct)
+    private static async Task<int> RunAsync(int seed, int steps, int cores, string protocol, string directory, Terminal terminal, CancellationToken ct)
     {
+        var output = terminal.Output;
         if (!Directory.Exists(directory))
             throw new UsageException($"--out: there is no directory '{directory}'.");
         CheckWritable(directory);
         SimulationOptions Draw(int number) => SimulationOptions.DrawAny(number) with { Protocol = protocol };
-        var result = await Task.Run(() => Torture.Run(seed, steps, cores, Draw, new ProgressLines(error), ct: ct), CancellationToken.None);
+        var result = await Task.Run(() => Torture.Run(seed, steps, cores, Draw, new ProgressLines(terminal, steps), ct: ct), CancellationToken.None);
         await output.WriteAsync(Describe(result));
         if (result.Broken is not { Broken: { } broken } storm)
         {
@@ -51,6 +56,7 @@ internal static class TortureCommand
         }
         await output.WriteLineAsync($"seed {storm.Seed}: {broken}");
         await output.WriteLineAsync("Looking for a storm with fewer faults that breaks it too ...");
+        terminal.Progress.Show("looking for fewer faults");
         var smallest = await Task.Run(() => Shrinking.Shrink(storm.Seed, Draw(storm.Seed), ct), CancellationToken.None);
         var path = Path.Combine(directory, string.Create(CultureInfo.InvariantCulture, $"torture-{storm.Seed}.json"));
         await File.WriteAllTextAsync(path, smallest.Write(), CancellationToken.None);
@@ -125,16 +131,17 @@ internal static class TortureCommand
         return text.ToString();
     }
 
-    private sealed class ProgressLines(TextWriter error) : IProgress<TortureProgress>
+    private sealed class ProgressLines(Terminal terminal, int steps) : IProgress<TortureProgress>
     {
         private long next = Environment.TickCount64 + 5_000;
 
         public void Report(TortureProgress value)
         {
-            if (Environment.TickCount64 < next)
+            terminal.Progress.Show(() => $"{value.Seeds:N0} simulations, {value.Steps:N0} of {steps:N0} steps");
+            if (terminal.Progress.IsVisible || Environment.TickCount64 < next)
                 return;
             next = Environment.TickCount64 + 5_000;
-            error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{value.Seeds:N0} storms, {value.Steps:N0} steps"));
+            terminal.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{value.Seeds:N0} storms, {value.Steps:N0} steps"));
         }
     }
 }

@@ -10,19 +10,15 @@ internal static class UpCommand
     public static Command Create()
     {
         var nodes = NumberOption.Create("--nodes", "Number of nodes", 3, 1, LocalPlan.MaxNodes);
-        var data = new Option<string>("--data")
+        var data = new PathOption("--data")
         {
             Description = "Directory for the data of the nodes",
             HelpName = "DIR",
             DefaultValueFactory = _ => "paxos-data",
         };
         var httpPort = NumberOption.Create("--http-port", "HTTP port of the first node. The other nodes use the next ports", LocalPlan.DefaultHttpPort, 1, 65535);
-        var zooKeeper = new Option<int?>("--zookeeper")
-        {
-            Description = "Also serve ZooKeeper's clients, from this port on [default: 2181]",
-            HelpName = "PORT",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
+        var zooKeeper = NumberOption.CreateOptional("--zookeeper", "Also serve ZooKeeper's clients, from this port on [default: 2181]", 1, 65535);
+        (zooKeeper.HelpName, zooKeeper.Arity) = ("PORT", ArgumentArity.ZeroOrOne);
         var protocol = ProtocolOption.Create(" [default: paxos]");
         var command = new Command("up", "Run a cluster on this machine, until Ctrl-C") { nodes, data, httpPort, zooKeeper, protocol };
         command.SetAction(async (parsed, ct) =>

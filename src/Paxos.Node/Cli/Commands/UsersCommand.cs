@@ -22,7 +22,7 @@ internal static class UsersCommand
         var read = Prefixes("--read", "Let the user read all keys and names that begin with P. \"\" means all. Can be repeated");
         var write = Prefixes("--write", "Let the user read and write all keys and names that begin with P");
         var admin = Prefixes("--admin", "Like --write, and let the user manage the users for these keys. With \"\", also the members");
-        var save = new Option<string>("--save")
+        var save = new PathOption("--save")
         {
             Description = "Write the token to this new file, which only you can read, and do not print it",
             HelpName = "FILE",
@@ -34,6 +34,7 @@ internal static class UsersCommand
             async (parsed, run, ct) =>
             {
                 var file = parsed.GetValue(save);
+                Paths.CheckNewFile(save.Name, file);
                 if (File.Exists(file))
                     throw new UsageException($"--save: {file} exists already. Its token may still be needed.");
                 var token = Token.Create(parsed.GetRequiredValue(name));
@@ -47,9 +48,10 @@ internal static class UsersCommand
                 };
                 if (user.Problem is { } wrong)
                     throw new UsageException(wrong);
-                var answer = await AskAsync(run, (client, endpoint, each) => client.AddAsync(endpoint, user, each), ct);
-                if (answer.ExitCode != ExitCode.Done)
-                    return answer.ExitCode;
+                foreach (var prefix in user.Read.Concat(user.Write).Concat(user.Admin).Where(prefix => prefix.EndsWith('*')))
+                    run.Terminal.Warn($"the * in '{prefix}' is taken literally. A prefix needs no wildcard.");
+                if (await ChangeAsync(run, (client, endpoint, each) => client.AddAsync(endpoint, user, each), ct) is not ExitCode.Done and var failure)
+                    return failure;
                 if (file is not null)
                 {
                     await SaveAsync(file, token, run);
@@ -84,9 +86,10 @@ internal static class UsersCommand
         [],
         async (_, run, ct) =>
         {
-            var (exitCode, answer) = await AskAsync(run, (client, endpoint, each) => client.ListAsync(endpoint, each), ct);
-            if (answer is not Answer.Listed { Users: var document })
-                return exitCode;
+            using var node = run.Connect();
+            var outcome = await EndpointRound.RunAsync(node, run.Endpoints, new UserClient(node).ListAsync, ct);
+            if (outcome.Answer is not Answer.Listed { Users: var document })
+                return await run.FailReadAsync(outcome, "no node has answered:", "no node can read the users. Try again later:");
             if (run.Json)
                 await run.Output.WriteLineAsync(JsonSerializer.Serialize(document, TerminalJson.Indented.UsersDocument));
             else
@@ -107,12 +110,12 @@ internal static class UsersCommand
                 var user = parsed.GetRequiredValue(name);
                 if (!NodeId.IsValid(user))
                     throw new UsageException($"NAME: there can be no user '{user}'.");
-                return (await AskAsync(run, (client, endpoint, each) => client.RemoveAsync(endpoint, user, each), ct)).ExitCode;
+                return await ChangeAsync(run, (client, endpoint, each) => client.RemoveAsync(endpoint, user, each), ct);
             },
             "users");
     }
 
-    private static async Task<(int ExitCode, Answer? Answer)> AskAsync(
+    private static async Task<int> ChangeAsync(
         ClientRun run, Func<UserClient, Uri, CancellationToken, Task<Answer>> ask, CancellationToken ct)
     {
         using var node = run.Connect();
@@ -121,9 +124,9 @@ internal static class UsersCommand
         if (outcome.Answer is Answer.NotChanged refused)
         {
             await run.Error.WriteLineAsync($"{run.Name}: {refused.Detail}");
-            return (ExitCode.Refused, refused);
+            return ExitCode.Refused;
         }
-        return (outcome.Answer is null ? await run.FailAsync(outcome, Unknown, Refused) : ExitCode.Done, outcome.Answer);
+        return outcome.Answer is null ? await run.FailAsync(outcome, Unknown, Refused) : ExitCode.Done;
     }
 
     private static async Task PrintAsync(TextWriter output, IReadOnlyList<User> users)
@@ -136,7 +139,7 @@ internal static class UsersCommand
                 .. user.Write.Select(prefix => $"write '{prefix}'"),
                 .. user.Admin.Select(prefix => $"admin '{prefix}'"),
             ];
-            await output.WriteLineAsync($"{user.Name,-16} {string.Join("  ", permissions)}");
+            await output.WriteLineAsync(Printable.Line($"{user.Name,-16} {string.Join("  ", permissions)}"));
         }
     }
 

@@ -24,7 +24,7 @@ internal static class WatchCommand
             [key, prefix, from],
             (parsed, run, ct) =>
             {
-                var (what, isPrefix) = RegisterArguments.KeyOrPrefix(parsed.GetValue(key), parsed.GetValue(prefix));
+                var (what, isPrefix) = RegisterArguments.KeyOrPrefix(parsed, key, prefix);
                 return RunAsync(run, what, isPrefix, Revision(parsed.GetValue(from)), ct);
             });
     }
@@ -32,14 +32,14 @@ internal static class WatchCommand
     private static async Task<int> RunAsync(ClientRun run, string what, bool isPrefix, ulong? from, CancellationToken ct)
     {
         using var node = run.Connect();
-        var output = new StandardOutput(run.Output);
+        var output = new StandardOutput(run.Terminal.Process.Output);
         var client = new WatchClient(
             node,
             run.Endpoints,
             what,
             isPrefix,
             from,
-            e => output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(e, TerminalJson.Line.WatchReport) : Line(e)),
+            e => output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(e, TerminalJson.Line.WatchReport) : Printable.Line(Line(e))),
             (endpoint, why) => run.Error.WriteLineAsync(
                 $"{run.Name}: {endpoint.GetLeftPart(UriPartial.Authority)} has stopped sending changes ({why}). The watch continues at another node."));
         try
@@ -48,7 +48,7 @@ internal static class WatchCommand
             if (await Task.WhenAny(watching, output.WhenClosed) != watching)
                 return ExitCode.BrokenPipe;
             var outcome = await watching;
-            return await run.FailAsync(
+            return await run.FailReadAsync(
                 outcome, "the watch got no answer. Watching again is safe:", "no node can serve the watch now. Try again later, or another node:");
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
@@ -68,8 +68,7 @@ internal static class WatchCommand
     {
         if (text is null)
             return null;
-        return ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var revision)
-            ? revision
-            : throw new UsageException($"--from: '{text}' is no revision. Use the whole number that a watch prints after put or delete.");
+        return TypedNumber.Parse(text)
+            ?? throw new UsageException($"--from: '{text}' is no revision. Use the whole number that a watch prints after put or delete.");
     }
 }

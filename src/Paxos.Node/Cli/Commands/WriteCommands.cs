@@ -15,11 +15,7 @@ internal static class WriteCommands
         var value = RegisterArguments.Value();
         var ifVersion = RegisterArguments.IfVersion();
         var ifAbsent = new Option<bool>("--if-absent") { Description = "Only if the register does not exist" };
-        var ttl = new Option<string?>("--ttl")
-        {
-            Description = "Delete the register after this time [default: never]",
-            HelpName = "SECONDS",
-        };
+        var ttl = RegisterArguments.Ttl();
         return ClientCommand.Create(
             "set",
             "Write a register, and print its new version",
@@ -27,7 +23,7 @@ internal static class WriteCommands
             async (parsed, run, ct) =>
             {
                 var condition = ConditionOf(parsed.GetValue(ifVersion), parsed.GetValue(ifAbsent));
-                return await WriteAsync(run, parsed.GetRequiredValue(key), parsed.GetRequiredValue(value), condition, Ttl(parsed.GetValue(ttl)), ct);
+                return await WriteAsync(run, parsed.GetRequiredValue(key), parsed.GetRequiredValue(value), condition, parsed.GetValue(ttl), ct);
             });
     }
 
@@ -36,14 +32,15 @@ internal static class WriteCommands
         var key = RegisterArguments.Key();
         var version = new Argument<string>("EXPECTED-VERSION") { Description = "Version that the register must have" };
         var value = RegisterArguments.Value();
+        var ttl = RegisterArguments.Ttl();
         return ClientCommand.Create(
             "cas",
             "Write a register only if it has the expected version, and print the new one",
-            [key, version, value],
+            [key, version, value, ttl],
             (parsed, run, ct) =>
             {
                 var condition = new Condition(RegisterArguments.Version("EXPECTED-VERSION", parsed.GetRequiredValue(version)));
-                return WriteAsync(run, parsed.GetRequiredValue(key), parsed.GetRequiredValue(value), condition, ttl: null, ct);
+                return WriteAsync(run, parsed.GetRequiredValue(key), parsed.GetRequiredValue(value), condition, parsed.GetValue(ttl), ct);
             });
     }
 
@@ -63,12 +60,13 @@ internal static class WriteCommands
             });
     }
 
-    private static async Task<int> WriteAsync(ClientRun run, string key, string text, Condition condition, string? ttl, CancellationToken ct)
+    private static async Task<int> WriteAsync(ClientRun run, string key, string text, Condition condition, TimeSpan? ttl, CancellationToken ct)
     {
         ArgumentText.Name("KEY", key);
-        var value = await RegisterArguments.ReadValueAsync(text, ct);
+        var value = await RegisterArguments.ReadValueAsync(run.Terminal, text, ct);
+        var seconds = ((decimal?)ttl?.Ticks / TimeSpan.TicksPerSecond)?.ToString(CultureInfo.InvariantCulture);
         return await SendAsync(
-            run, key, (client, endpoint, once, token) => client.WriteAsync(endpoint, key, value, condition, ttl, once, token), ct);
+            run, key, (client, endpoint, once, token) => client.WriteAsync(endpoint, key, value, condition, seconds, once, token), ct);
     }
 
     private static async Task<int> SendAsync(
@@ -114,9 +112,4 @@ internal static class WriteCommands
         (_, false) => new Condition(RegisterArguments.Version("--if-version", ifVersion)),
         _ => throw new UsageException("--if-version and --if-absent exclude each other."),
     };
-
-    private static string? Ttl(string? text) =>
-        text is null || (decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds) && seconds > 0)
-            ? text
-            : throw new UsageException($"--ttl: '{text}' is no number of seconds above 0.");
 }

@@ -13,8 +13,8 @@ internal static class ZooKeeperCommand
 
     public static Command Create()
     {
-        var directory = new Argument<string>("DIRECTORY") { Description = "The dataDir of a server that is stopped, or a copy" };
-        var logs = new Option<string?>("--logs") { Description = "The dataLogDir, if zoo.cfg has one", HelpName = "DIRECTORY" };
+        var directory = new PathArgument("DIRECTORY") { Description = "The dataDir of a server that is stopped, or a copy" };
+        var logs = new PathOption("--logs") { Description = "The dataLogDir, if zoo.cfg has one", HelpName = "DIRECTORY" };
         var dryRun = new Option<bool>("--dry-run") { Description = "Only read the directory, and print what it has and what will not work" };
         return new Command("zookeeper", "Move from Apache ZooKeeper")
         {
@@ -25,6 +25,7 @@ internal static class ZooKeeperCommand
                 async (parsed, run, ct) =>
                 {
                     var data = Checked("DIRECTORY", parsed.GetRequiredValue(directory));
+                    run.Terminal.Progress.Show($"reading {data}");
                     if (await ReadAsync(run, data!, Checked("--logs", parsed.GetValue(logs))) is not { } stored)
                         return ExitCode.Refused;
                     var warnings = await ReportAsync(run, stored, ct);
@@ -71,7 +72,7 @@ internal static class ZooKeeperCommand
             : $"Read {report.Snapshot ?? "no snapshot"} and {report.Logs} transaction logs, up to zxid {report.LastZxid}: "
                 + $"{report.Znodes} znodes.\nLeft out {report.Sessions} sessions and their {report.Ephemerals} ephemeral znodes.");
         foreach (var warning in warnings)
-            await run.Error.WriteLineAsync($"{run.Name}: warning: {warning}");
+            await run.Error.WriteLineAsync($"{run.Name}: warning: {Printable.Line(warning)}");
         if (target is null)
             await run.Error.WriteLineAsync($"{run.Name}: no node has told its settings, so the check assumed the defaults, and left out the quota.");
         return warnings.Count;
@@ -85,6 +86,7 @@ internal static class ZooKeeperCommand
             stored,
             sent =>
             {
+                run.Terminal.Progress.Show(() => $"importing: {sent / 1e6:N1} MB sent");
                 if (run.Json || sent - told < ProgressBytes)
                     return;
                 told = sent;

@@ -9,7 +9,7 @@ internal static class MemberList
     public static IReadOnlyDictionary<string, HostPort> Parse(string text, string source = "--members")
     {
         var members = new Dictionary<string, HostPort>();
-        foreach (var member in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        foreach (var member in HostPort.Split(string.Join('=', text.Split('=', StringSplitOptions.TrimEntries))))
         {
             if (member.Split('=', 2) is not [var id, var address])
                 throw new UsageException($"{source}: '{member}' is no ID=HOST:PORT.");

@@ -174,7 +174,7 @@ public sealed class AccessTests : IAsyncLifetime
 
         Assert.Equal(0, (await RunAsync("admin", "users", "remove", "app")).ExitCode);
         var removed = await RunAsync(null, "get", "app/x", "--token-file", token);
-        Assert.Equal(1, removed.ExitCode);
+        Assert.Equal(2, removed.ExitCode);
         Assert.Contains("The token is wrong, or its user was removed", removed.Error);
         Assert.Equal(["User admin at 127.0.0.1 added user app.", "User admin at 127.0.0.1 removed user app."], audit);
         Assert.DoesNotContain(added.Output.Trim(), forbidden.Error + removed.Error + listed.Output);

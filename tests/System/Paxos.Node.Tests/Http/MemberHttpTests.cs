@@ -95,7 +95,7 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task The_commands_print_the_configuration()
     {
-        var added = await CommandLineRun.Of("members", "add", "d", "h:1", "--endpoints", server.Url);
+        var added = await CommandLineRun.Of("members", "add", "d", "h:1", "--wait", "0", "--endpoints", server.Url);
         Assert.Equal(0, added.ExitCode);
         Assert.Matches("configuration 2\n\\s*a +voter +127.0.0.1:4053 +http://127.0.0.1:8080\n\\s*d +learner +h:1 +-", added.Output);
         var json = await CommandLineRun.Of("members", "remove", "d", "--json", "--endpoints", server.Url);
@@ -103,6 +103,14 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
         var listed = await CommandLineRun.Of("members", "--endpoints", server.Url);
         Assert.Equal(0, listed.ExitCode);
         Assert.Contains("127.0.0.1:4054", listed.Output);
+    }
+
+    [Fact]
+    public async Task A_node_that_does_not_catch_up_in_time_leaves_the_outcome_open()
+    {
+        var added = await CommandLineRun.Of("members", "add", "d", "--wait", "200ms", "--endpoints", server.Url);
+        Assert.Equal(3, added.ExitCode);
+        Assert.Contains("the change was made, but d has not caught up yet", added.Error);
     }
 
     [Fact]

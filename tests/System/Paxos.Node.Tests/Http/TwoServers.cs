@@ -10,6 +10,8 @@ public abstract class TwoServers : IAsyncLifetime
 
     private protected StandInRegisters Second { get; } = new();
 
+    private protected StandInDecisions Decisions { get; } = new();
+
     private protected IReadOnlyList<HttpServer> Servers => servers;
 
     private protected string Endpoints => string.Join(',', servers.Select(server => server.Url));
@@ -17,7 +19,7 @@ public abstract class TwoServers : IAsyncLifetime
     public async Task InitializeAsync()
     {
         foreach (var registers in (StandInRegisters[])[First, Second])
-            servers.Add(await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), new StandInDecisions(), registers, _ => { })));
+            servers.Add(await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), Decisions, registers, _ => { })));
         // The first request of a process takes long, and a command would go on to the second server.
         using var http = new HttpClient();
         foreach (var server in servers)

@@ -1,0 +1,46 @@
+using System.CommandLine;
+using System.Text.Json;
+using Paxos.Actors.Registers;
+using Paxos.Node.Client;
+using Paxos.Node.Http;
+
+namespace Paxos.Node.Commands;
+
+/// <summary><c>paxos health</c></summary>
+internal static class HealthCommand
+{
+    // Longer than paxos.operation-timeout, so that the node can say why it does not serve.
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(7);
+
+    public static Command Create() =>
+        ClientCommand.Create("health", "Exit with 0 if a node serves, and with 2 if none does", [], (_, run, ct) => RunAsync(run, ct));
+
+    private static async Task<int> RunAsync(ClientRun run, CancellationToken ct)
+    {
+        using var node = run.Connect();
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        deadline.CancelAfter(Timeout);
+        var all = await Task.WhenAll(run.Endpoints.Select(endpoint => AskAsync(node, endpoint, deadline.Token)));
+        if (run.Json)
+            await run.Output.WriteLineAsync(JsonSerializer.Serialize(all, TerminalJson.Indented.HealthReportArray));
+        foreach (var each in run.Json ? [] : all)
+            await run.Output.WriteLineAsync(Printable.Line(each.Serves ? $"{each.Endpoint} serves" : $"{each.Endpoint} does not serve: {each.Problem}"));
+        if (all.Any(each => each.Serves))
+            return ExitCode.Done;
+        await run.Error.WriteLineAsync($"{run.Name}: no node serves.");
+        return ExitCode.NotServed;
+    }
+
+    private static async Task<HealthReport> AskAsync(NodeClient node, Uri endpoint, CancellationToken ct)
+    {
+        var answer = await node.ProbeAsync(endpoint, ct) ?? await node.SendAsync(
+            () => new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, StatusRoutes.Ready)),
+            (response, _) => Task.FromResult<Answer?>(response.IsSuccessStatusCode ? new Answer.Absent() : null),
+            isWrite: false,
+            ct);
+        // A node stays ready for a moment after it has lost its quorum, but a read asks the quorum. A caller who may not read relies on the former.
+        if (answer is Answer.Settled && await new RegisterClient(node).ReadAsync(endpoint, "health", Consistency.Linearizable, ct) is not Answer.Invalid and var read)
+            answer = read;
+        return new HealthReport(endpoint.GetLeftPart(UriPartial.Authority), answer is Answer.Settled, (answer as Answer.Unsettled)?.Detail);
+    }
+}

@@ -1,0 +1,52 @@
+using Paxos.Actors.Settings;
+
+namespace Paxos.Node.Commands;
+
+/// <summary>The environment variables that stand in for the options of a connection.</summary>
+internal sealed class ClientVariables
+{
+    public const string Endpoints = "PAXOS_ENDPOINTS";
+    public const string Certificate = "PAXOS_CERTIFICATE";
+    public const string Authority = "PAXOS_AUTHORITY";
+    public const string TokenFile = "PAXOS_TOKEN_FILE";
+    public const string Token = "PAXOS_TOKEN";
+
+    private static readonly Dictionary<string, string> ByLetters = ((string[])[Endpoints, Certificate, Authority, TokenFile, Token]).ToDictionary(Letters);
+
+    private readonly Dictionary<string, (string Name, string Value)> found = [];
+
+    /// <summary>Letter case and separators do not matter, so .NET's <c>Paxos__TokenFile</c> works too.</summary>
+    public ClientVariables(Terminal terminal)
+    {
+        var variables = terminal.Process.Variables;
+        // The documented spelling comes first, and wins.
+        foreach (var name in variables.Keys.Cast<string>().OrderBy(name => !ByLetters.ContainsValue(name)).ThenBy(name => name, StringComparer.Ordinal))
+        {
+            var (letters, value) = (Letters(name), ((string?)variables[name] ?? "").Trim());
+            if (!letters.StartsWith("PAXOS", StringComparison.Ordinal) || value.Trim('"', '\'').Length == 0)
+                continue;
+            if (!ByLetters.TryGetValue(letters, out var known))
+            {
+                if (Meant(letters) is { } meant)
+                    terminal.Warn($"the variable {name} has no effect. Did you mean {meant}?");
+            }
+            else if (!found.TryAdd(known, (name, value)) && found[known].Value != value)
+            {
+                terminal.Warn($"the variable {name} has no effect, because {found[known].Name} is set.");
+            }
+        }
+    }
+
+    /// <summary>Returns the variable's name as the user wrote it, and its value. Null: it is not set, or empty.</summary>
+    public (string Name, string Value)? this[string variable] => found.TryGetValue(variable, out var set) ? set : null;
+
+    private static string? Meant(string letters) => letters["PAXOS".Length..] switch
+    {
+        "CERT" => Certificate,
+        "CA" or "CACERT" => Authority,
+        "URL" => Endpoints,
+        var rest => Spelling.Nearest(rest, ByLetters.Keys.Select(known => known["PAXOS".Length..])) is { } near ? ByLetters["PAXOS" + near] : null,
+    };
+
+    private static string Letters(string name) => string.Concat(name.Where(char.IsLetterOrDigit)).ToUpperInvariant();
+}

@@ -1,0 +1,107 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using Paxos.Actors.Settings;
+
+namespace Paxos.Node.Commands;
+
+/// <summary>Names the cause of a command line that is wrong or suspicious.</summary>
+internal static class ParseProblems
+{
+    // The words of etcdctl and of other tools.
+    private static readonly Dictionary<string, string> Synonyms = new(StringComparer.OrdinalIgnoreCase)
+    {
+        ["put"] = "set",
+        ["del"] = "delete",
+        ["rm"] = "delete",
+        ["ls"] = "get --prefix",
+        ["list"] = "get --prefix",
+        ["txn"] = "cas",
+        ["endpoint"] = "health",
+        ["snapshot"] = "backup",
+        ["move-leader"] = "leader transfer",
+        ["--cacert"] = "--authority",
+        ["--cert"] = "--certificate",
+        ["--token"] = "--token-file",
+        ["--data-dir"] = "--data",
+        ["--name"] = "--id",
+        ["--initial-cluster"] = "--members",
+        ["--count-only"] = "--count",
+        ["--print-value-only"] = "--raw",
+        ["--rev"] = "--from",
+        ["--lease"] = "--ttl",
+        ["--write-out"] = "--json",
+        ["-w"] = "--json",
+    };
+
+    public static string Error(ParseResult parsed)
+    {
+        var command = parsed.CommandResult.Command;
+        // The parser takes an unknown option for an argument, and may then blame a later word.
+        if (parsed.UnmatchedTokens.Count > 0 && OptionsTakenAsArguments(parsed).Select(each => each.Word).Concat(parsed.UnmatchedTokens.Where(LooksLikeOption)).FirstOrDefault() is { } option)
+            return NoOption(parsed, option);
+        if (parsed.UnmatchedTokens is [var unknown, ..])
+        {
+            return command.Subcommands.Count > 0
+                ? $"there is no command '{unknown}'.{Hint(unknown, [.. command.Subcommands.Select(sub => sub.Name)])}"
+                : $"'{unknown}' is one argument too many. If an argument contains spaces, put it in quotes.";
+        }
+        if (command.Arguments.FirstOrDefault(argument => argument.Arity.MinimumNumberOfValues > 0 && parsed.GetResult(argument) is null or { Tokens.Count: 0 }) is { } missing)
+            return $"{missing.Name} is missing.";
+        if (command.Action is null && command.Subcommands.Count > 0)
+            return $"the subcommand is missing: {string.Join(", ", command.Subcommands.Select(sub => sub.Name))}.";
+        return parsed.Errors[0].SymbolResult switch
+        {
+            OptionResult { Implicit: false, Tokens.Count: 0, Option: var lacking } => $"{lacking.Name} needs a value: {lacking.Name} {lacking.HelpName}.",
+            OptionResult { Tokens.Count: > 1, Option: var repeated } => $"{repeated.Name} is there more than once.",
+            _ => parsed.Errors[0].Message,
+        };
+    }
+
+    /// <summary>Warns of words that the command takes, although the user may have meant something else.</summary>
+    public static void Warnings(ParseResult parsed, Action<string> warn)
+    {
+        // The arguments of the command that 'lock' runs are its own.
+        foreach (var (argument, word) in OptionsTakenAsArguments(parsed).Where(_ => parsed.CommandResult.Command.Name != LockCommand.Name))
+            warn($"{NoOption(parsed, word)} It is taken as {argument.Name}. Put -- before it if you mean that.");
+        foreach (var result in parsed.CommandResult.Children.Where(child => child is OptionResult { Option: PathOption } or ArgumentResult { Argument: PathArgument }))
+        {
+            if (result.Tokens is [var path])
+                Paths.Resolve(path.Value, warn);
+        }
+    }
+
+    /// <summary>Warns of each of these options that the user has given.</summary>
+    public static void WarnUnused(ParseResult parsed, string because, params Option[] options)
+    {
+        foreach (var option in options.Where(option => parsed.GetResult(option) is { Implicit: false }))
+            Terminal.Of(parsed).Warn($"{option.Name} has no effect {because}.");
+    }
+
+    public static string NoOption(ParseResult parsed, string word)
+    {
+        var (command, name) = (parsed.CommandResult.Command, word.Split('=')[0]);
+        var others = TypedArguments.AllBelow(parsed.RootCommandResult.Command)
+            .Where(other => other != command && other.Options.Any(option => option.Name == name)).Select(other => other.Name).Distinct().ToList();
+        if (others.Count > 0 && command.Action is null)
+            return $"{name} needs a command, such as '{others[0]}'.";
+        var hint = Hint(name, [.. command.Options.Select(option => option.Name)]);
+        return others.Count > 0 && hint == ""
+            ? $"this command has no option '{name}'. These have it: {string.Join(", ", others)}."
+            : $"there is no option '{name}'.{hint}";
+    }
+
+    private static string Hint(string word, List<string> known) =>
+        Synonyms.TryGetValue(word, out var ours) && known.Contains(ours.Split(' ')[0]) ? $" Did you mean '{ours}'?" : Spelling.Hint(word, known);
+
+    private static bool LooksLikeOption(string word) => word is ['-', '-', _, ..] || (word is ['-', var letter, ..] && char.IsLetter(letter));
+
+    private static IEnumerable<(Argument Argument, string Word)> OptionsTakenAsArguments(ParseResult parsed)
+    {
+        var beforeDashes = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).ToHashSet<Token>(ReferenceEqualityComparer.Instance);
+        // The line "-----BEGIN" of a certificate is no option.
+        return from result in parsed.CommandResult.Children.OfType<ArgumentResult>()
+               from token in result.Tokens
+               where beforeDashes.Contains(token) && LooksLikeOption(token.Value) && !token.Value.StartsWith("---", StringComparison.Ordinal)
+               select (result.Argument, token.Value);
+    }
+}

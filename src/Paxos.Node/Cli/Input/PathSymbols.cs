@@ -1,0 +1,52 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using Paxos.Actors.Settings;
+
+namespace Paxos.Node.Commands;
+
+/// <summary>An option whose value is a path. No shell expands the tilde in <c>--data=~/paxos</c>, so this class does.</summary>
+internal sealed class PathOption : Option<string>
+{
+    public PathOption(string name)
+        : base(name) => CustomParser = result => Paths.Parse(name, result);
+}
+
+/// <summary>An argument that is a path.</summary>
+internal sealed class PathArgument : Argument<string>
+{
+    public PathArgument(string name)
+        : base(name) => CustomParser = result => Paths.Parse(name, result);
+}
+
+internal static class Paths
+{
+    public static string Resolve(string typed, Action<string> warn)
+    {
+        if (typed == "-")
+            warn("'-' is taken as the name of a file, and not as the standard input or output.");
+        return TypedPath.Resolve(typed, Path.Exists, warn);
+    }
+
+    /// <summary>Checks the directory of a new file, before the command does work whose result it could not save.</summary>
+    /// <exception cref="UsageException">The path names a directory, or its directory is missing.</exception>
+    public static void CheckNewFile(string source, string? path)
+    {
+        if (path is null)
+            return;
+        if (Directory.Exists(path) || Path.EndsInDirectorySeparator(path))
+            throw new UsageException($"{source}: '{path}' is a directory. Name a file.");
+        if (Path.GetDirectoryName(path) is { Length: > 0 } directory && !Directory.Exists(directory))
+            throw new UsageException($"{source}: there is no directory '{directory}'.");
+    }
+
+    // A parser has no output, so ParseProblems.Warnings repeats the call for its warnings.
+    internal static string Parse(string name, ArgumentResult result)
+    {
+        var path = Resolve(result.Tokens[0].Value, _ => { });
+        if (string.IsNullOrWhiteSpace(path))
+            result.AddError($"{name}: the path is empty.");
+        else if (path.Contains('\0'))
+            result.AddError($"{name}: the path has a null character.");
+        return path;
+    }
+}

@@ -1,0 +1,107 @@
+using System.CommandLine;
+
+namespace Paxos.Node.Commands;
+
+/// <summary>Rewrites the ordinary forms of a command line into the one that the parser knows.</summary>
+internal static class TypedArguments
+{
+    public static ParseResult Parse(RootCommand root, string[] args)
+    {
+        var (command, path, rest) = FindCommand(root, args);
+        var parsed = ParseAsIs(root, [.. path, .. Rewrite(rest, word => WithPlainFlag(command, word))]);
+        if (parsed.Errors.Count == 0)
+            return parsed;
+        // Only after an error, because a word that merely looks like an option may be a value.
+        var respelled = ParseAsIs(root, [.. path, .. Rewrite(rest, word => WithPlainFlag(command, Respelled(command, word)))]);
+        return respelled.Errors.Count == 0 || !respelled.Tokens.SequenceEqual(parsed.Tokens) ? respelled : parsed;
+    }
+
+    /// <summary>Returns the command that the words name, its names, and all other words in their order.</summary>
+    public static (Command Command, List<string> Path, List<string> Others) FindCommand(RootCommand root, IReadOnlyList<string> args)
+    {
+        Command command = root;
+        List<string> path = [], rest = [], help = [];
+        var next = 0;
+        for (; next < args.Count && command.Subcommands.Count > 0 && args[next] != "--"; next++)
+        {
+            var word = args[next];
+            if (word.StartsWith('-'))
+            {
+                rest.Add(word);
+                if (next + 1 < args.Count && !args[next + 1].StartsWith('-') && TakesValue(command, word, args[next + 1]))
+                    rest.Add(args[++next]);
+            }
+            else if (Subcommand(command, word) is { } below)
+            {
+                path.Add((command = below).Name);
+            }
+            else if (Is(word, "help"))
+            {
+                help = ["--help"];
+            }
+            else if (command == root && Is(word, "version"))
+            {
+                rest.Add("--version");
+            }
+            // A command that lists by itself needs no subcommand for it.
+            else if (command.Action is null || !Is(word, "list"))
+            {
+                break;
+            }
+        }
+        // An unknown command must be reported, and not answered with the help of its parent.
+        var isUnknown = command.Subcommands.Count > 0 && next < args.Count;
+        return (command, path, isUnknown ? [.. args.Skip(next).Take(1)] : [.. help, .. rest, .. args.Skip(next)]);
+    }
+
+    public static IEnumerable<Command> AllBelow(Command command) => command.Subcommands.SelectMany(below => AllBelow(below).Prepend(below));
+
+    // Without these settings, an argument that begins with '@' would be read as a file with more arguments.
+    private static ParseResult ParseAsIs(RootCommand root, string[] args) =>
+        root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false });
+
+    private static IEnumerable<string> Rewrite(List<string> words, Func<string, string> rewrite)
+    {
+        var options = words.TakeWhile(word => word != "--").ToList();
+        return options.Select(rewrite).Concat(words.Skip(options.Count));
+    }
+
+    private static Command? Subcommand(Command command, string word) => command.Subcommands.FirstOrDefault(below => Is(word, below.Name));
+
+    private static bool TakesValue(Command command, string word, string following)
+    {
+        var options = AllBelow(command).Prepend(command).Select(each => Find(each, word)).OfType<Option>().ToList();
+        if (word.Contains('='))
+            return false;
+        var isCommand = Subcommand(command, following) is not null || Is(following, "help");
+        return options.Count > 0 && options.TrueForAll(option => option.Arity.MinimumNumberOfValues > 0) || (!isCommand && MayTake(options, following));
+    }
+
+    private static bool MayTake(List<Option> options, string following) =>
+        options.Count == 0 || options.Exists(option => option.ValueType != typeof(bool) && option.Arity.MaximumNumberOfValues > 0) || bool.TryParse(following, out _);
+
+    // Another letter case, underscores, one dash as in Go, or the long dash of a word processor.
+    private static Option? Find(Command command, string word) => word is ['-' or '\u2013' or '\u2014', ..]
+        ? command.Options.FirstOrDefault(option => Is(Letters(word.Split('=')[0]), Letters(option.Name)))
+        : null;
+
+    private static string Letters(string name) => string.Concat(name.Where(char.IsLetterOrDigit));
+
+    private static string Respelled(Command command, string word) =>
+        Find(command, word) is { } option ? option.Name + (word.IndexOf('=') is >= 0 and var equals ? word[equals..] : "") : word;
+
+    // The parser would take any other word after the equals sign of a flag for an argument.
+    private static string WithPlainFlag(Command command, string word)
+    {
+        if (word.Split('=', 2) is not [var name, var value] || !command.Options.Any(option => option.Name == name && option.ValueType == typeof(bool)))
+            return word;
+        return value.Trim().ToLowerInvariant() switch
+        {
+            "true" or "yes" or "on" or "1" => $"{name}=true",
+            "false" or "no" or "off" or "0" => $"{name}=false",
+            _ => throw new UsageException($"{name} is on or off, and cannot be '{value}'."),
+        };
+    }
+
+    private static bool Is(string word, string name) => word.Equals(name, StringComparison.OrdinalIgnoreCase);
+}

@@ -1,0 +1,95 @@
+using System.CommandLine;
+using Paxos.Node.Commands;
+
+namespace Paxos.Node.Tests.Cli;
+
+/// <summary>Each option has a row that names its kind, and takes all ordinary forms of that kind, before and after its command.</summary>
+public sealed class OptionFormsTests
+{
+    private static readonly string Home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
+
+    // The first form is the clean one.
+    private static readonly string[] Flag = ["true", "True", "YES", "on", "1"];
+    private static readonly string[] Number = ["1", " 1", "+1", "1\r", "1e0"];
+    private static readonly string[] LargeNumber = ["10000", "10,000", "10_000", "1e4", "\"10000\""];
+    private static readonly string[] Size = ["2048", "2KiB", "2 kib", "2048B", "2Ki"];
+    private static readonly string[] Duration = ["90", "90s", "90 S", "1.5m", "1m30s", "90000ms", "1.5 minutes", "00:01:30", "90.0\r"];
+    private static readonly string[] FilePath = [Home + "/x y", "~/x y", "\"~/x y\"", $"'{Home}/x y'"];
+    private static readonly string[] Protocol = ["raft", "Raft", "RAFT "];
+
+    // The command reads these itself. Its own tests have the forms.
+    private static readonly string[] Text = ["x"];
+
+    private static readonly (string[] Forms, string Options)[] Rows =
+    [
+        (Flag, "--json,--local,get --version,--raw,--keys-only,--count,--if-absent,--bootstrap,--join,--users,--insecure,--partial,--dry-run,--wait-for-children"),
+        (Number, "--nodes,--days,--acceptors,--proposers,--readers,--learners,--rounds,--crashes,--cores"),
+        (LargeNumber, "--http-port,up --zookeeper,--limit,--max-states,--seed,--steps,--clients,--total,--rate,--keys,--groups,--watches"),
+        (Size, "--size"),
+        (Duration, "--ttl,--wait,--timeout,--grace"),
+        (FilePath, "--config,--certificate,--authority,--token-file,--save,--svg,--out,--replay,--logs,up --data,restore --data,recover --data"),
+        (Protocol, "--protocol"),
+        (["local-read", "Local_Read"], "--op"),
+        (["http", "HTTP"], "--over"),
+        (["json", "JSON"], "--log-format"),
+        (Text, "--endpoints,--prefix,--if-version,--from,--floor,--id,--cluster,--mistake,--read,--write,--admin"),
+        (Text, "--bind,--http,--members,node --zookeeper,node --data"),
+    ];
+
+    public static TheoryData<string> Commands => [.. Paths(CommandLine.Root(), "")];
+
+    [Theory]
+    [MemberData(nameof(Commands))]
+    public void Every_form_of_every_option_gives_the_value_of_the_clean_one(string name)
+    {
+        var (root, path) = (CommandLine.Root(), name.Split(' '));
+        var command = TypedArguments.FindCommand(root, path).Command;
+        string[] arguments = [.. command.Arguments.Where(argument => argument.Arity.MinimumNumberOfValues > 0).Select(_ => "x")];
+        foreach (var option in command.Options)
+        {
+            var forms = Rows.FirstOrDefault(row => row.Options.Split(',').Intersect([option.Name, $"{name} {option.Name}"]).Any()).Forms;
+            Assert.True(forms is not null, $"'{name} {option.Name}' has no row in {nameof(OptionFormsTests)}.");
+            var required = command.Options.Where(other => other.Required && other != option).Select(other => $"{other.Name}=x").ToArray();
+            var clean = ValueOf([.. path, .. arguments, .. required, $"{option.Name}={forms[0]}"]);
+            foreach (var form in forms)
+                Assert.Equal(clean, ValueOf([.. path, .. arguments, .. required, $"{option.Name}={form}"]));
+            foreach (var spelling in (string[])[option.Name, option.Name.ToUpperInvariant(), option.Name[1..], "--" + option.Name[2..].Replace('-', '_')])
+            {
+                string[] words = forms == Flag ? [spelling] : [spelling, forms[0]];
+                // An optional argument would take an unknown option. The command warns of that.
+                if (spelling != option.Name && command.Arguments.Any(argument => argument.Arity.MinimumNumberOfValues == 0 || argument.Arity.MaximumNumberOfValues > 1))
+                    continue;
+                Assert.Equal(clean, ValueOf([.. path, .. arguments, .. required, .. words]));
+                Assert.Equal(clean, ValueOf([.. words, .. path, .. required, .. arguments]));
+                Assert.Equal(clean, ValueOf([path[0].ToUpperInvariant(), .. words, .. path[1..], .. required, .. arguments]));
+            }
+
+            object? ValueOf(string[] args)
+            {
+                var parsed = TypedArguments.Parse(root, args);
+                Assert.True(parsed.Errors.Count == 0 && parsed.GetResult(option) is { Implicit: false }, $"{string.Join(' ', args)}: {string.Join(' ', parsed.Errors)}");
+                return parsed.GetResult(option)!.GetValueOrDefault<object>();
+            }
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Commands))]
+    public async Task Help_before_a_command_is_its_help(string name)
+    {
+        var help = await CommandLineRun.Of([.. name.Split(' '), "--help"]);
+        Assert.Contains($" {name}", help.Output);
+        Assert.Equal(help, await CommandLineRun.Of(["help", .. name.Split(' ')]));
+    }
+
+    [Theory]
+    [InlineData("a=h:1;b=h:2")]
+    [InlineData("a=h:1, b=h:2,")]
+    [InlineData("a = h:1 b = h:2\r")]
+    [InlineData("\"a=h:1,b=h:2\"")]
+    public void Members_may_be_separated_in_the_usual_ways(string list) =>
+        Assert.Equal(Configuration.MemberList.Parse("a=h:1,b=h:2"), Configuration.MemberList.Parse(list));
+
+    private static IEnumerable<string> Paths(Command command, string above) =>
+        command.Subcommands.SelectMany(below => Paths(below, $"{above}{below.Name} ").Prepend(above + below.Name));
+}
