@@ -3,6 +3,7 @@ using Akka.Coordination;
 using Akka.Event;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Settings;
 
 namespace Paxos.Coordination;
 
@@ -227,7 +228,7 @@ public sealed class PaxosLease : Lease
         var config = system.Settings.Config;
         if (system.HasExtension<PaxosExtension>())
             return PaxosExtension.For(system);
-        if (config.GetStringList("paxos.client.contacts", []).Count > 0)
+        if (SettingReader.TextsOf(config.GetValue("paxos.client.contacts")) is not [])
             return PaxosClient.For(system);
         if (string.IsNullOrEmpty(config.GetString("paxos.node")))
         {

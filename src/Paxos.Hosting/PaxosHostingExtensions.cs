@@ -116,7 +116,8 @@ public static class PaxosHostingExtensions
     // Null: the settings do not name the node's address. When the node starts, it says what is wrong.
     private static Address? OwnAddress(Config config)
     {
-        var text = config.GetString($"paxos.members.\"{config.GetString("paxos.node")}\".address") ?? config.GetString("paxos.address");
+        var node = config.GetString("paxos.node")?.Trim('\'', '"');
+        var text = config.GetString($"paxos.members.\"{node}\".address") ?? config.GetString("paxos.address");
         if (text?.Contains("://", StringComparison.Ordinal) == false)
             text = $"akka.tcp://node@{text}";
         return text is not null && ActorPath.TryParseAddress(text, out var address) ? address : null;

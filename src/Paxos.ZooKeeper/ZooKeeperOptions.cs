@@ -179,11 +179,11 @@ public sealed record ZooKeeperOptions
             SecureAddress = secureAddress,
             NeedsCertificate = section.Flag("require-certificate"),
             EnforcesAuth = section.Flag("enforce.auth.enabled"),
-            AuthSchemes = section.Texts("enforce.auth.schemes"),
+            AuthSchemes = section.Words("enforce.auth.schemes"),
             Tick = section.Duration("tick"),
             MinSessionTimeout = section.DurationOrAuto("min-session-timeout"),
             MaxSessionTimeout = section.DurationOrAuto("max-session-timeout"),
-            DigestAlgorithm = section.Text("digest-algorithm"),
+            DigestAlgorithm = section.Text("digest-algorithm").ToUpperInvariant(),
             CleanEvery = section.Duration("clean-every"),
             SuperDigest = section.Text("super-digest") is { Length: > 0 } digest ? digest : null,
             SaslUsers = section.Texts("sasl-users"),
@@ -201,7 +201,7 @@ public sealed record ZooKeeperOptions
             GroupCommitMinWrites = section.Number("group-commit.min-writes", 0, int.MaxValue),
             GroupCommitMaxDelay = section.Duration("group-commit.max-delay"),
             ExistsNeedsRead = section.Flag("exists-needs-read"),
-            Words = section.Texts("four-letter-words"),
+            Words = section.Words("four-letter-words"),
         };
         if (options.EnforcesAuth && options.AuthSchemes.Count == 0)
             throw section.Wrong("enforce.auth.schemes", "is empty. Name the schemes with which clients may authenticate, such as digest");

@@ -1,4 +1,5 @@
 using Paxos.Actors;
+using Paxos.Actors.Settings;
 using Paxos.ZooKeeper.Server;
 using Paxos.ZooKeeper.Tree;
 
@@ -22,6 +23,8 @@ public static class ZooKeeperSetup
             .WithMachine(Name, () => new ReplicatedTree(settings))
             .WithListener(async (paxos, ct) =>
             {
+                SettingWarnings.Log(paxos.System, SettingWarnings.OfZooKeeper(paxos.System.Settings.Config, ZooKeeperOptions.DefaultConfig()));
+                SettingWarnings.Log(paxos.System, FourLetterWords.WarningsOf(chosen.Words));
                 var listener = await ClientListener.StartAsync(paxos, chosen, ct).ConfigureAwait(false);
                 if (admin is not null)
                     admin.Server = listener.Server;

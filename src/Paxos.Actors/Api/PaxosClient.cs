@@ -20,7 +20,9 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
 
     internal PaxosClient(ExtendedActorSystem system)
     {
-        system.Settings.InjectTopLevelFallback(PaxosSettings.Defaults());
+        var defaults = PaxosSettings.Defaults();
+        SettingWarnings.Log(system, SettingWarnings.Of(system.Settings.Config, defaults));
+        system.Settings.InjectTopLevelFallback(defaults);
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         Calls = new ClientCalls(
             system, new ClientSettings(system, system.Settings.Config.GetConfig("paxos.client")), setup.Clock ?? TimeProvider.System);

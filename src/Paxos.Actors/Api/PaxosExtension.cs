@@ -55,8 +55,11 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         System = system;
         Logger = Logging.GetLogger(system, typeof(PaxosExtension));
         Ports = PortCounts.Of(system);
-        system.Settings.InjectTopLevelFallback(DefaultConfig());
+        var defaults = DefaultConfig();
+        SettingWarnings.Log(system, SettingWarnings.Of(system.Settings.Config, defaults));
+        system.Settings.InjectTopLevelFallback(defaults);
         Settings = new PaxosSettings(system.Settings.Config.GetConfig("paxos"));
+        SettingWarnings.Log(system, Settings.Warnings);
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         if (setup.Transport is null)
             AkkaTransport.Check(system, Settings);

@@ -42,7 +42,7 @@ internal static class NewCluster
             paxos.cluster = {JournalSetup.Quoted(cluster)}
             paxos.node = {JournalSetup.Quoted(node.ToString())}
             paxos.members.{JournalSetup.Quoted(node.ToString())}.address = "127.0.0.1:1"
-            paxos.data-dir = {JournalSetup.Quoted(directory)}
+            paxos.data-dir = {JournalSetup.Quoted(Path.GetFullPath(directory))}
             paxos.protocol = {JournalSetup.Quoted(protocol)}
             """).WithFallback(settings);
         var setup = new PaxosSetup(new Loopback()) { Succession = succession };

@@ -32,7 +32,7 @@ internal sealed class ClientSettings
         if (Contacts.IsEmpty)
             throw reader.Wrong("contacts", "is empty: name HOST:PORT of the members' remoting");
         Token = reader.Text("token");
-        if (Token.Length > 0 && !system.Settings.Config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl"))
+        if (Token.Length > 0 && !new TransportReader(system.Settings.Config).Flag("akka.remote.dot-netty.tcp.enable-ssl"))
             throw reader.Wrong("token", "is set, but would be sent without encryption. Turn on akka.remote.dot-netty.tcp.enable-ssl");
         OperationTimeout = reader.Duration("operation-timeout");
         MaxInFlight = reader.AtLeastOne("max-in-flight");

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Configuration;
+using Akka.Configuration.Hocon;
 using Paxos.Actors.Exceptions;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Settings;
 
@@ -15,6 +17,7 @@ public sealed class PaxosSettings
     internal const string RegisterGroupPrefix = "registers-";
 
     private readonly IReadOnlyDictionary<string, string> protocols;
+    private readonly List<string> warnings = [];
 
     /// <exception cref="PaxosConfigurationException">A setting is missing or invalid.</exception>
     public PaxosSettings(Config paxos)
@@ -28,25 +31,25 @@ public sealed class PaxosSettings
         if (Bootstrap && Join)
             throw Wrong("join", "is on, and so is paxos.bootstrap. Use join if the cluster exists already, or bootstrap to form a new one");
         Self = ReadSelf(read.Text("address"));
-        DataDirectory = read.Text("data-dir");
-        if (string.IsNullOrWhiteSpace(DataDirectory))
-            throw Wrong("data-dir", "is empty. Set it to a directory");
-        HttpAddress = read.Text("http-address") is { Length: > 0 } http ? http : null;
+        DataDirectory = DataPath.Read(read, warnings.Add);
+        HttpAddress = read.Text("http-address") is { Length: > 0 } http ? ToUrl(http) : null;
         HttpHosts = read.Texts("http-hosts");
         if (HttpHosts.FirstOrDefault(host => !IsHostName(host)) is { } wrong)
             throw Wrong("http-hosts", $"has '{wrong}', which is not a host name. Write it like paxos.example.com or *.example.com");
         HasHttpUsers = read.Flag("http-users");
         UsersKnownFor = read.Duration("users-known-for");
-        InsecurePorts = read.Texts("insecure");
+        InsecurePorts = read.Words("insecure");
         if (InsecurePorts.FirstOrDefault(port => !OpenPort.Names.Contains(port)) is { } unknown)
             throw Wrong("insecure", $"has '{unknown}'. The ports are {string.Join(", ", OpenPort.Names)}");
-        LogFormat = read.Text("log-format");
+        LogFormat = read.Word("log-format");
         if (LogFormat is not ("text" or "json"))
             throw Wrong("log-format", $"is '{LogFormat}'. Use text or json");
         StopWithin = read.Duration("stop-within");
         // Akka.Remote has read them, but would not name a wrong one.
         foreach (var limit in (string[])["max-connections", "max-connections-per-address", "max-handshakes"])
             read.Number($"limits.nodes.{limit}", limit == "max-handshakes" ? 1 : 0, int.MaxValue);
+        foreach (var flag in (string[])["accept-both", "keep-addresses", "check-node-ids"])
+            read.Flag($"tls.{flag}");
         HttpLimits = new HttpLimits(read.Section("limits.http"));
         OperationTimeout = read.Duration("operation-timeout");
         HeartbeatInterval = read.Duration("heartbeat-interval");
@@ -72,6 +75,9 @@ public sealed class PaxosSettings
     }
 
     public static Config Defaults() => ConfigurationFactory.FromResource<PaxosSettings>("Paxos.Actors.reference.conf");
+
+    /// <summary>Values that are valid, but may not be what was meant. <see cref="SettingWarnings"/> finds more.</summary>
+    internal IReadOnlyList<string> Warnings => warnings;
 
     public string Cluster { get; }
 
@@ -175,9 +181,18 @@ public sealed class PaxosSettings
         return read;
     }
 
-    private static string CheckProtocol(string setting, string name) => ProtocolNames.All.Contains(name)
-        ? name
-        : throw Wrong(setting, $"is '{name}', which is not a protocol. {KnownProtocols}");
+    private static string CheckProtocol(string setting, string? name) =>
+        SettingText.Unquoted(name ?? "").ToLowerInvariant() is var word && ProtocolNames.All.Contains(word)
+            ? word
+            : throw Wrong(setting, $"is '{name}', which is not a protocol. {KnownProtocols}");
+
+    // Without a port, a text that has no scheme may be anything, so it stays as it is.
+    private static string ToUrl(string address) => address.TrimEnd('/').Split("://", 2) switch
+    {
+        [var scheme, var rest] => $"{scheme.ToLowerInvariant()}://{rest}",
+        [var bare] when bare.Contains(':') && char.IsAsciiDigit(bare[^1]) => $"http://{bare}",
+        _ => address,
+    };
 
     private static string KnownProtocols => $"Use {string.Join(" or ", ProtocolNames.All)}";
 
@@ -205,7 +220,7 @@ public sealed class PaxosSettings
                 throw Wrong(setting, $"has '{name}', which is not a node id. Use 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ .");
             if (!value.IsObject() || value.GetObject().GetKey("address")?.GetString() is not { Length: > 0 } address)
                 throw Wrong(setting, "has no address. Write address = \"HOST:PORT\"");
-            var roles = value.GetObject().GetKey("roles") is { } list ? ReadRoles(setting, list.GetStringList()) : NodeRoles.All;
+            var roles = value.GetObject().GetKey("roles") is { } list ? ReadRoles(setting, list) : NodeRoles.All;
             if ((roles & (NodeRoles.Acceptor | NodeRoles.Learner)) == 0)
                 throw Wrong(setting + ".roles", "has neither acceptor nor learner. Add one, or the node never learns what is chosen");
             read.Add(new NodeId(name), new MemberSettings(new NodeId(name), address, roles));
@@ -219,12 +234,13 @@ public sealed class PaxosSettings
         return read.ToImmutable();
     }
 
-    private static NodeRoles ReadRoles(string setting, IEnumerable<string> names)
+    private static NodeRoles ReadRoles(string setting, HoconValue list)
     {
+        var names = SettingReader.TextsOf(list) ?? throw Wrong(setting + ".roles", "is not a list of roles. Write [\"acceptor\", \"learner\"]");
         var roles = NodeRoles.None;
         foreach (var name in names)
         {
-            roles |= name switch
+            roles |= name.ToLowerInvariant() switch
             {
                 "proposer" => NodeRoles.Proposer,
                 "acceptor" => NodeRoles.Acceptor,

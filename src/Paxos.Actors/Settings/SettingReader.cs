@@ -1,13 +1,16 @@
 using System.Globalization;
 using Akka.Configuration;
+using Akka.Configuration.Hocon;
 using Paxos.Actors.Exceptions;
 using Paxos.Protocol;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Settings;
 
+/// <summary>Reads the settings of a section in the forms of <see cref="SettingText"/>. Each error names its setting.</summary>
 internal sealed class SettingReader(Config section, string path)
 {
-    public string Id(string setting) => section.GetString(setting) switch
+    public string Id(string setting) => Scalar(setting) switch
     {
         null or "" => throw Wrong(setting, "is not set"),
         var text when !NodeId.IsValid(text) =>
@@ -15,32 +18,39 @@ internal sealed class SettingReader(Config section, string path)
         var text => text,
     };
 
-    public string Text(string setting) => section.GetString(setting) ?? throw Wrong(setting, "is not a text. Write it in quotes");
+    public string Text(string setting) => SettingText.Unquoted(Literal(setting));
 
-    public IReadOnlyList<string> Texts(string setting)
+    /// <summary>Reads a text with any quotes that HOCON has left around it.</summary>
+    public string Literal(string setting) => Value(setting)?.GetString() ?? throw Wrong(setting, "is not a text. Write it in quotes");
+
+    /// <summary>Reads one word of an enumeration, in lower case.</summary>
+    public string Word(string setting) => Text(setting).ToLowerInvariant();
+
+    /// <summary>Reads words of an enumeration, in lower case.</summary>
+    public IReadOnlyList<string> Words(string setting) => [.. Texts(setting).Select(word => word.ToLowerInvariant())];
+
+    public IReadOnlyList<string> Texts(string setting) =>
+        TextsOf(Value(setting)) ?? throw Wrong(setting, "is not a list of texts. Write [\"...\", \"...\"]");
+
+    /// <summary>Reads a list, or a text with commas between its items. Returns null for any other value.</summary>
+    public static IReadOnlyList<string>? TextsOf(HoconValue? value)
     {
-        try
-        {
-            return [.. section.GetStringList(setting)];
-        }
-        catch (Exception e) when (IsMistake(e) || e is NullReferenceException)
-        {
-            throw Wrong(setting, "is not a list of texts. Write [\"...\", \"...\"]");
-        }
+        if (value is null || value.IsString())
+            return Split(value?.GetString() ?? "");
+        var items = value.IsObject() ? null : value.GetArray().Select(item => item.GetString()).ToList();
+        return items is null || items.Exists(item => item is null) ? null : [.. items.Select(SettingText.Unquoted)];
     }
+
+    public static IReadOnlyList<string> Split(string items) =>
+    [
+        .. items.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            .Select(item => item.Trim('\'', '"').Trim()),
+    ];
 
     /// <param name="unset">The value if the setting is missing.</param>
-    public bool Flag(string setting, bool unset = false)
-    {
-        try
-        {
-            return section.GetBoolean(setting, unset);
-        }
-        catch (Exception e) when (IsMistake(e))
-        {
-            throw Wrong(setting, $"is neither on nor off ({e.Message})");
-        }
-    }
+    public bool Flag(string setting, bool unset = false) => Value(setting) is null
+        ? unset
+        : SettingText.Flag(Scalar(setting) ?? "") ?? throw Wrong(setting, $"is neither on nor off ({Shown(setting)})");
 
     public Config Section(string setting)
     {
@@ -57,22 +67,15 @@ internal sealed class SettingReader(Config section, string path)
         return found?.Root.IsObject() == true ? found : throw Wrong(setting, "is not a section. Write its settings between { and }");
     }
 
-    public TimeSpan Duration(string setting)
+    public TimeSpan Duration(string setting) => SettingText.Duration(Scalar(setting) ?? "") switch
     {
-        TimeSpan duration;
-        try
-        {
-            duration = section.GetTimeSpan(setting, null, allowInfinite: false);
-        }
-        catch (Exception e) when (IsMistake(e))
-        {
-            throw Wrong(setting, $"is not a duration. Write a number and a unit, like 500ms or 5s ({e.Message})");
-        }
-        return duration > TimeSpan.Zero ? duration : throw Wrong(setting, "must be longer than 0");
-    }
+        null => throw Wrong(setting, $"is not a duration. Write a number and a unit, like 500ms or 5s ({Shown(setting)})"),
+        { Ticks: > 0 } duration => duration,
+        _ => throw Wrong(setting, "must be longer than 0"),
+    };
 
     /// <summary>Returns null for the word "auto".</summary>
-    public TimeSpan? DurationOrAuto(string setting) => Text(setting) == "auto" ? null : Duration(setting);
+    public TimeSpan? DurationOrAuto(string setting) => Word(setting) == "auto" ? null : Duration(setting);
 
     public int AtLeastOne(string setting) => Number(setting, 1, int.MaxValue);
 
@@ -81,32 +84,42 @@ internal sealed class SettingReader(Config section, string path)
         AtLeastOne(setting) is var bytes && bytes == byDefault ? (int)MemoryBudget.Share(bytes, divisor) : bytes;
 
     /// <summary>Reads a size that may exceed 2 GiB. Returns null for the word "auto".</summary>
-    public long? BytesOrAuto(string setting) => Text(setting) switch
+    public long? BytesOrAuto(string setting) => Word(setting) switch
     {
         "auto" => null,
-        var text when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) && bytes > 0 => bytes,
-        var text => throw Wrong(setting, $"is '{text}'. Use auto, or a number of bytes, 1 or more, without a unit"),
+        var text when SettingText.Size(text) is > 0 and var bytes => bytes,
+        _ => throw Wrong(setting, $"is '{Text(setting)}'. Use auto, or a size of 1 byte or more, like 1048576 or 512MiB"),
     };
 
+    /// <summary>Reads a whole number. If the name of the setting says that it counts bytes, the number may have a unit.</summary>
     public int Number(string setting, int min, int max)
     {
-        int number;
-        try
-        {
-            number = section.GetInt(setting);
-        }
-        catch (Exception e) when (IsMistake(e))
-        {
-            throw Wrong(setting, $"is not a whole number ({e.Message})");
-        }
+        var text = Scalar(setting) ?? "";
+        var number = setting.Contains("bytes", StringComparison.Ordinal)
+            ? SettingText.Size(text) ?? throw Wrong(setting, $"is not a whole number of bytes. Write it like 1048576 or 1MiB ({Shown(setting)})")
+            : SettingText.Whole(text) ?? throw Wrong(setting, $"is not a whole number. Write only digits ({Shown(setting)})");
         if (number < min)
             throw Wrong(setting, string.Create(CultureInfo.InvariantCulture, $"is {number}, but must be {min} or more"));
-        return number <= max ? number : throw Wrong(setting, string.Create(CultureInfo.InvariantCulture, $"is {number}, but must be {max} or less"));
+        return number <= max ? (int)number : throw Wrong(setting, string.Create(CultureInfo.InvariantCulture, $"is {number}, but must be {max} or less"));
     }
 
-    // Akka throws different exceptions if a value has the wrong type.
-    private static bool IsMistake(Exception e) =>
-        e is FormatException or OverflowException or ArgumentException or NotSupportedException or ConfigurationException;
+    private HoconValue? Value(string setting)
+    {
+        var dot = setting.LastIndexOf('.');
+        return dot > 0 && Value(setting[..dot])?.IsObject() == false
+            ? throw Wrong(setting[..dot], "is not a section. Write its settings between { and }")
+            : section.GetValue(setting);
+    }
+
+    private string? Scalar(string setting) => Value(setting)?.GetString() is { } text ? SettingText.Unquoted(text) : null;
+
+    private string Shown(string setting) => Value(setting) switch
+    {
+        null => "it is not set",
+        var value when value.IsObject() => "it is a section",
+        var value when !value.IsString() => "it is a list",
+        var value => $"it is '{value.GetString() ?? "null"}'",
+    };
 
     public PaxosConfigurationException Wrong(string setting, string what) => Wrong(path, setting, what);
 

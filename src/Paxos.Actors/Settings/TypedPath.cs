@@ -1,16 +1,12 @@
+using Paxos.Remoting;
+
 namespace Paxos.Actors.Settings;
 
 /// <summary>Reads a path as a shell would have, for the places where no shell has seen it: files, variables and <c>--option=~/x</c>.</summary>
 internal static class TypedPath
 {
     /// <summary>Returns the path without quotes around it, and with the home directory in place of a leading <c>~</c>.</summary>
-    public static string Meant(string typed)
-    {
-        var path = typed.Trim() is ['"', .., '"'] or ['\'', .., '\''] ? typed.Trim()[1..^1] : typed;
-        var home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
-        var isInHome = path == "~" || path.StartsWith("~/", StringComparison.Ordinal) || (OperatingSystem.IsWindows() && path.StartsWith(@"~\", StringComparison.Ordinal));
-        return isInHome && home.Length > 0 ? home + path[1..] : path;
-    }
+    public static string Meant(string typed) => SettingText.Path(typed);
 
     /// <summary>Returns <see cref="Meant"/>, unless the literal path is in use. Earlier versions took every path literally.</summary>
     /// <param name="isInUse">Returns true if the literal path has data that must not be left behind.</param>

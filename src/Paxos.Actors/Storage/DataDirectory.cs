@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Settings;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.Storage;
@@ -14,8 +15,8 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>The name of the directory inside with the snapshots of all groups.</summary>
     public const string Snapshots = "snapshots";
 
-    public const string IdentityName = "identity";
-    public const string JournalName = "journal.db";
+    public const string IdentityName = DataPath.IdentityName;
+    public const string JournalName = DataPath.JournalName;
 
     public const string AddressesName = "addresses";
 

@@ -11,7 +11,7 @@ internal sealed class SqliteJournalSettings
     {
         var read = new SettingReader(section, path);
         ConnectionString = read.Text("connection-string");
-        MayInitialize = section.GetBoolean("auto-initialize");
+        MayInitialize = read.Flag("auto-initialize");
         CommitBytes = read.AtLeastOne("commit-bytes");
         ReplayRows = read.AtLeastOne("replay-rows");
         ReplayBytes = read.AtLeastOne("replay-bytes");

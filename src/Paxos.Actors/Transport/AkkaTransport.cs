@@ -42,7 +42,7 @@ internal sealed class AkkaTransport : ITransport
         links = new PeerLinks(system, EndpointName);
         // The endpoint does not exist yet, so it gets no message that was not checked.
         Tls.Of(system)?.AddRule(certificate => new NodeRule(certificate, OwnerOf, hasUsers));
-        silentAfterMs = (long)system.Settings.Config.GetTimeSpan("paxos.silent-after").TotalMilliseconds;
+        silentAfterMs = (long)new SettingReader(system.Settings.Config.GetConfig("paxos"), "paxos").Duration("silent-after").TotalMilliseconds;
         maxQueuedBytes = new BufferLimits(system.Settings.Config.GetConfig("paxos")).QueuedForNode;
         var log = Logging.GetLogger(system, typeof(AkkaTransport));
         drops = new LogThrottle(LogThrottle.TenMinutes, log);

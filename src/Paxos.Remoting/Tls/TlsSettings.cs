@@ -16,13 +16,14 @@ internal sealed class TlsSettings
 
     public TlsSettings(ActorSystem system, Config transport)
     {
-        IsOn = transport.GetBoolean("enable-ssl");
-        var all = system.Settings.Config;
-        AcceptsBoth = all.GetBoolean($"{Own}.accept-both");
-        KeepsAddresses = all.GetBoolean($"{Own}.keep-addresses");
-        AuthorityFile = all.GetString($"{Own}.authority", "");
-        ChecksNodes = all.GetBoolean($"{Own}.check-node-ids", true);
-        HandshakeTimeout = all.GetTimeSpan($"{Own}.handshake-timeout", TimeSpan.FromSeconds(5));
+        var read = new TransportReader(transport);
+        IsOn = read.Flag("enable-ssl");
+        var all = new TransportReader(system.Settings.Config);
+        AcceptsBoth = all.Flag($"{Own}.accept-both");
+        KeepsAddresses = all.Flag($"{Own}.keep-addresses");
+        AuthorityFile = all.File($"{Own}.authority");
+        ChecksNodes = all.Flag($"{Own}.check-node-ids", true);
+        HandshakeTimeout = all.Duration($"{Own}.handshake-timeout", TimeSpan.FromSeconds(5));
         if (!IsOn && !AcceptsBoth)
             return;
         if (system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: var setup })
@@ -33,10 +34,10 @@ internal sealed class TlsSettings
             IsTrusting = setup.SuppressValidation;
             return;
         }
-        IsMutual = transport.GetBoolean("ssl.require-mutual-authentication", true);
-        ChecksHost = transport.GetBoolean("ssl.validate-certificate-hostname");
-        IsTrusting = transport.GetBoolean("ssl.suppress-validation");
-        CertificatePath = transport.GetString("ssl.certificate.path", "");
+        IsMutual = read.Flag("ssl.require-mutual-authentication", true);
+        ChecksHost = read.Flag("ssl.validate-certificate-hostname");
+        IsTrusting = read.Flag("ssl.suppress-validation");
+        CertificatePath = read.File("ssl.certificate.path");
         Password = transport.GetString("ssl.certificate.password") is { Length: > 0 } password ? password : null;
         // For example machine-key-set.
         foreach (var flag in transport.GetStringList("ssl.certificate.flags", []))

@@ -7,9 +7,9 @@ internal sealed class PortLimits(Config all)
 {
     public const string Path = "paxos.limits.nodes";
 
-    public int MaxConnections { get; } = all.GetInt($"{Path}.max-connections", 1000);
+    public int MaxConnections { get; } = new TransportReader(all).Number($"{Path}.max-connections", 1000);
 
-    public int MaxConnectionsPerAddress { get; } = all.GetInt($"{Path}.max-connections-per-address", 200);
+    public int MaxConnectionsPerAddress { get; } = new TransportReader(all).Number($"{Path}.max-connections-per-address", 200);
 
-    public int MaxHandshakes { get; } = all.GetInt($"{Path}.max-handshakes", 100);
+    public int MaxHandshakes { get; } = new TransportReader(all).Number($"{Path}.max-handshakes", 100);
 }

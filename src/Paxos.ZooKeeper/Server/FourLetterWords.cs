@@ -13,6 +13,11 @@ internal sealed class FourLetterWords(ZooKeeperServer server, LocalTree local, S
         "wchc", "wchp", "wchs",
     ];
 
+    /// <summary>Returns a warning for each allowed word that does not exist.</summary>
+    public static IEnumerable<string> WarningsOf(IEnumerable<string> allowed) => allowed
+        .Where(word => word != "*" && !Known.Contains(word))
+        .Select(word => $"The setting paxos.zookeeper.four-letter-words has '{word}', which is ignored. The words are {string.Join(", ", Known)}.");
+
     /// <summary>Returns true if the answer needs the number of eight bytes that follows the word.</summary>
     public bool NeedsArgument(string word) => word == "stmk" && IsAllowed(word);
 

@@ -1,0 +1,26 @@
+namespace Paxos.Actors.Settings;
+
+/// <summary>Decides which directory <c>paxos.data-dir</c> means.</summary>
+internal static class DataPath
+{
+    public const string IdentityName = "identity";
+    public const string JournalName = "journal.db";
+
+    private const string Setting = "data-dir";
+
+    public static bool HoldsNode(string path) => File.Exists(Path.Combine(path, IdentityName)) || File.Exists(Path.Combine(path, JournalName));
+
+    /// <summary>Returns the directory that was meant, unless the literal one holds a node, which must not lose its votes.</summary>
+    public static string Read(SettingReader paxos, Action<string> warn)
+    {
+        var typed = paxos.Literal(Setting);
+        if (typed.Any(char.IsControl) && !HoldsNode(typed))
+            throw paxos.Wrong(Setting, @"has a control character. In quotes, a backslash begins an escape such as \t or \n. Write / or \\ in a path");
+        var path = TypedPath.Resolve(typed, HoldsNode, warning => warn($"The setting paxos.{Setting}: {warning}"));
+        if (string.IsNullOrWhiteSpace(path))
+            throw paxos.Wrong(Setting, "is empty. Set it to a directory");
+        if (path[0] is '$' or '%' or '~' && path == TypedPath.Meant(path))
+            warn($"The setting paxos.{Setting} is {path}, which is taken literally, because only ~/ is expanded. The data is in {Path.GetFullPath(path)}.");
+        return path;
+    }
+}

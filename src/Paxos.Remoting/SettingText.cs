@@ -1,0 +1,112 @@
+using System.Globalization;
+
+namespace Paxos.Remoting;
+
+/// <summary>Parses the values of settings in the forms that people write. A parser returns null if the text has no clear meaning.</summary>
+internal static class SettingText
+{
+    /// <summary>Returns the text without white space and one pair of quotes around it. HOCON itself removes only straight double quotes.</summary>
+    public static string Unquoted(string text) =>
+        text.Trim() is (['"', .., '"'] or ['\'', .., '\''] or ['“' or '„', .., '”' or '“'] or ['‘', .., '’']) and var quoted
+            ? quoted[1..^1]
+            : text.Trim();
+
+    /// <summary>Returns the path without quotes around it, and with the home directory in place of a leading <c>~</c>.</summary>
+    public static string Path(string typed)
+    {
+        var path = Unquoted(typed) is var bare && bare != typed.Trim() ? bare : typed;
+        var isInHome = path == "~" || path.StartsWith("~/", StringComparison.Ordinal)
+            || (OperatingSystem.IsWindows() && path.StartsWith(@"~\", StringComparison.Ordinal));
+        var home = isInHome ? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify) : "";
+        return home.Length > 0 ? home + path[1..] : path;
+    }
+
+    public static bool? Flag(string text) => Unquoted(text).ToLowerInvariant() switch
+    {
+        "on" or "true" or "yes" or "1" => true,
+        "off" or "false" or "no" or "0" => false,
+        _ => null,
+    };
+
+    public static long? Whole(string text) =>
+        long.TryParse(Unquoted(text), NumberStyles.Integer, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    /// <summary>Parses a number of bytes. As in HOCON, kB is 1,000 bytes, and both K and KiB are 1,024.</summary>
+    public static long? Size(string text)
+    {
+        if (Whole(text) is { } bytes)
+            return bytes;
+        var rest = Unquoted(text);
+        if (TakeQuantity(ref rest) is not var (number, unit) || rest.Length > 0 || BytesOf(unit) is not { } factor || number > long.MaxValue / factor)
+            return null;
+        return factor > 1 || decimal.IsInteger(number) ? (long)(number * factor) : null;
+    }
+
+    /// <summary>Parses <c>1.5s</c>, <c>10 sec</c>, <c>1m30s</c> or <c>00:00:05</c>. A number without a unit is milliseconds, as in HOCON.</summary>
+    public static TimeSpan? Duration(string text)
+    {
+        var rest = Unquoted(text);
+        // 05:00 could be five hours or five minutes.
+        if (rest.Contains(':'))
+            return rest.AsSpan().Count(':') == 2 && TimeSpan.TryParse(rest, CultureInfo.InvariantCulture, out var time) ? time : null;
+        if (BareNumber(rest) is { } ms)
+            return FromTicks(ms * TimeSpan.TicksPerMillisecond);
+        var ticks = 0.0;
+        do
+        {
+            if (TakeQuantity(ref rest) is not var (number, unit) || TicksOf(unit) is not { } factor)
+                return null;
+            ticks += (double)number * factor;
+        }
+        while (rest.Length > 0);
+        return FromTicks(ticks);
+    }
+
+    /// <summary>Parses a number without a unit, in every form that Akka takes for milliseconds.</summary>
+    public static double? BareNumber(string text) =>
+        double.TryParse(Unquoted(text), NumberStyles.Float | NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    private static TimeSpan? FromTicks(double ticks) => Math.Abs(ticks) < long.MaxValue ? TimeSpan.FromTicks((long)Math.Round(ticks)) : null;
+
+    // Removes a number and its unit from the start of the text.
+    private static (decimal Number, string Unit)? TakeQuantity(ref string text)
+    {
+        var digits = 0;
+        while (digits < text.Length && (char.IsAsciiDigit(text[digits]) || text[digits] == '.'))
+            digits++;
+        if (!decimal.TryParse(text.AsSpan(0, digits), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
+            return null;
+        var rest = text[digits..].TrimStart();
+        var letters = 0;
+        while (letters < rest.Length && char.IsLetter(rest[letters]))
+            letters++;
+        text = rest[letters..].TrimStart();
+        return (number, rest[..letters].ToLowerInvariant());
+    }
+
+    private static double? TicksOf(string unit) => unit switch
+    {
+        "ns" or "nano" or "nanos" or "nanosecond" or "nanoseconds" => 1.0 / TimeSpan.NanosecondsPerTick,
+        "us" or "µs" or "micro" or "micros" or "microsecond" or "microseconds" => TimeSpan.TicksPerMicrosecond,
+        "ms" or "msec" or "msecs" or "milli" or "millis" or "millisecond" or "milliseconds" => TimeSpan.TicksPerMillisecond,
+        "s" or "sec" or "secs" or "second" or "seconds" => TimeSpan.TicksPerSecond,
+        "m" or "min" or "mins" or "minute" or "minutes" => TimeSpan.TicksPerMinute,
+        "h" or "hr" or "hrs" or "hour" or "hours" => TimeSpan.TicksPerHour,
+        "d" or "day" or "days" => TimeSpan.TicksPerDay,
+        _ => null,
+    };
+
+    private static long? BytesOf(string unit) => unit switch
+    {
+        "b" or "byte" or "bytes" => 1,
+        "kb" => 1_000,
+        "mb" => 1_000_000,
+        "gb" => 1_000_000_000,
+        "tb" => 1_000_000_000_000,
+        "k" or "ki" or "kib" => 1L << 10,
+        "m" or "mi" or "mib" => 1L << 20,
+        "g" or "gi" or "gib" => 1L << 30,
+        "t" or "ti" or "tib" => 1L << 40,
+        _ => null,
+    };
+}
