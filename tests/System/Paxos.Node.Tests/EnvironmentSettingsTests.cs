@@ -47,9 +47,9 @@ public sealed class EnvironmentSettingsTests
     }
 
     [Theory]
-    [InlineData("PAXOS__DATADIR", "x", "PAXOS__DATADIR: there is no setting 'paxos.datadir'. Did you mean 'data-dir'?")]
+    [InlineData("PAXOS__DATA_DRI", "x", "PAXOS__DATA_DRI: there is no setting 'paxos.data-dri'. Did you mean 'data-dir'?")]
     [InlineData("PAXOS__ELECTION__TIMOUT", "x", "PAXOS__ELECTION__TIMOUT: there is no setting 'paxos.election.timout'. Did you mean 'timeout'?")]
-    [InlineData("AKKA__REMOTE__DOTNETTY__TCP__PORT", "x", "there is no setting 'akka.remote.dotnetty.tcp.port'. Did you mean 'dot-netty'?")]
+    [InlineData("AKKA__REMOTE__DOT_NETY__TCP__PORT", "x", "there is no setting 'akka.remote.dot-nety.tcp.port'. Did you mean 'dot-netty'?")]
     [InlineData("PAXOS__MEMBERS", "a=10.0.0.1", "PAXOS__MEMBERS a: '10.0.0.1' is no HOST:PORT")]
     [InlineData("PAXOS__INSECURE", "[nodes", "PAXOS__INSECURE:1: the '[' of paxos.insecure is never closed")]
     [InlineData("PAXOS__BOOTSTRAP", "maybe", "paxos.bootstrap is neither on nor off")]

@@ -72,6 +72,8 @@ internal static class NodeCommand
             $"node {settings.Node} of cluster {settings.Cluster} starts: nodes on {configuration.Remoting}, HTTP on {configuration.Http}, data in {settings.DataDirectory}");
         if (configuration.Warning is { } warning)
             log.Warn(warning);
+        foreach (var inputWarning in configuration.InputWarnings)
+            log.Warn(inputWarning);
         using var limit = new StopLimit(settings.StopWithin, log, () =>
         {
             output.Dispose();

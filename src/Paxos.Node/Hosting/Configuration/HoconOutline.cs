@@ -89,7 +89,7 @@ internal sealed class HoconOutline
         }
         else if (next != '{')
         {
-            throw Wrong(key.Contains(' ') ? $"'{key}' has no '=': write KEY = VALUE." : $"'{key}' has no value: write {key} = VALUE.");
+            throw Wrong(key.Contains(' ') ? $"'{key}' has no '=': write KEY = VALUE." : $"'{key}' has no value: write {key} = VALUE. A list needs brackets: [a, b].");
         }
         if (key.Length == 0)
             throw Wrong("a setting without a name. Write KEY = VALUE.");
@@ -175,13 +175,22 @@ internal sealed class HoconOutline
             if (text[at] == '\n')
                 line++;
             if (text[at] == '\\' && fence.Length == 1)
-                at++;
+                SkipEscape();
         }
         if (at >= text.Length || text[at] != '"')
             throw Wrong("a '\"' is never closed: add a '\"' at the end of the text.");
         var quoted = text[start..at];
         at += fence.Length;
         return quoted;
+    }
+
+    private void SkipEscape()
+    {
+        at++;
+        var isValid = Peek() is null or '"' or '\\' or '/' or 'b' or 'f' or 'n' or 'r' or 't'
+            || (Peek() == 'u' && Enumerable.Range(1, 4).All(ahead => char.IsAsciiHexDigit(Peek(ahead) ?? ' ')));
+        if (!isValid)
+            throw Wrong(@"in quotes, a backslash begins an escape, and this one is not valid. Write / or \\ in a path.");
     }
 
     private void ReadUnquoted(string path, int listOpenedOn)
@@ -193,6 +202,8 @@ internal sealed class HoconOutline
                 at = Math.Max(at, text.IndexOf('}', at));
             else if (c == '=' && listOpenedOn > 0)
                 throw Unclosed(path, listOpenedOn);
+            else if (c is ':' or '"' && text[start] is '\'' or '“' or '”' or '„' or '‘')
+                throw Wrong($"the value of {path} begins with {text[start]}, but HOCON knows only straight double quotes. Write \"VALUE\".");
             else if (c is '=' or ':' or '"' or '{' or '[')
                 throw Wrong($"the value of {path} contains a '{c}'. Put the value in quotes, and write one setting per line.");
             at++;

@@ -7,7 +7,9 @@ using Paxos.Actors;
 using Paxos.Actors.Clients;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
+using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
+using Paxos.Remoting;
 using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Configuration;
@@ -92,6 +94,9 @@ internal sealed class NodeConfiguration
     /// <summary>The names under which clients reach the HTTP server.</summary>
     public IReadOnlyList<string> HttpHosts { get; }
 
+    /// <summary>Warnings about variables and members. The library logs those about other settings when the node starts.</summary>
+    public IReadOnlyList<string> InputWarnings { get; private init; } = [];
+
     /// <summary>A warning if the number of voters is a poor choice.</summary>
     public string? Warning
     {
@@ -113,7 +118,7 @@ internal sealed class NodeConfiguration
     {
         var members = options.Members is null ? null : MemberList.Parse(options.Members);
         var bind = options.Bind is null ? (HostPort?)null : HostPort.Parse(options.Bind, "--bind");
-        var http = options.Http is null ? (HostPort?)null : HostPort.Parse(WithoutHttps(options.Http), "--http");
+        var http = options.Http is null ? (HostPort?)null : HostPort.Parse(WithoutScheme(options.Http), "--http");
         if (options.Id is { } id)
         {
             MemberList.CheckId(id, "--id");
@@ -132,22 +137,29 @@ internal sealed class NodeConfiguration
         if (options.ConfigFile is null)
             RequireAll(options);
 
+        var warnings = new List<string>();
+        var file = options.ConfigFile is null ? "" : NodeFile.Read(TypedPath.Resolve(options.ConfigFile, File.Exists, warnings.Add));
         // All are one text, so that a later list of members replaces an earlier one. Akka would merge a fallback's list.
-        var file = options.ConfigFile is null ? "" : NodeFile.Read(options.ConfigFile);
-        var given = NodeFile.Parse(options.ConfigFile ?? "the options", $"{file}\n{options.Environment}\n{ToHocon(options, members, bind)}");
+        Config With(EnvironmentSettings variables) =>
+            NodeFile.Parse(options.ConfigFile ?? "the options", $"{file}\n{variables.ToHocon()}\n{ToHocon(options, members, bind)}");
+        var environment = ExistingNode.Protect(options.Environment, variables => TryReadSettings(With(variables)));
+        var given = With(environment);
         var settings = ReadSettings(options.ConfigFile, given);
+        warnings.AddRange([.. environment.Warnings, .. SimilarMembers(settings)]);
         CheckRemoting(given, settings);
         var self = HostPort.Parse(WithoutSystem(settings.Self.Address), MembersSource(options, settings));
         var listen = (bind ?? Listen(given, self)).ToListen();
         var serve = http ?? (settings.HttpAddress is { } announced ? FromUrl(announced) : DefaultHttp);
-        var isHttps = (options.Http ?? settings.HttpAddress)?.StartsWith(Https, StringComparison.Ordinal) == true;
-        if (isHttps && TlsSwitches.All(setting => Find(given, setting)?.GetBoolean() != true))
+        var isHttps = (options.Http ?? settings.HttpAddress)?.Trim().StartsWith(Https, StringComparison.OrdinalIgnoreCase) == true;
+        if (isHttps && TlsSwitches.All(setting => SettingText.Flag(Find(given, setting)?.GetString() ?? "") != true))
             throw new UsageException("HTTPS needs a certificate. Create it with 'paxos certificates', and use --certificate and --authority.");
         if (settings.HasHttpUsers && !isHttps)
             throw new UsageException("paxos.http-users: tokens need HTTPS. Begin --http or paxos.http-address with https://.");
-        if (settings.HasHttpUsers && Find(given, Authority)?.GetString() is null or "")
+        if (settings.HasHttpUsers && SettingText.Unquoted(Find(given, Authority)?.GetString() ?? "").Length == 0)
             throw new UsageException($"paxos.http-users: set {Authority} or --authority. Otherwise, other authorities could name users.");
         var derived = new StringBuilder();
+        AkkaFlags.Respell(derived, given);
+        Set(derived, "paxos.log-format", settings.LogFormat);
         // The node listens on the first address, and the others know it by the public one.
         Set(derived, "akka.remote.dot-netty.tcp.hostname", listen.Host);
         Set(derived, "akka.remote.dot-netty.tcp.port", Text(listen.Port));
@@ -163,6 +175,10 @@ internal sealed class NodeConfiguration
             .WithFallback(Defaults);
         try
         {
+            // The transport would report these only after the actor system has begun to start.
+            var transport = new TransportReader(all);
+            transport.File(Authority);
+            transport.Duration("paxos.tls.handshake-timeout", TimeSpan.Zero);
             OpenPort.Check(
                 settings,
                 [
@@ -171,13 +187,32 @@ internal sealed class NodeConfiguration
                     .. ZooKeeperOptions.Read(all)?.OpenPorts ?? [],
                 ]);
         }
-        catch (PaxosConfigurationException e)
+        catch (Exception e) when (e is PaxosConfigurationException or ConfigurationException)
         {
             throw new UsageException(e.Message);
         }
         var announcedHost = Uri.TryCreate(settings.HttpAddress, UriKind.Absolute, out var uri) ? uri.Host : serve.Host;
         string[] hosts = [serve.Host, announcedHost, self.Host, listen.Host, Environment.MachineName, Dns.GetHostName(), .. settings.HttpHosts];
-        return new NodeConfiguration(all, settings, listen, serve, isHttps, hosts);
+        return new NodeConfiguration(all, settings, listen, serve, isHttps, hosts) { InputWarnings = warnings };
+    }
+
+    // A variable in capitals cannot name the member B_2, so it adds a member b-2.
+    private static IEnumerable<string> SimilarMembers(PaxosSettings settings) => settings.Members.Keys
+        .GroupBy(id => id.ToString().Replace('_', '-'), StringComparer.OrdinalIgnoreCase)
+        .Where(similar => similar.Count() > 1)
+        .Select(similar => $"paxos.members has {string.Join(" and ", similar)}, which are different members, because ids are case-sensitive. "
+            + "In a variable that begins with PAXOS__MEMBERS__, an id is read in lower case and with hyphens.");
+
+    private static PaxosSettings? TryReadSettings(Config given)
+    {
+        try
+        {
+            return ReadSettings(file: null, given);
+        }
+        catch (UsageException)
+        {
+            return null;
+        }
     }
 
     private static OpenPort? HttpPort(HostPort serve, PaxosSettings settings) =>
@@ -189,7 +224,7 @@ internal sealed class NodeConfiguration
 
     private static void RequireAll(NodeOptions options)
     {
-        var environment = NodeFile.Parse("the environment", options.Environment);
+        var environment = NodeFile.Parse("the environment", options.Environment.ToHocon());
         var missing = new List<string>();
         if (options.Id is null && !environment.HasPath("paxos.node"))
             missing.Add("--id ID");
@@ -241,8 +276,8 @@ internal sealed class NodeConfiguration
         return new HostPort(host, port);
     }
 
-    // Akka's own lookup throws a NullReferenceException if a part of the path is not a section.
-    private static HoconValue? Find(Config given, string setting)
+    /// <summary>Returns null if a part of the path is not a section. Akka's own lookup would throw.</summary>
+    public static HoconValue? Find(Config given, string setting)
     {
         var found = given.Root;
         foreach (var word in setting.Split('.'))
@@ -260,7 +295,10 @@ internal sealed class NodeConfiguration
         return address.StartsWith(Prefix, StringComparison.Ordinal) ? address[Prefix.Length..] : address;
     }
 
-    private static string WithoutHttps(string http) => http.StartsWith(Https, StringComparison.Ordinal) ? http[Https.Length..] : http;
+    private static string WithoutScheme(string http) =>
+        http.Trim().TrimEnd('/').Split("://", 2) is [var scheme, var address] && scheme.ToLowerInvariant() is "http" or "https"
+            ? address
+            : http.Trim().TrimEnd('/');
 
     private static string MembersSource(NodeOptions options, PaxosSettings settings) =>
         !settings.Members.ContainsKey(settings.Node) ? "paxos.address"
@@ -283,7 +321,7 @@ internal sealed class NodeConfiguration
             Set(hocon, "paxos.data-dir", data);
         if (options.ZooKeeper is { } zooKeeper)
         {
-            var isSecure = zooKeeper.StartsWith(WithTls, StringComparison.Ordinal);
+            var isSecure = zooKeeper.StartsWith(WithTls, StringComparison.OrdinalIgnoreCase);
             var address = HostPort.Parse(isSecure ? zooKeeper[WithTls.Length..] : zooKeeper, "--zookeeper");
             Set(hocon, isSecure ? "paxos.zookeeper.secure-address" : "paxos.zookeeper.address", address.ToString());
         }
@@ -310,7 +348,9 @@ internal sealed class NodeConfiguration
     }
 
     public static void Set(StringBuilder hocon, string setting, string value) =>
-        hocon.Append(setting).Append(" = \"").Append(value.Replace("\\", "\\\\").Replace("\"", "\\\"")).AppendLine("\"");
+        hocon.Append(setting).Append(" = ").AppendLine(Quoted(value));
+
+    public static string Quoted(string value) => JournalSetup.Quoted(value);
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -1,6 +1,5 @@
 using System.Text;
 using Akka.Configuration;
-using Akka.Configuration.Hocon;
 using Paxos.Actors;
 using Paxos.Actors.Settings;
 using Paxos.ZooKeeper;
@@ -26,10 +25,18 @@ internal static class NodeFile
         {
             throw new UsageException(e is DecoderFallbackException ? $"{path}: the file is not UTF-8." : $"--config: {e.Message}");
         }
+        if (text.Length > 1 && (text[0] == '\0' || text[1] == '\0'))
+            throw new UsageException($"{path}: the file is not UTF-8. It looks like UTF-16 without a byte order mark. Save it as UTF-8.");
+        text = text.Replace("\r\n", "\n").Replace('\r', '\n');
         var entries = HoconOutline.Read(path, text);
         Parse(path, text);
         if (!entries.Any(entry => entry.Path.StartsWith("paxos", StringComparison.Ordinal)))
-            throw new UsageException($"{path}: there is no section paxos {{ }}: see hocon/node-a.conf for one.");
+        {
+            var hint = entries.Select(entry => entry.Path.Split('.')[0]).FirstOrDefault(name => Spelling.Nearest(name, ["paxos"]) is not null) is { } near
+                ? $" The file has '{near}'. Did you mean 'paxos'?"
+                : "";
+            throw new UsageException($"{path}: there is no section paxos {{ }}: see hocon/node-a.conf for one.{hint}");
+        }
         CheckMembersOnce(path, entries);
         CheckSpelling(path, entries);
         return text;
@@ -65,46 +72,19 @@ internal static class NodeFile
     /// <summary>All settings that begin with <c>paxos</c>.</summary>
     public static Config Settings() => PaxosExtension.DefaultConfig().WithFallback(ZooKeeperOptions.DefaultConfig());
 
-    /// <param name="source">The place that names the setting, for the error.</param>
-    /// <exception cref="UsageException">There is no such setting.</exception>
-    public static void CheckName(string source, string setting, Config known)
-    {
-        if (Unknown(known.Root.GetObject(), setting.Split('.')) is { } word)
-            throw new UsageException($"{source}: there is no setting '{setting}'.{Spelling.Hint(word.Given, word.Known)}");
-    }
-
     private static void CheckSpelling(string path, IReadOnlyList<HoconEntry> entries)
     {
-        var known = Settings();
+        var known = Settings().Root.GetObject();
         var plugins = entries
-            .Where(entry => entry.Path.EndsWith(".class", StringComparison.Ordinal) || entry.Path.EndsWith(".type", StringComparison.Ordinal))
+            .Where(entry => entry.Path.LastIndexOf('.') is > 0 and var dot && SettingNames.OfPlugin.Contains(entry.Path[(dot + 1)..]))
             .Select(entry => entry.Path[..entry.Path.LastIndexOf('.')])
             .ToList();
         foreach (var entry in entries.Where(entry => entry.Path.StartsWith("paxos.", StringComparison.Ordinal)))
         {
             if (plugins.Any(plugin => entry.Path == plugin || entry.Path.StartsWith(plugin + ".", StringComparison.Ordinal)))
                 continue;
-            CheckName($"{path}:{entry.Line}", entry.Path, known);
+            if (SettingNames.HintIfUnknown(entry.Path, known) is { } hint)
+                throw new UsageException($"{path}:{entry.Line}: there is no setting '{entry.Path}'.{hint}");
         }
-    }
-
-    // Returns the first unknown word of the path, and the words that are known there.
-    private static (string Given, IEnumerable<string> Known)? Unknown(HoconObject section, string[] words)
-    {
-        for (var i = 0; i < words.Length; i++)
-        {
-            if (words[i] == "members" && i == 1)
-                return words.Length == 4 && words[3] is not ("address" or "roles") ? (words[3], ["address", "roles"]) : null;
-            // Any group may be named here. The node checks the names when it knows its groups.
-            if (words[i] == "protocols" && i == 1)
-                return null;
-            if (section.GetKey(words[i]) is not { } value)
-                return (words[i], section.Items.Keys);
-            // Only the plugin knows its settings.
-            if (!value.IsObject() || value.GetObject().GetKey("class") is not null || value.GetObject().GetKey("type") is not null)
-                return null;
-            section = value.GetObject();
-        }
-        return null;
     }
 }

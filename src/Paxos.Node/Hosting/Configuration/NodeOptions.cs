@@ -33,6 +33,6 @@ internal sealed record NodeOptions
     /// <summary>The settings of TLS, as HOCON.</summary>
     public string Tls { get; init; } = "";
 
-    /// <summary>The settings in environment variables, as HOCON. They override the file, and the options override them.</summary>
-    public string Environment { get; init; } = "";
+    /// <summary>The settings in environment variables. They override the file, and the options override them.</summary>
+    public EnvironmentSettings Environment { get; init; } = EnvironmentSettings.None;
 }
