@@ -1,0 +1,239 @@
+using System.Collections;
+using System.Reflection;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Configuration.Hocon;
+using Paxos.Actors;
+using Paxos.Actors.Clients;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Settings;
+using Paxos.Actors.Storage;
+using Paxos.Node.Configuration;
+using Paxos.Remoting;
+using Paxos.ZooKeeper;
+
+namespace Paxos.Node.Tests;
+
+/// <summary>Each setting has a row with its kind. All ordinary forms of that kind give the result of the clean form, and wrong ones are named.</summary>
+public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : IClassFixture<SettingFormsTests.ClientSystem>
+{
+    private const string Needed = """
+        akka.remote.dot-netty.tcp.ssl.certificate.path = unused
+        paxos {
+          node = a
+          members.a.address = "127.0.0.1:4053"
+          members.b.address = "127.0.0.1:4054"
+          client { contacts = ["127.0.0.1:4053"], silent-after = 1h }
+          zookeeper { address = "127.0.0.1:2181", tick = 1s, enforce.auth.schemes = [ip] }
+        }
+        """;
+
+    private static readonly Config Defaults = NodeFile.Settings();
+    private static readonly Config Base = ConfigurationFactory.ParseString(Needed).WithFallback(Defaults);
+    private static readonly string Home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
+
+    private static readonly Kind Duration = new(
+        "3s", ["3 s", "3sec", "3S", "3.0 Seconds", "0.05min", "2s1000ms", "3000", Q("00:00:03"), "'3s'", "\"3s \\r\""], ["soon", "0", "-3s", Q("00:03"), Q("1,5s"), Q(""), "null", "[3s]", "{ a = 1 }"]);
+
+    private static readonly Kind Size = new(
+        "8192", ["8KiB", "8 kib", "8K", "8Ki", "8.192 kB", "8192b", Q("8192 bytes"), "'8192'"], ["-1", "1.5", "8 pages", "99999999999999999999", Q(""), "null", "[1]", "{ a = 1 }"]);
+
+    private static readonly Kind Number = new("3", [Q("3"), "'3'", "03", "\"3 \\r\""], ["-1", "1.5", "3k", Q("1,000"), "2147483648", Q(""), "null", "[3]", "{ a = 1 }"]);
+    private static readonly Kind On = new("on", ["True", "ON", "yes", "1", "'on'", "\"true\\r\""], ["maybe", "2", Q(""), "null", "[on]", "{ a = 1 }"]);
+    private static readonly Kind Off = On with { Clean = "off", Same = ["False", "OFF", "No", "0", "'off'"] };
+    private static readonly Kind FilePath = new(JournalSetup.Quoted($"{Home}/x"), [Q("~/x"), Q("'~/x'"), "\"\\\"~/x\\\"\"", "“~/x”"], [Q(@"C:\temp\new"), "[x]", "{ a = 1 }"]);
+
+    // Akka.NET reads these settings, in its own forms.
+    private static readonly Kind OfAkka = new("", [], []);
+
+    private static readonly Dictionary<string, Kind> Rows = Table(
+        (Duration, "", "users-known-for stop-within operation-timeout heartbeat-interval silent-after tls.handshake-timeout limits.http.header-timeout backoff.min backoff.max"),
+        (Duration, "client.", "operation-timeout ping-interval silent-after"),
+        (Duration, "", "decisions.retry-base decisions.retry-max decisions.idle-after hearing.interval"),
+        (Duration, "election.", "stand-within timeout turn spread-interval hand-over-within"),
+        (Duration, "log.", "queue-within retry-base retry-max session-timeout idempotency-keep watch-progress"),
+        (Duration, "zookeeper.", "tick min-session-timeout max-session-timeout clean-every first-request-within group-commit.max-delay"),
+        (Size, "", "quota-bytes client.max-in-flight-bytes decisions.max-in-flight-bytes decisions.max-loaded-bytes"),
+        (Size, "limits.nodes.", "max-queued-bytes max-reply-bytes max-unchecked-bytes"),
+        (Size, "limits.http.", "max-header-bytes max-body-bytes max-buffered-bytes connection-buffer-bytes min-bytes-per-second"),
+        (Size, "log.", "batch-bytes queue-bytes page-bytes snapshot-every-bytes retain-bytes catch-up-bytes snapshot-chunk-bytes max-in-flight-bytes"),
+        (Size, "log.", "session-results-bytes idempotency-max-bytes watch-history-bytes watch-buffer-bytes"),
+        (Size, "sqlite-journal.", "commit-bytes replay-bytes delete-bytes"),
+        (Size, "zookeeper.", "max-watch-bytes max-buffered-bytes max-request-bytes"),
+        (Number, "limits.nodes.", "max-connections max-connections-per-address max-handshakes"),
+        (Number, "limits.http.", "max-connections max-connections-per-address max-requests-per-second"),
+        (Number, "decisions.", "max-in-flight rounds-a-block max-loaded page-names"),
+        (Number, "", "client.max-in-flight hearing.patience hearing.groups-a-round election.max-standing registers.groups"),
+        (Number, "log.", "newest-rules window eager-slots batch-commands retries-per-second snapshot-every-slots snapshot-soonest-slots retain-slots"),
+        (Number, "log.", "max-in-flight session-max-in-flight idempotency-max digest-interval watch-history-events watch-buffer"),
+        (Number, "sqlite-journal.", "replay-rows delete-rows"),
+        (Number, "zookeeper.", "max-connections max-connections-per-address max-sessions max-watches-per-connection group-commit.min-writes"),
+        (On, "", "bootstrap join http-users tls.accept-both tls.keep-addresses"),
+        (On, "zookeeper.", "enforce.auth.enabled enforce-quota read-only-mode reconfig exists-needs-read"),
+        (Off, "", "leases tls.check-node-ids election.spread-leaders zookeeper.require-certificate"),
+        (FilePath, "", "data-dir tls.authority"),
+        (Text("b"), "", "cluster node journal-plugin client.system client.token sqlite-journal.connection-string zookeeper.super-digest"),
+        (Text("127.0.0.1:9"), "zookeeper.", "address secure-address"),
+        (Text("127.0.0.1:9") with { With = "paxos.node = c" }, "", "address"),
+        (Text("http://h:9") with { Same = [Q("h:9"), Q("HTTP://h:9"), Q("http://h:9/")] }, "", "http-address"),
+        (Word("raft"), "", "protocol protocols.default"),
+        (Word("json"), "", "log-format"),
+        (Word("sha-256"), "", "zookeeper.digest-algorithm"),
+        (List("x.example", "y.example"), "", "http-hosts zookeeper.sasl-users"),
+        (List("h:1", "h:2"), "", "client.contacts"),
+        (Words("nodes", "http"), "", "insecure"),
+        (Words("acceptor", "learner"), "", "members.b.roles"),
+        (Words("digest", "ip"), "", "zookeeper.enforce.auth.schemes"),
+        (Words("ruok", "mntr"), "", "zookeeper.four-letter-words"),
+        (OfAkka, "journal.", "class plugin-id provider-name read-isolation-level parallelism use-clone-connection prefer-parameters-on-multirow-insert tag-write-mode"),
+        (OfAkka, "journal.", "replay-batch-size replay-filter.mode plugin-dispatcher materializer-dispatcher replay-dispatcher"),
+        (OfAkka, "journal.circuit-breaker.", "max-failures call-timeout reset-timeout"),
+        (OfAkka, "sqlite-journal.", "class replay-filter.mode plugin-dispatcher circuit-breaker.max-failures circuit-breaker.call-timeout circuit-breaker.reset-timeout"),
+        (OfAkka, "journal-writer-dispatcher.", "executor last throughput"),
+        (OfAkka, "journal-dispatcher.", "type throughput dedicated-thread-pool.thread-count dedicated-thread-pool.threadtype"));
+
+    public static TheoryData<string> Settings => [.. Rows.Where(row => row.Value != OfAkka).Select(row => row.Key)];
+
+    [Fact]
+    public void Every_setting_has_a_row() => Assert.Empty(Paths("paxos", Defaults.GetValue("paxos")).Except(Rows.Keys));
+
+    [Theory]
+    [MemberData(nameof(Settings))]
+    public void Ordinary_forms_give_the_clean_result_and_wrong_ones_are_named(string setting)
+    {
+        var kind = Rows[setting];
+        string ResultOf(string value) => Read(setting, $"{kind.With}\n{setting} = {value}");
+        var clean = ResultOf(kind.Clean);
+
+        Assert.NotEqual(Read(setting, kind.With), clean);
+        Assert.Empty(WarningsOf($"{setting} = {kind.Clean}"));
+        Assert.All(kind.Same, form => Assert.Equal(clean, ResultOf(form)));
+        Assert.All(kind.Wrong, form => Assert.StartsWith($"The setting {setting} ", ResultOf(form)));
+    }
+
+    [Fact]
+    public void Every_duration_without_a_unit_is_warned_of()
+    {
+        var durations = Rows.Where(row => row.Value == Duration || row.Key.EndsWith("-timeout", StringComparison.Ordinal))
+            .Select(row => row.Key)
+            .Append("akka.coordination.lease.paxos.heartbeat-timeout");
+
+        Assert.All(durations, setting =>
+            Assert.StartsWith($"The setting {setting} is 10 without a unit, which means 10 milliseconds.", Assert.Single(WarningsOf($"{setting} = 10"))));
+    }
+
+    [Fact]
+    public void Every_misspelled_setting_is_warned_of() => Assert.All(Paths("paxos", Defaults.GetValue("paxos")), setting =>
+    {
+        var (section, name) = (setting[..setting.LastIndexOf('.')], setting.Split('.')[^1]);
+        foreach (var wrong in (string[])[name.ToUpperInvariant().Replace('-', '_'), Pascal(name), name + "x"])
+            Assert.Equal($"There is no setting '{section}.{wrong}', so it is ignored. Did you mean '{name}'?", Assert.Single(WarningsOf($"{section}.{wrong} = 1")));
+    });
+
+    [Fact]
+    public void Every_setting_has_a_variable_in_each_convention() => Assert.All(Paths("paxos", Defaults.GetValue("paxos")), setting =>
+    {
+        var pascal = setting.Split('.').Select(Pascal).ToList();
+        var standard = VariableName.Of(setting);
+        foreach (var name in (string[])[standard, standard.ToLowerInvariant(), string.Join("__", pascal), string.Join(':', pascal)])
+            Assert.Equal(setting, VariableName.Parse(name, Defaults.Root.GetObject()).Setting);
+    });
+
+    [Theory]
+    [InlineData("Paxos { node = a }", "The section 'Paxos' is ignored. Did you mean 'paxos'?")]
+    [InlineData("\"paxos.node\" = a", "a name in quotes is not a path")]
+    [InlineData("paxos.members.a.role = [learner]", "Did you mean 'roles'?")]
+    [InlineData("paxos.member.a.address = x", "Did you mean 'members'?")]
+    [InlineData("paxos.operation-timeout = 864000000ms", "a bare number means days")]
+    [InlineData("paxos.election.timeout = 5us", "Write 1ms or more")]
+    [InlineData("akka.coordination.lease.paxos.heartbeat-timout = 9s", "Did you mean 'heartbeat-timeout'?")]
+    [InlineData("akka.coordination.lease.paxos.heartbeat-timeout = 9sec", "Write 9000ms")]
+    public void A_likely_mistake_is_warned_of(string hocon, string warning) => Assert.Contains(warning, Assert.Single(WarningsOf(hocon)));
+
+    [Theory]
+    [InlineData("paxos.plugins.mine { class = x, anything = 1 }")]
+    [InlineData("paxos.journal { connection-string = x, batch-size = 5, auto-initialize = on }")]
+    [InlineData("paxos.protocols.Bank = raft")]
+    [InlineData("praxis { doctor = x }\npaxos-app { node = a }")]
+    public void Settings_of_plugins_and_apps_are_left_alone(string hocon) => Assert.Empty(WarningsOf(hocon));
+
+    [Fact]
+    public void The_files_in_hocon_have_no_warnings() => Assert.All(
+        Directory.GetFiles(Path.Combine(Repository.Root, "hocon")), file => Assert.Empty(WarningsOf(File.ReadAllText(file))));
+
+    private static List<string> WarningsOf(string hocon)
+    {
+        var config = ConfigurationFactory.ParseString(hocon);
+        return [.. SettingWarnings.Of(config, Defaults), .. SettingWarnings.OfZooKeeper(config, Defaults)];
+    }
+
+    // Returns everything that the production code has read, or its error.
+    private string Read(string setting, string hocon)
+    {
+        var config = ConfigurationFactory.ParseString(hocon).WithFallback(Base);
+        try
+        {
+            return Describe(setting.Split('.')[1] switch
+            {
+                "zookeeper" => ZooKeeperOptions.Read(config),
+                "client" => new ClientSettings(client.System, config.GetConfig("paxos.client")),
+                "sqlite-journal" => new SqliteJournalSettings(config.GetConfig("paxos.sqlite-journal"), "paxos.sqlite-journal"),
+                "tls" => ReadTls(config),
+                _ => new object[] { new PaxosSettings(config.GetConfig("paxos")), new PortLimits(config) },
+            });
+        }
+        catch (Exception e) when (e is PaxosConfigurationException or ConfigurationException)
+        {
+            return e.Message;
+        }
+    }
+
+    private static TlsSettings ReadTls(Config config)
+    {
+        using var system = ActorSystem.Create("tls", config);
+        return new TlsSettings(system, config.GetConfig("akka.remote.dot-netty.tcp"));
+    }
+
+    private static string Describe(object? value) => value switch
+    {
+        IEnumerable items and not string => string.Join(",", items.Cast<object>().Select(Describe)),
+        not (null or Enum) when value.GetType().Namespace?.StartsWith("Paxos", StringComparison.Ordinal) == true => string.Join(
+            " ", value.GetType().GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).Select(field => Describe(field.GetValue(value)))),
+        _ => $"{value}",
+    };
+
+    private static IEnumerable<string> Paths(string path, HoconValue value) =>
+        value.GetObject() is { } section ? section.Items.SelectMany(item => Paths($"{path}.{item.Key}", item.Value)) : [path];
+
+    private static Dictionary<string, Kind> Table(params (Kind Kind, string Section, string Names)[] rows) =>
+        rows.SelectMany(row => row.Names.Split(' ').Select(name => ($"paxos.{row.Section}{name}", row.Kind))).ToDictionary();
+
+    private static string Pascal(string name) => string.Concat(name.Split('-').Select(word => char.ToUpperInvariant(word[0]) + word[1..]));
+
+    private static string Q(string text) => $"\"{text}\"";
+
+    private static Kind Text(string text) => new(Q(text), [Q($"'{text}'"), Q($"“{text}”"), Q($"{text} \\r")], ["[x]", "{ a = 1 }"]);
+
+    private static Kind Word(string word) => new(word, [word.ToUpperInvariant(), $"'{word}'"], ["other", "null", "[x]"]);
+
+    private static Kind List(string first, string second) =>
+        new($"[{Q(first)}, {Q(second)}]", [Q($"{first},{second}"), Q($"{first}, {second},"), $"[{Q($"'{first}'")}, {Q(second)}]"], ["{ a = 1 }", "[[x]]"]);
+
+    private static Kind Words(string first, string second) =>
+        List(first, second) with { Same = [.. List(first, second).Same, $"[{first.ToUpperInvariant()}, {Pascal(second)}]"] };
+
+    /// <param name="With">Other settings that the setting needs to have an effect.</param>
+    private sealed record Kind(string Clean, string[] Same, string[] Wrong, string With = "");
+
+    /// <summary>An actor system with remoting, which the settings of a client need.</summary>
+    public sealed class ClientSystem : IDisposable
+    {
+        public ActorSystem System { get; } = ActorSystem.Create("client", ConfigurationFactory.ParseString("""
+            akka.actor.provider = remote
+            akka.loglevel = OFF
+            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
+            """).WithFallback(PaxosExtension.RemotingConfig()).WithFallback(PaxosExtension.DefaultConfig()));
+
+        public void Dispose() => System.Dispose();
+    }
+}
