@@ -62,6 +62,9 @@ internal static class SettingText
         return FromTicks(ticks);
     }
 
+    /// <summary>Like <see cref="Duration"/>, but a number without a unit is seconds, as on command lines and in HTTP.</summary>
+    public static TimeSpan? Seconds(string text) => Duration(Unquoted(text) is var bare && BareNumber(bare) is not null ? bare + "s" : text);
+
     /// <summary>Parses a number without a unit, in every form that Akka takes for milliseconds.</summary>
     public static double? BareNumber(string text) =>
         double.TryParse(Unquoted(text), NumberStyles.Float | NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out var number) ? number : null;

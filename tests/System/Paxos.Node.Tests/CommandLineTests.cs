@@ -88,7 +88,7 @@ public sealed class CommandLineTests
     [InlineData("--ttl is there more than once.", "set", "k", "v", "--ttl", "1", "--ttl", "2")]
     [InlineData("--ttl: '1,5' is no duration", "set", "k", "v", "--ttl", "1,5")]
     [InlineData("--ttl: '1:30' is no duration", "set", "k", "v", "--ttl", "1:30")]
-    [InlineData("--size: '4k' is no whole number from 1 to 1048576. The units are", "bench", "--size", "4k")]
+    [InlineData("--size: '4x' is no whole number from 1 to 1048576. The units are", "bench", "--size", "4x")]
     [InlineData("--if-absent is on or off, and cannot be 'maybe'", "set", "k", "--if-absent=maybe")]
     [InlineData("use 'paxos set --if-absent'", "cas", "k", "0", "v")]
     [InlineData("--keys-only needs --prefix", "get", "k", "--keys-only")]

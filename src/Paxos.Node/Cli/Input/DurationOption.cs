@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Paxos.Actors.Settings;
+using Paxos.Remoting;
 
 namespace Paxos.Node.Commands;
 
@@ -15,7 +15,7 @@ internal sealed class DurationOption : Option<TimeSpan?>
         CustomParser = result =>
         {
             var text = result.Tokens[0].Value;
-            var duration = TypedDuration.Parse(text, TimeSpan.FromSeconds(1));
+            var duration = SettingText.Seconds(text);
             if (duration is null)
                 result.AddError($"{name}: '{text}' is no duration. Write seconds, like 10 or 1.5, or units, like 500ms, 10s, 5m or 1h30m.");
             else if (duration == TimeSpan.Zero && max == TimeSpan.MaxValue)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Paxos.Remoting;
 
 namespace Paxos.Node.Commands;
 
@@ -28,7 +29,7 @@ internal static class NumberOption
     {
         if (result.Tokens is not [{ Value: var text }])
             return null;
-        if ((isSize ? TypedNumber.ParseBytes(text) : TypedNumber.Parse(text)) is { } number && number >= (ulong)min && number <= (ulong)max)
+        if ((TypedNumber.Parse(text) ?? (isSize ? (ulong?)SettingText.Size(text) : null)) is { } number && number >= (ulong)min && number <= (ulong)max)
             return (int)number;
         result.AddError($"{name}: '{text}' is no whole number from {min} to {max}.{(isSize ? " The units are B, kB, KiB, MB and MiB." : "")}");
         return null;

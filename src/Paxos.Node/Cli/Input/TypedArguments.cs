@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Paxos.Remoting;
 
 namespace Paxos.Node.Commands;
 
@@ -95,12 +96,7 @@ internal static class TypedArguments
     {
         if (word.Split('=', 2) is not [var name, var value] || !command.Options.Any(option => option.Name == name && option.ValueType == typeof(bool)))
             return word;
-        return value.Trim().ToLowerInvariant() switch
-        {
-            "true" or "yes" or "on" or "1" => $"{name}=true",
-            "false" or "no" or "off" or "0" => $"{name}=false",
-            _ => throw new UsageException($"{name} is on or off, and cannot be '{value}'."),
-        };
+        return $"{name}={SettingText.Flag(value) ?? throw new UsageException($"{name} is on or off, and cannot be '{value}'.")}";
     }
 
     private static bool Is(string word, string name) => word.Equals(name, StringComparison.OrdinalIgnoreCase);

@@ -10,26 +10,11 @@ internal static partial class TypedNumber
     [GeneratedRegex(@"^\+?(\d{1,3}([,_]\d{3})+|\d+|\d(\.\d+)?[eE]\d\d?)$", RegexOptions.ECMAScript)]
     private static partial Regex Whole { get; }
 
-    [GeneratedRegex(@"^(.*?) ?([kKmM][iI]?[bB]|[kKmM]i|[bB])$")]
-    private static partial Regex Size { get; }
-
     /// <summary>Returns null unless the text is a whole number like 10000, 10,000, 10_000 or 1e4. It may have quotes, as an ETag has.</summary>
     public static ulong? Parse(string text)
     {
         var typed = text.Trim().Trim('"');
         var styles = NumberStyles.AllowLeadingSign | NumberStyles.AllowThousands | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
         return Whole.IsMatch(typed) && ulong.TryParse(typed.Replace('_', ','), styles, CultureInfo.InvariantCulture, out var number) ? number : null;
-    }
-
-    /// <summary>Returns null unless the text is a number of bytes, perhaps with the unit B, kB, KiB, MB or MiB.</summary>
-    public static ulong? ParseBytes(string text)
-    {
-        if (Size.Match(text.Trim()) is not { Success: true } size)
-            return Parse(text);
-        var unit = size.Groups[2].Value.ToLowerInvariant();
-        var thousand = unit.Contains('i') ? 1024UL : 1000UL;
-        return Parse(size.Groups[1].Value) is <= uint.MaxValue and var number
-            ? number * (unit[0] == 'k' ? thousand : unit[0] == 'm' ? thousand * thousand : 1)
-            : null;
     }
 }
