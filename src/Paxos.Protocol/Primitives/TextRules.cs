@@ -37,10 +37,16 @@ internal static class TextRules
             return problem;
         if (name!.Contains('\0'))
             return $"The {what} holds a NUL character: leave it out.";
+        if (name.StartsWith('/'))
+            return $"The {what} '{name}' begins with a slash. Remove the leading slash.";
+        if (name.EndsWith('/'))
+            return $"The {what} '{name}' ends with a slash. Remove the trailing slash.";
         foreach (var segment in name.Split('/'))
         {
-            if (segment is "" or "." or "..")
-                return $"The {what} '{name}' has a segment '{segment}' between slashes. A segment must not be empty, '.' or '..'.";
+            if (segment is "")
+                return $"The {what} '{name}' has an empty segment between two slashes. Remove one of them.";
+            if (segment is "." or "..")
+                return $"The {what} '{name}' has a segment '{segment}'. A segment must not be '.' or '..'.";
         }
         return null;
     }

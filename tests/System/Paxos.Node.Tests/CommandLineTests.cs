@@ -39,7 +39,7 @@ public sealed class CommandLineTests
     [InlineData("--out: there is no directory 'no-such-folder'", "torture", "--steps", "1", "--out", "no-such-folder")]
     [InlineData("DIRECTORY: there is no directory 'no-such-folder'", "zookeeper", "import", "no-such-folder")]
     [InlineData("NAME: The name is empty", "decide", "", "blue")]
-    [InlineData("NAME: The name 'a//b' has a segment ''", "decide", "a//b", "blue")]
+    [InlineData("NAME: The name 'a//b' has an empty segment", "decide", "a//b", "blue")]
     [InlineData("NAME is not UTF-8", "decide", "a\uFFFD", "blue")]
     [InlineData("VALUE is empty", "decide", "color", "")]
     [InlineData("VALUE is not UTF-8", "decide", "color", "\uD800")]

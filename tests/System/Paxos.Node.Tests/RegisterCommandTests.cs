@@ -98,7 +98,7 @@ public sealed class RegisterCommandTests : TwoServers
     [Theory]
     [InlineData("give either KEY or --prefix P", "get")]
     [InlineData("give either KEY or --prefix P", "get", "a", "--prefix", "b")]
-    [InlineData("KEY: The name 'a//b' has a segment ''", "set", "a//b", "x")]
+    [InlineData("KEY: The name 'a//b' has an empty segment", "set", "a//b", "x")]
     [InlineData("--ttl: '0' is no number of seconds above 0", "set", "a", "x", "--ttl", "0")]
     [InlineData("--if-version: '0' is no version", "set", "a", "x", "--if-version", "0")]
     [InlineData("--if-version and --if-absent exclude each other", "set", "a", "x", "--if-version", "1", "--if-absent")]

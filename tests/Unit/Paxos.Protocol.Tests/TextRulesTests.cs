@@ -12,9 +12,9 @@ public sealed class TextRulesTests
     [InlineData(null, "is empty")]
     [InlineData("", "is empty")]
     [InlineData("a\0b", "holds a NUL")]
-    [InlineData("/a", "has a segment ''")]
-    [InlineData("a//b", "has a segment ''")]
-    [InlineData("a/", "has a segment ''")]
+    [InlineData("/a", "begins with a slash")]
+    [InlineData("a//b", "has an empty segment")]
+    [InlineData("a/", "ends with a slash")]
     [InlineData("./a", "has a segment '.'")]
     [InlineData("a/..", "has a segment '..'")]
     public void Anything_else_is_refused_with_the_reason(string? name, string reason) =>
