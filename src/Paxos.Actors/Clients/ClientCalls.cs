@@ -67,13 +67,12 @@ internal sealed class ClientCalls
         ResultOf(await CallAsync(command, mayRepeat: true, ct, isLimited).ConfigureAwait(false));
 
     /// <summary>Sends a question to a member, and returns the machine's answer.</summary>
-    public async Task<Value> QueryAsync(Proto.Call question, CancellationToken ct)
-    {
-        var reply = !question.IsLocal && Spans.AreWanted
-            ? TraceAsync(Spans.Read, question, mayRepeat: true, ct)
-            : CallAsync(question, mayRepeat: true, ct);
-        return ResultOf(await reply.ConfigureAwait(false));
-    }
+    public async Task<Value> QueryAsync(Proto.Call question, CancellationToken ct) => ResultOf(await ReadAsync(question, ct).ConfigureAwait(false));
+
+    /// <summary>Sends a question to a member, and returns its whole reply.</summary>
+    public Task<Proto.Reply> ReadAsync(Proto.Call question, CancellationToken ct) => !question.IsLocal && Spans.AreWanted
+        ? TraceAsync(Spans.Read, question, mayRepeat: true, ct)
+        : CallAsync(question, mayRepeat: true, ct);
 
     private async Task<Proto.Reply> TraceAsync(string name, Proto.Call call, bool mayRepeat, CancellationToken ct)
     {
@@ -109,7 +108,7 @@ internal sealed class ClientCalls
                 NotAppliedReason.Forming, "A member runs a version that has no sessions for apps outside the cluster. Upgrade all members.")
             : CallFailure.FromProto(failed);
 
-    private static Value ResultOf(Proto.Reply reply) =>
+    public static Value ResultOf(Proto.Reply reply) =>
         reply.OutcomeCase == Proto.Reply.OutcomeOneofCase.Result ? new Value(reply.Result.Memory) : throw NotAsked();
 
     private static OutcomeUnknownException NotAsked() => new("The member's answer does not match the call.");

@@ -212,14 +212,13 @@ internal sealed class ReceptionistActor(
                     throw new ArgumentException(problem);
                 CallerCheck.Demand(user, Access.Write, decodedCommand.Key);
                 var group = GroupOf(decodedCommand.Key);
-                Gather(group, NewCommand(call, group, command, box, user));
+                Gather(group, NewCommand(call, group, command, box, user, decodedCommand.Rules));
                 break;
             case Proto.Call.CallOneofCase.Query:
-                var query = new Value(call.Query.Memory);
-                var decoded = RegisterQuery.Decode(query);
+                var decoded = RegisterQuery.Decode(new Value(call.Query.Memory));
                 CallerCheck.Demand(user, Access.Read, decoded is RegisterQuery.Get one ? one.Key : ((RegisterQuery.Range)decoded).Prefix);
-                if (decoded is RegisterQuery.Get get)
-                    Gather(GroupOf(get.Key), new LogRead(new QueryCall(call.Id, box, query), call.IsLocal));
+                if (decoded is RegisterQuery.Get get && GroupOf(get.Key) is var holder)
+                    Gather(holder, new LogRead(new QueryCall(call.Id, box, Answering(holder, get)), call.IsLocal));
                 else
                     _ = AnswerAsync(call.Id, box, () => RangeAsync((RegisterQuery.Range)decoded, call.IsLocal));
                 break;
@@ -254,7 +253,7 @@ internal sealed class ReceptionistActor(
                 var question = new Value(call.MachineQuery.Content.Memory);
                 if (call.MachineQuery.Machine == LeaseGroup.Name)
                     LeaseAccess.DemandRead(user, question);
-                Gather(Find(call.MachineQuery.Machine, user).Group, new LogRead(new QueryCall(call.Id, box, question), call.IsLocal));
+                Gather(Find(call.MachineQuery.Machine, user).Group, new LogRead(new QueryCall(call.Id, box, Answering(question)), call.IsLocal));
                 break;
             case Proto.Call.CallOneofCase.MachineWatch:
                 var (watched, next) = (new LogCalls(Find(call.MachineWatch.Machine, user).Group, node.Settings), call.MachineWatch.Next);
@@ -362,11 +361,17 @@ internal sealed class ReceptionistActor(
             bytes += item.Value.Length + InstanceName.MaxBytes;
             if (rows.Count > 0 && bytes > RegisterQuery.MaxPageBytes)
                 break;
-            rows.Add(new RegisterRow(item.Key, item.Version, new Value(item.Value)));
+            rows.Add(new RegisterRow(item.Key, item.Version, new Value(item.Value)) { TtlMs = (ulong)(item.Ttl?.TotalMilliseconds ?? 0) });
         }
         var answer = new RegisterAnswer(page.Revision, new([.. rows]), rows.Count < page.Items.Count ? rows[^1].Key : page.Next);
-        return new Proto.Reply { Result = UnsafeByteOperations.UnsafeWrap(answer.Encode().Bytes) };
+        return RegisterReply.ToProto(answer);
     }
+
+    private static Func<IStateMachine, Proto.Reply> Answering(LogGroup group, RegisterQuery query) =>
+        machine => RegisterReply.ToProto(((RegisterMachine)machine).Answer(query, group.Board.Time?.NowMs));
+
+    private static Func<IStateMachine, Proto.Reply> Answering(Value question) =>
+        machine => new Proto.Reply { Result = UnsafeByteOperations.UnsafeWrap(LogCalls.Answer(machine, question).Bytes) };
 
     private async Task<Proto.Reply> DecideAsync(Decision.Request request) => await decide(request).ConfigureAwait(false) switch
     {
@@ -393,14 +398,15 @@ internal sealed class ReceptionistActor(
         }
     }
 
-    private sealed class QueryCall(ulong id, ReplyBox box, Value query) : Question
+    private sealed class QueryCall(ulong id, ReplyBox box, Func<IStateMachine, Proto.Reply> answer) : Question
     {
         public override void Ask(Protocol.Log.Replica replica)
         {
             try
             {
-                var answer = replica.Query(machine => LogCalls.Answer(machine, query));
-                box.AddRead(new Proto.Reply { Id = id, Result = UnsafeByteOperations.UnsafeWrap(answer.Bytes) });
+                var reply = replica.Query(answer);
+                reply.Id = id;
+                box.AddRead(reply);
             }
             catch (Exception e)
             {

@@ -16,13 +16,13 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
 {
     private readonly RemoteWatches watches = new(client);
 
-    public Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct) =>
-        client.ApplyAsync(new Proto.Call { Command = UnsafeByteOperations.UnsafeWrap(command.Bytes) }, idempotencyKey, ct);
+    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) =>
+        client.ApplyAsync(new Proto.Call { Command = UnsafeByteOperations.UnsafeWrap(command.Encode().Bytes) }, idempotencyKey, ct);
 
     public async Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct)
     {
         var call = new Proto.Call { Query = UnsafeByteOperations.UnsafeWrap(query.Encode().Bytes), IsLocal = consistency == Consistency.Local };
-        return RegisterAnswer.Decode(await client.QueryAsync(call, ct).ConfigureAwait(false));
+        return RegisterReply.FromProto(await client.ReadAsync(call, ct).ConfigureAwait(false));
     }
 
     public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct) =>

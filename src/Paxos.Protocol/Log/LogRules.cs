@@ -52,4 +52,7 @@ internal static class LogRules
 
     /// <summary>ZooKeeper's tree takes a request of more than 1 MiB in several commands.</summary>
     public const ulong ZooKeeperTakesParts = 5;
+
+    /// <summary>The state machine of the registers knows conditions with a <see cref="Registers.VersionSet"/>.</summary>
+    public const ulong ConditionsHaveVersionSets = 5;
 }

@@ -1,3 +1,5 @@
+using Paxos.Protocol.Log;
+
 namespace Paxos.Protocol.Registers;
 
 /// <param name="Condition">The version that the key must have. 0: the key must not exist. Null: no condition.</param>
@@ -16,18 +18,33 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
     /// <summary>In bytes.</summary>
     public const int MaxValueBytes = 1024 * 1024;
 
+    /// <summary>If not null, it replaces <see cref="Condition"/>.</summary>
+    internal VersionSet? Versions { get; init; }
+
+    /// <summary>The command must not be proposed until the log uses these <see cref="LogRules"/>.</summary>
+    internal ulong Rules => Versions is null ? 0 : LogRules.ConditionsHaveVersionSets;
+
     /// <summary>What is wrong with the command and what to do, or null. A command with a problem must not be proposed.</summary>
     public string? Problem => RegisterKey.Problem(Key) ?? this switch
     {
         Put { TtlMs: 0 } => "The time to live is 0: give 1 ms or more, or none.",
         Put put when put.Value.Bytes.Length > MaxValueBytes => $"The value has {put.Value.Bytes.Length} bytes: the limit is {MaxValueBytes} bytes.",
+        { Versions.Listed.Count: > VersionSet.MaxListed } => $"The condition has too many versions: the limit is {VersionSet.MaxListed}.",
         _ => null,
     };
+
+    /// <summary>Returns true if the condition holds for a key with this version. 0: the key is absent.</summary>
+    public bool Allows(ulong version) => Versions?.Contains(version) ?? (Condition ?? version) == version;
 
     public Value Encode()
     {
         var put = this as Put;
         var writer = new CanonicalWriter(capacity: OverheadBytes + Key.Length + (put?.Value.Bytes.Length ?? 0));
+        if (Versions is not null)
+        {
+            writer.Number(3);
+            Versions.Write(writer);
+        }
         writer.Number(put is null ? 2UL : 1UL);
         writer.Text(Key);
         RegisterFormat.Write(writer, Condition);
@@ -41,12 +58,20 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
 
     /// <exception cref="FormatException">The bytes are not a valid command.</exception>
     public static RegisterCommand Decode(Value command) => RegisterFormat.Decode(command, static (Value whole, ref CanonicalReader reader) =>
-        reader.Number() switch
-        {
-            1 => DecodePut(whole, ref reader),
-            2 => (RegisterCommand)new Delete(RegisterFormat.Text(ref reader), RegisterFormat.Number(ref reader)),
-            _ => throw new FormatException("no such command"),
-        });
+    {
+        var kind = reader.Number();
+        if (kind != 3)
+            return Decode(kind, whole, ref reader);
+        var versions = VersionSet.Read(ref reader);
+        return Decode(reader.Number(), whole, ref reader) with { Versions = versions };
+    });
+
+    private static RegisterCommand Decode(ulong kind, Value whole, ref CanonicalReader reader) => kind switch
+    {
+        1 => DecodePut(whole, ref reader),
+        2 => new Delete(RegisterFormat.Text(ref reader), RegisterFormat.Number(ref reader)),
+        _ => throw new FormatException("no such command"),
+    };
 
     private static Put DecodePut(Value whole, ref CanonicalReader reader)
     {

@@ -51,7 +51,7 @@ internal sealed class RegisterMachine : IStateMachine
         var decoded = RegisterCommand.Decode(command);
         var current = Find(decoded.Key);
         var version = current?.Version ?? 0;
-        if ((decoded.Condition ?? version) != version || (current is null && decoded is RegisterCommand.Delete))
+        if (!decoded.Allows(version) || (current is null && decoded is RegisterCommand.Delete))
         {
             output.Result(new RegisterResult(Happened: false, Created: false, version).Encode());
             return;
@@ -70,7 +70,7 @@ internal sealed class RegisterMachine : IStateMachine
     public bool MayGrow(Value command) =>
         RegisterCommand.Decode(command) is RegisterCommand.Put put
         && Find(put.Key) is var current
-        && (put.Condition is not { } version || version == (current?.Version ?? 0))
+        && put.Allows(current?.Version ?? 0)
         && (current is null || put.Value.Bytes.Length > current.Value.Bytes.Length);
 
     public void OnSuccession(ulong graceMs, in Context context, IOutput output) => Revision = context.Index;
@@ -92,10 +92,11 @@ internal sealed class RegisterMachine : IStateMachine
     public Value Query(Value question) => Answer(RegisterQuery.Decode(question)).Encode();
 
     /// <summary>Answers a query without copying the values. Any thread may read the answer later.</summary>
-    public RegisterAnswer Answer(RegisterQuery query) => query switch
+    /// <param name="timeMs">The log's time, from which the rows count their remaining time to live. Null: they report none.</param>
+    public RegisterAnswer Answer(RegisterQuery query, ulong? timeMs = null) => query switch
     {
-        RegisterQuery.Get get => new RegisterAnswer(Revision, Find(get.Key) is { } found ? ImmutableArray.Create(found.Row) : [], Next: null),
-        RegisterQuery.Range range => Answer(range),
+        RegisterQuery.Get get => new RegisterAnswer(Revision, Find(get.Key) is { } found ? ImmutableArray.Create(found.RowAt(timeMs)) : [], Next: null),
+        RegisterQuery.Range range => AnswerRange(range, timeMs),
         _ => throw new ArgumentException("This is not a query for registers.", nameof(query)),
     };
 
@@ -215,7 +216,7 @@ internal sealed class RegisterMachine : IStateMachine
         return registers.ToImmutable();
     }
 
-    private RegisterAnswer Answer(RegisterQuery.Range range)
+    private RegisterAnswer AnswerRange(RegisterQuery.Range range, ulong? timeMs)
     {
         var start = range.After is { } after && RegisterKey.ByBytes.Compare(after, range.Prefix) >= 0
             ? FirstAt(after, orAfter: true)
@@ -227,7 +228,7 @@ internal sealed class RegisterMachine : IStateMachine
             bytes += register.Value.Bytes.Length;
             if (rows.Count == range.Limit || (rows.Count > 0 && bytes > RegisterQuery.MaxPageBytes))
                 return new RegisterAnswer(Revision, rows.ToImmutable(), rows[^1].Key);
-            rows.Add(register.Row);
+            rows.Add(register.RowAt(timeMs));
         }
         return new RegisterAnswer(Revision, rows.ToImmutable(), Next: null);
     }
@@ -266,6 +267,10 @@ internal sealed class RegisterMachine : IStateMachine
         public ulong DueMs { get; private set; } = dueMs;
 
         public RegisterRow Row => new(Key, Version, Value);
+
+        // A register that is overdue lives until the entry that deletes it, so its time to live is never 0.
+        public RegisterRow RowAt(ulong? timeMs) =>
+            timeMs is { } now && DueMs != ulong.MaxValue ? Row with { TtlMs = DueMs > now ? DueMs - now : 1 } : Row;
 
         /// <summary>Changes the register in place. It must not be in a view, nor in a set that is sorted by <see cref="DueMs"/>.</summary>
         public void Become(Value value, ulong version, ulong dueMs) => (Value, Version, DueMs) = (value, version, dueMs);

@@ -57,7 +57,11 @@ internal abstract record RegisterQuery
     }
 }
 
-internal readonly record struct RegisterRow(string Key, ulong Version, Value Value);
+internal readonly record struct RegisterRow(string Key, ulong Version, Value Value)
+{
+    /// <summary>The remaining time to live. 0: there is none, or it is unknown. It differs between nodes, so it is not encoded.</summary>
+    internal ulong TtlMs { get; init; }
+}
 
 /// <param name="Revision">The last change that the machine had applied when it answered.</param>
 /// <param name="Rows">Sorted by the UTF-8 bytes of the keys.</param>

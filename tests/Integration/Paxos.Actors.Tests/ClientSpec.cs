@@ -84,6 +84,22 @@ public sealed class ClientSpec
     private static IStateMachineClient<int, int> SumOf(IPaxos paxos) => paxos.StateMachine<int, int>("sum");
 
     [Fact]
+    public async Task A_read_reports_the_remaining_time_to_live()
+    {
+        await using var cluster = await LedAsync();
+        var registers = cluster.Client.Registers;
+        var ttl = TimeSpan.FromHours(1);
+        await registers.WriteAsync("lease", Blue, ttl: ttl);
+        await registers.WriteAsync("permanent", Blue);
+
+        var first = (await registers.ReadAsync("lease"))!.Ttl!.Value;
+        Assert.InRange(first, TimeSpan.FromMilliseconds(1), ttl);
+        await Eventually.HoldsAsync(async () => (await registers.ReadAsync("lease"))!.Ttl < first, () => "the time to live does not fall");
+        Assert.Null((await registers.ReadAsync("permanent"))!.Ttl);
+        Assert.Equal([true, false], (await registers.RangeAsync("")).Items.Select(item => item.Ttl is not null));
+    }
+
+    [Fact]
     public async Task What_is_no_call_is_an_argument_exception()
     {
         await using var cluster = await LedAsync();

@@ -38,6 +38,38 @@ public sealed class RegisterHardCasesSpec
     }
 
     [Fact]
+    public async Task A_write_with_a_set_of_versions_is_applied_once_also_if_it_is_repeated_at_another_node()
+    {
+        await using var cluster = await Cluster.LedAsync();
+        var (blue, exists) = ("blue"u8.ToArray(), Condition.NoneOf([0]));
+        var first = await cluster["a"].Registers.WriteAsync("color", blue);
+        await Eventually.HoldsAsync(async () => await IsTakenAsync("a") && await IsTakenAsync("b"), () => "the log has older rules");
+
+        var written = await cluster["a"].Registers.WriteAsync("color", blue, exists, idempotencyKey: "once");
+        Assert.True(written.Happened);
+        Assert.False((await cluster["a"].Registers.DeleteAsync("color", Condition.OneOf([0, first.Version]))).Happened);
+        Assert.True((await cluster["a"].Registers.DeleteAsync("color", Condition.OneOf([first.Version, written.Version]))).Happened);
+
+        Assert.Equal(written, await cluster["b"].Registers.WriteAsync("color", blue, exists, idempotencyKey: "once"));
+        Assert.Null(await cluster["c"].Registers.ReadAsync("color"));
+
+        async Task<bool> IsTakenAsync(string node) =>
+            await Record.ExceptionAsync(() => cluster[node].Registers.WriteAsync("absent", blue, exists)) is null;
+    }
+
+    [Fact]
+    public async Task A_set_of_versions_is_refused_while_the_log_has_older_rules()
+    {
+        await using var cluster = await Cluster.LedAsync("paxos.log.newest-rules = 4");
+        var registers = cluster["a"].Registers;
+
+        var refusal = await Assert.ThrowsAsync<NotAppliedException>(() => registers.WriteAsync("color", "blue"u8.ToArray(), Condition.NoneOf([7])));
+
+        Assert.Contains("upgrade the members", refusal.Message, StringComparison.Ordinal);
+        Assert.True((await registers.WriteAsync("color", "blue"u8.ToArray(), Condition.OneOf([0]))).Created);
+    }
+
+    [Fact]
     public async Task A_key_with_a_time_to_live_goes_and_not_sooner()
     {
         await using var cluster = await Cluster.LedAsync();

@@ -69,6 +69,7 @@ public sealed class CodecFuzzTests
         command => command.Encode(),
         new RegisterCommand.Put("t-shirt/farbe-grün", Value.FromUtf8("blue"), 7, 60_000),
         new RegisterCommand.Put("k", default),
+        new RegisterCommand.Put("k", default) { Versions = new VersionSet(ImmutableArray.Create(0UL, 300UL), IsComplement: true) },
         new RegisterCommand.Delete("k", ulong.MaxValue));
 
     [Fact]

@@ -10,10 +10,11 @@ internal sealed class GroupCalls(LogGroup group, PaxosSettings settings) : IRegi
 {
     private readonly LogCalls calls = new(group, settings);
 
-    public Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct) => calls.ApplyAsync(command, idempotencyKey, ct);
+    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) =>
+        calls.ApplyAsync(command.Encode(), idempotencyKey, command.Rules, ct);
 
     public Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct) =>
-        calls.AskAsync(machine => ((RegisterMachine)machine).Answer(query), isLocal: consistency == Consistency.Local, ct);
+        calls.AskAsync(machine => ((RegisterMachine)machine).Answer(query, group.Board.Time?.NowMs), isLocal: consistency == Consistency.Local, ct);
 
     public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct) =>
         calls.WatchAsync(

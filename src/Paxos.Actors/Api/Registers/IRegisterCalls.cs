@@ -5,7 +5,7 @@ namespace Paxos.Actors.Registers;
 
 internal interface IRegisterCalls
 {
-    Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct);
+    Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct);
 
     Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct);
 

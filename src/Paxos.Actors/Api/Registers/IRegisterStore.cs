@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Protocol.Registers;
@@ -20,12 +21,40 @@ public readonly record struct Condition(ulong? Version)
     public static readonly Condition None;
 
     public static readonly Condition Absent = new(0);
+
+    // No register reaches this version.
+    private const ulong Never = ulong.MaxValue;
+
+    /// <summary>If not null, it replaces <see cref="Version"/>. A store that does not know it finds that the condition does not hold.</summary>
+    internal VersionSet? Versions { get; private init; }
+
+    /// <summary>The key must have one of these versions. 0 stands for an absent key.</summary>
+    internal static Condition OneOf(IEnumerable<ulong> versions) => Of([.. versions.Distinct().Order()], isComplement: false);
+
+    /// <summary>The key must have none of these versions. 0 stands for an absent key.</summary>
+    internal static Condition NoneOf(IEnumerable<ulong> versions) => Of([.. versions.Distinct().Order()], isComplement: true);
+
+    // A set is used only if one version cannot say the same, because a cluster with older members refuses sets.
+    private static Condition Of(ImmutableArray<ulong> listed, bool isComplement) => (listed, isComplement) switch
+    {
+        ([], true) => None,
+        ([], false) => new(Never),
+        ([var only], false) => new(only),
+        _ => new(Never) { Versions = new VersionSet(listed, isComplement) },
+    };
 }
 
 /// <summary>A value, and the revision of the store that wrote it. A version is never used twice.</summary>
 public sealed record Versioned<T>(T Value, ulong Version);
 
-public sealed record RegisterItem(string Key, ulong Version, ReadOnlyMemory<byte> Value);
+public sealed record RegisterItem(string Key, ulong Version, ReadOnlyMemory<byte> Value)
+{
+    /// <summary>
+    /// The remaining time to live as the answering node estimates it, at least 1 ms. A failover can extend it. Null: the key does not
+    /// expire, or a <c>PaxosClient</c> has asked a member of an older version.
+    /// </summary>
+    public TimeSpan? Ttl { get; init; }
+}
 
 /// <param name="Revision">The store's revision at which the page was read.</param>
 /// <param name="Next">The value of <c>after</c> for the next page. Null: this is the last page.</param>

@@ -8,6 +8,7 @@ namespace Paxos.Actors.Registers;
 internal sealed class ReplicatedRegisters(IRegisterCalls calls) : IRegisterStore
 {
     private const int MaxLimit = 1000;
+    private const ulong MaxTtlMs = long.MaxValue / TimeSpan.TicksPerMillisecond;
 
     public async Task<RegisterItem?> ReadAsync(string key, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
     {
@@ -26,11 +27,12 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls) : IRegisterStore
     {
         var ttlMs = ttl is { } time ? (time < TimeSpan.FromMilliseconds(1) ? 0 : (ulong)Math.Ceiling(time.TotalMilliseconds)) : (ulong?)null;
         // Encoding copies the value, so the caller may reuse its buffer when this method returns.
-        return await ChangeAsync(new RegisterCommand.Put(key, new Value(value), condition.Version, ttlMs), idempotencyKey, ct).ConfigureAwait(false);
+        var put = new RegisterCommand.Put(key, new Value(value), condition.Version, ttlMs) { Versions = condition.Versions };
+        return await ChangeAsync(put, idempotencyKey, ct).ConfigureAwait(false);
     }
 
     public Task<Written> DeleteAsync(string key, Condition condition = default, string? idempotencyKey = null, CancellationToken ct = default) =>
-        ChangeAsync(new RegisterCommand.Delete(key, condition.Version), idempotencyKey, ct);
+        ChangeAsync(new RegisterCommand.Delete(key, condition.Version) { Versions = condition.Versions }, idempotencyKey, ct);
 
     public async Task<RegisterPage> RangeAsync(
         string prefix, string? after = null, int limit = 100, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
@@ -55,11 +57,14 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls) : IRegisterStore
     {
         if (command.Problem is { } problem)
             throw new ArgumentException(problem);
-        var result = RegisterResult.Decode(await calls.ApplyAsync(command.Encode(), idempotencyKey, ct).ConfigureAwait(false));
+        var result = RegisterResult.Decode(await calls.ApplyAsync(command, idempotencyKey, ct).ConfigureAwait(false));
         return new Written(result.Happened, result.Created, result.Version);
     }
 
-    private static RegisterItem ToItem(RegisterRow row) => new(row.Key, row.Version, row.Value.Bytes);
+    private static RegisterItem ToItem(RegisterRow row) => new(row.Key, row.Version, row.Value.Bytes)
+    {
+        Ttl = row.TtlMs == 0 ? null : TimeSpan.FromMilliseconds((long)Math.Min(row.TtlMs, MaxTtlMs)),
+    };
 
     private static void CheckKey(string key)
     {

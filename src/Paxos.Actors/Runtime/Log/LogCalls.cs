@@ -27,14 +27,17 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     /// </summary>
     public LogCalls WithInlineContinuations() => new(group, settings, clock) { ContinuesInline = true };
 
-    public async Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct)
+    public Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct) => ApplyAsync(command, idempotencyKey, rules: 0, ct);
+
+    /// <param name="rules">The command is refused until the log uses these <see cref="LogRules"/>.</param>
+    public async Task<Value> ApplyAsync(Value command, string? idempotencyKey, ulong rules, CancellationToken ct)
     {
         CheckKey(idempotencyKey);
         ct.ThrowIfCancellationRequested();
         var client = await group.Client.WaitAsync(ct).ConfigureAwait(false);
         return await (Spans.AreWanted
-            ? TraceAsync(client, command, idempotencyKey, ct)
-            : AskAsync(done => client.Tell(new LogCommand(command, idempotencyKey, done)), null, ct)).ConfigureAwait(false);
+            ? TraceAsync(client, command, idempotencyKey, rules, ct)
+            : AskAsync(done => client.Tell(new LogCommand(command, idempotencyKey, done, rules)), null, ct)).ConfigureAwait(false);
     }
 
     public Task<Value> QueryAsync(Value question, bool isLocal, CancellationToken ct) =>
@@ -109,8 +112,8 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     }
 
     // These are separate methods, so that calls without a trace allocate no closures.
-    private Task<Value> TraceAsync(IActorRef client, Value command, string? idempotencyKey, CancellationToken ct) =>
-        TraceAsync(Spans.Apply, span => AskAsync(done => client.Tell(new LogCommand(command, idempotencyKey, done)), span, ct));
+    private Task<Value> TraceAsync(IActorRef client, Value command, string? idempotencyKey, ulong rules, CancellationToken ct) =>
+        TraceAsync(Spans.Apply, span => AskAsync(done => client.Tell(new LogCommand(command, idempotencyKey, done, rules)), span, ct));
 
     private Task<TAnswer> TraceAsync<TAnswer>(Func<IStateMachine, TAnswer> question, CancellationToken ct) =>
         TraceAsync(Spans.Read, _ => AnswerAsync(question, isLocal: false, ct));

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
+using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -31,6 +32,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     private readonly SnapshotKeeper snapshots;
     private readonly CatchUpRetention retention;
     private readonly LimitsReport limits;
+    private readonly LogTimeEstimate time;
 
     public LogLearnerActor(LogContext log, IActorRef client, IActorRef watches)
     {
@@ -46,6 +48,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         snapshots = new SnapshotKeeper(learner, replica, store, Serve);
         retention = new CatchUpRetention(log.Settings.CatchUpBytes);
         limits = new LimitsReport(log, logger);
+        log.Board.Time = time = new LogTimeEstimate(() => node.Now);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -150,6 +153,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         log.Board.OnApplied(applied);
         log.Board.Chosen = learner.ChosenThrough;
         log.Board.Index = replica.Index;
+        time.OnApplied(replica.TimeMs, replica.TimeOrigin);
         // After a restart, the node applies old entries again, so the first number is no news.
         if (log.Board.Rules is > 0 and var before && replica.Rules > before)
             logger.Info("Group {0} uses log rules {1} from now on. Older versions can no longer take part.", log.Group.Group, replica.Rules);

@@ -49,6 +49,9 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp)
 
     public ulong Rules { get => Volatile.Read(ref rules); set => Volatile.Write(ref rules, value); }
 
+    /// <summary>Null until the learner starts.</summary>
+    public LogTimeEstimate? Time { get; set; }
+
     /// <summary>On the leader: the slot up to which each node has the log.</summary>
     public ImmutableDictionary<NodeId, ulong> Learned => learned;
 

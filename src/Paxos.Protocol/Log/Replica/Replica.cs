@@ -49,6 +49,12 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
 
     public ulong TimeMs { get; private set; }
 
+    /// <summary>
+    /// The last entry from which the leader's clock has counted on from <see cref="TimeMs"/>: a batch, or the no-op of a new leader.
+    /// <c>WallMs</c> is 0 if it is unknown. This is not part of the replicated state, and no result may depend on it.
+    /// </summary>
+    public (ulong Slot, ulong WallMs) TimeOrigin { get; private set; }
+
     public ulong DueMs => Math.Min(Math.Min(sessions.DueMs, keys.DueMs), hasFailedOnTime ? ulong.MaxValue : machine.DueMs);
 
     public ulong Rules { get; private set; }
@@ -97,6 +103,9 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         digest.Mix(slot);
         switch (entry.Kind)
         {
+            case EntryKind.NoOp:
+                TimeOrigin = (slot, 0);
+                break;
             case EntryKind.Batch:
                 Apply(Batch.Decode(entry.Value), effects);
                 break;
@@ -132,6 +141,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         var state = ReplicaSnapshot.Read(snapshot, sessions, keys);
         (AppliedSlot, Rules, Ballot, TimeMs, commands, Index, _, _, _) = state;
         (succession, Roster) = (state.Succession, state.Roster);
+        TimeOrigin = (AppliedSlot, 0);
         configurations.Clear();
         configurations.AddRange(state.Configurations);
         digest.Restore(state.Digest, state.Marks);
@@ -145,6 +155,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         var isLate = batch.Ballot < Ballot;
         if (!isLate)
             (Ballot, TimeMs) = (batch.Ballot, Math.Max(TimeMs, batch.TimeMs));
+        TimeOrigin = isLate ? TimeOrigin : (AppliedSlot, batch.WallMs);
         var limits = Rules >= LogRules.StateHasQuota ? batch.Limits : default;
         limitBytes = limits.StateBytes;
         keys.MaxBytes = limits.KeyBytes > 0 ? limits.KeyBytes : settings.IdempotencyMaxBytes;
