@@ -30,7 +30,7 @@ internal sealed class ActivityRoute(RecentActivity activity)
 {
     public const string Path = "/v1/activity";
 
-    public void Map(IEndpointRouteBuilder app) => Resource.Map(app, Path, Rule.User).GetAndHead(ReadAsync);
+    public void Map(IEndpointRouteBuilder app) => Resource.Map(app, Path, Rule.User).GetAndHead(ReadAsync, RequestInputs.Query("after"));
 
     private async Task<Problem?> ReadAsync(HttpContext context)
     {
@@ -49,7 +49,7 @@ internal sealed class ActivityRoute(RecentActivity activity)
         // The year 9999, the last that a DateTimeOffset can have.
         const long Max = 253_402_300_799_999;
         return RequestTarget.Parameter(context, "after") is not { } text ? 0
-            : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var at) && at <= Max ? at
+            : long.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var at) && at <= Max ? at
             : throw new ArgumentException($"after: '{text}' is no time in milliseconds since 1970.");
     }
 }

@@ -15,7 +15,7 @@ internal sealed class BackupRoute(Func<Stream, CancellationToken, Task> backup)
     {
         // State machines write their snapshots synchronously.
         context.Features.GetRequiredFeature<IHttpBodyControlFeature>().AllowSynchronousIO = true;
-        context.Response.ContentType = ContentType;
+        Streaming.Begin(context.Response, ContentType);
         await backup(context.Response.Body, context.RequestAborted);
         return null;
     }

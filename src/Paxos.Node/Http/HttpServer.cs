@@ -102,6 +102,8 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
             new MemberRoutes(members, () => decisions.Status, audit).Map(app);
         if (setup.Users is { } users)
             new UserRoutes(users, audit).Map(app);
+        else
+            UserRoutes.MapAbsent(app);
         if (setup.Backup is { } backup)
             new BackupRoute(backup).Map(app);
         if (setup.Activity is { } activity)

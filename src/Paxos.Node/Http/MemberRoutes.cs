@@ -1,5 +1,3 @@
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Paxos.Actors.Members;
 using Paxos.Actors.Monitoring;
 using Paxos.Protocol;
@@ -20,54 +18,41 @@ internal sealed class MemberRoutes(IMembers members, Func<NodeStatus> status, Au
     public const string Leader = "/v1/leader";
     private const int MaxBytes = 4096;
 
+    private static readonly string[] Actions = ["add", "remove", "promote", "replace"];
+
     public void Map(IEndpointRouteBuilder app)
     {
-        Resource.Map(app, Members, Rule.Admin).Post(context => WithBodyAsync(context, Json.Http.MemberRequest, ChangeAsync));
-        Resource.Map(app, Leader, Rule.Admin).Post(context => WithBodyAsync(context, Json.Http.LeaderRequest, TransferAsync));
+        Resource.Map(app, Members, Rule.Admin).Post(ChangeAsync);
+        Resource.Map(app, Leader, Rule.Admin).Post(LeadAsync);
     }
 
-    private static async Task<Problem?> WithBodyAsync<T>(HttpContext context, JsonTypeInfo<T> type, Func<HttpContext, T?, Task<Problem?>> handle)
+    private async Task<Problem?> ChangeAsync(HttpContext context)
     {
-        if (await RequestBody.ReadAsync(context, MaxBytes) is not { } body)
-            return Problem.BadRequest($"The body has more than {MaxBytes} bytes.");
-        try
-        {
-            return await handle(context, JsonSerializer.Deserialize(body, type));
-        }
-        catch (JsonException e)
-        {
-            return Problem.BadRequest($"The body is not the expected JSON: {e.Message}");
-        }
-    }
-
-    private async Task<Problem?> ChangeAsync(HttpContext context, MemberRequest? request)
-    {
-        if (Node(request?.Id) is not { } node)
-            return NoId(request?.Id);
-        var address = request!.Address is "" ? null : request.Address;
-        if (address is not null && request.Action is ("remove" or "promote"))
-            return Problem.BadRequest($"{request.Action} takes no address.");
+        var request = await JsonBody.ReadAsync(context, Json.Http.MemberRequest, MaxBytes);
+        var node = Node(request.Id);
+        if (request.Action is null)
+            return Problem.BadRequest($"The field 'action' is missing. Use one of {string.Join(", ", Actions)}.");
+        var action = QueryValues.Choice("action", request.Action, Actions);
+        var address = string.IsNullOrWhiteSpace(request.Address) ? null : request.Address.Trim();
+        if (address is not null && action is ("remove" or "promote"))
+            return Problem.BadRequest($"{action} takes no address.");
         var ct = context.RequestAborted;
-        Task<ConfigurationStatus>? change = request.Action switch
+        var change = action switch
         {
             "add" => members.AddAsync(node, address, ct),
             "remove" => members.RemoveAsync(node, ct),
             "promote" => members.PromoteAsync(node, ct),
-            "replace" => members.ReplaceAsync(node, address, ct),
-            _ => null,
+            _ => members.ReplaceAsync(node, address, ct),
         };
-        if (change is null)
-            return Problem.BadRequest($"The action '{request.Action}' is unknown. Use add, remove, promote or replace.");
-        var configuration = await audit.RecordAsync(context, $"changed the members: {request.Action} {node}", change, _ => true);
+        var configuration = await audit.RecordAsync(context, $"changed the members: {action} {node}", change, _ => true);
         var document = ConfigurationDocument.From(configuration);
         await context.Response.WriteAsJsonAsync(document, Json.Http.ConfigurationDocument, cancellationToken: ct);
         return null;
     }
 
-    private async Task<Problem?> TransferAsync(HttpContext context, LeaderRequest? request)
+    private async Task<Problem?> LeadAsync(HttpContext context)
     {
-        if (Node(request?.Id) is not { } node)
-            return NoId(request?.Id);
+        var node = Node((await JsonBody.ReadAsync(context, Json.Http.LeaderRequest, MaxBytes)).Id);
         await audit.RecordAsync(context, $"made {node} the leader", TransferAsync(), _ => true);
         var http = status().Groups[0].Voters.FirstOrDefault(voter => voter.Id == node)?.Http;
         await context.Response.WriteAsJsonAsync(
@@ -81,8 +66,10 @@ internal sealed class MemberRoutes(IMembers members, Func<NodeStatus> status, Au
         }
     }
 
-    private static NodeId? Node(string? id) => NodeId.IsValid(id) ? new NodeId(id!) : null;
-
-    private static Problem NoId(string? id) =>
-        Problem.BadRequest($"The id is '{id}', which is no node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ .");
+    private static NodeId Node(string? given) => given?.Trim() switch
+    {
+        null => throw new ArgumentException("The field 'id' is missing. It names the node."),
+        var id when NodeId.IsValid(id) => new NodeId(id),
+        _ => throw new ArgumentException($"The id is '{given}', which is no node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ ."),
+    };
 }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Microsoft.Net.Http.Headers;
 
 namespace Paxos.Node.Http;
 
@@ -16,8 +17,9 @@ internal static class PageRoutes
 
     public static void Map(IEndpointRouteBuilder app)
     {
-        Resource.Map(app, Index, Rule.Open).GetAndHead(context => SendAsync(context, "index.html"));
-        Resource.Map(app, Prefix, Rule.Open).GetAndHead(context => SendAsync(context, RequestTarget.Rest(context)));
+        var inputs = new RequestInputs([], [HeaderNames.IfNoneMatch]);
+        Resource.Map(app, Index, Rule.Open).GetAndHead(context => SendAsync(context, "index.html"), inputs);
+        Resource.Map(app, Prefix, Rule.Open).GetAndHead(context => SendAsync(context, RequestTarget.Rest(context)), inputs);
     }
 
     private static async Task<Problem?> SendAsync(HttpContext context, string name)
@@ -30,7 +32,7 @@ internal static class PageRoutes
         // The browser asks each time, so that all files are of the same version.
         response.Headers.CacheControl = "no-cache";
         response.Headers.ETag = file.Tag;
-        if (context.Request.Headers.IfNoneMatch.Contains(file.Tag))
+        if (context.Request.GetTypedHeaders().IfNoneMatch.Any(known => known.Tag == file.Tag || known.Tag == "*"))
         {
             response.StatusCode = StatusCodes.Status304NotModified;
             return null;

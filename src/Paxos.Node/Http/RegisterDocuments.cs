@@ -10,11 +10,20 @@ internal sealed record RegisterDocument(string Key, ulong Version, ReadOnlyMemor
     /// <summary>Only set in the reset of a prefix. The events with this revision contain all registers with the prefix.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ulong? Revision { get; init; }
+
+    /// <summary>The remaining time to live in seconds. Only set in a range, for a register that expires.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? Ttl { get; init; }
+
+    public static RegisterDocument From(RegisterItem item) => new(item.Key, item.Version, item.Value) { Ttl = TtlOf(item) };
+
+    /// <summary>Returns whole seconds, rounded up. So a write with this time to live is valid, and does not expire earlier.</summary>
+    public static long? TtlOf(RegisterItem item) => item.Ttl is { } ttl ? (long)Math.Ceiling(ttl.TotalSeconds) : null;
 }
 
 /// <param name="Next">The value of <c>after</c> for the next page. Null: this is the last one.</param>
 internal sealed record RangeDocument(ulong Revision, IReadOnlyList<RegisterDocument> Items, string? Next)
 {
     public static RangeDocument From(RegisterPage page) =>
-        new(page.Revision, [.. page.Items.Select(item => new RegisterDocument(item.Key, item.Version, item.Value))], page.Next);
+        new(page.Revision, [.. page.Items.Select(RegisterDocument.From)], page.Next);
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Microsoft.Net.Http.Headers;
 using Paxos.Actors.Registers;
 
 namespace Paxos.Node.Http;
@@ -11,6 +12,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     public const string All = "/v1/registers";
     public const string Prefix = All + "/";
     public const string IdempotencyKey = "Idempotency-Key";
+    public const string TtlHeader = "Paxos-TTL";
     public const int MaxIdempotencyKeyBytes = 128;
     public const int MaxLimit = 1000;
     private const int DefaultLimit = 100;
@@ -18,19 +20,29 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     // A hundred years. Longer times could cause an overflow.
     private const decimal MaxTtlSeconds = 100m * 365 * 24 * 3600;
 
+    private static readonly string[] Conditions = [HeaderNames.IfMatch, HeaderNames.IfNoneMatch];
+    private static readonly string[] Consistencies = ["linearizable", "local"];
+    private static readonly RequestInputs OnlyInWatch = new([], [RegisterWatch.LastEventId]);
+
     private readonly RegisterWatch watch = new(registers, hasLeader, time, stopping);
 
     public void Map(IEndpointRouteBuilder app)
     {
-        Resource.Map(app, All, Rule.Prefix).GetAndHead(ListAsync);
-        Resource.Map(app, Prefix, Rule.Key, hasName: true).GetAndHead(ReadAsync).Put(WriteAsync).Delete(DeleteAsync);
+        Resource.Map(app, All, Rule.Prefix).GetAndHead(ListAsync, new(["prefix", "after", "limit", "consistency", "watch"], [RegisterWatch.LastEventId]));
+        Resource.Map(app, Prefix, Rule.Key, hasName: true)
+            .GetAndHead(ReadAsync, new(["consistency", "watch"], [.. Conditions, RegisterWatch.LastEventId]))
+            .Put(WriteAsync, new(["ttl"], [.. Conditions, IdempotencyKey]))
+            .Delete(DeleteAsync, new([], [.. Conditions, IdempotencyKey]));
     }
 
     private async Task<Problem?> ListAsync(HttpContext context)
     {
         var prefix = RequestTarget.Parameter(context, "prefix") ?? "";
+        if (prefix.StartsWith('/'))
+            RequestInputs.Warn(context, "The prefix begins with a slash, and no key does.");
         if (IsWatch(context))
-            return await watch.HandleAsync(context, prefix, isPrefix: true);
+            return await WatchAsync(context, prefix, isPrefix: true, RequestInputs.Query("after", "limit", "consistency"));
+        OnlyInWatch.WarnIfPresent(context, "the request lacks watch=true");
         var page = await registers.RangeAsync(
             prefix, RequestTarget.Parameter(context, "after"), Limit(context), ConsistencyOf(context), context.RequestAborted);
         RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Key.Length + item.Value.Length));
@@ -42,12 +54,18 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     {
         var key = RequestTarget.Name(context);
         if (IsWatch(context))
-            return await watch.HandleAsync(context, key, isPrefix: false);
+            return await WatchAsync(context, key, isPrefix: false, new(["consistency"], Conditions));
+        OnlyInWatch.WarnIfPresent(context, "the request lacks watch=true");
+        var conditions = Preconditions.Of(context);
+        // RFC 9110, 13.2.1: the conditions do not apply to a request that fails without them.
         if (await registers.ReadAsync(key, ConsistencyOf(context), context.RequestAborted) is not { } item)
             return Problem.NoRegister(key);
-        var known = VersionTag.IsKnown(context.Request.Headers.IfNoneMatch, item.Version);
+        if (!conditions.Matches(item.Version))
+            return Problem.OtherVersion(key, item.Version);
         context.Response.Headers.ETag = VersionTag.Of(item.Version);
-        if (known)
+        if (RegisterDocument.TtlOf(item) is { } ttl)
+            context.Response.Headers[TtlHeader] = ttl.ToString(CultureInfo.InvariantCulture);
+        if (conditions.IsKnown(item.Version))
         {
             context.Response.StatusCode = StatusCodes.Status304NotModified;
             return null;
@@ -61,7 +79,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     private async Task<Problem?> WriteAsync(HttpContext context)
     {
         var key = RequestTarget.Name(context);
-        var condition = VersionTag.OfWrite(context.Request.Headers, mayBeAbsent: true);
+        var condition = Preconditions.Of(context).ForWrite();
         var ttl = Ttl(context);
         var idempotencyKey = IdempotencyKeyOf(context);
         if (await RequestBody.ReadAsync(context, IRegisterStore.MaxValueBytes) is not { } value)
@@ -77,47 +95,51 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     private async Task<Problem?> DeleteAsync(HttpContext context)
     {
         var key = RequestTarget.Name(context);
-        var condition = VersionTag.OfWrite(context.Request.Headers, mayBeAbsent: false);
-        var deleted = await registers.DeleteAsync(key, condition, IdempotencyKeyOf(context), context.RequestAborted);
+        var conditions = Preconditions.Of(context);
+        var deleted = await registers.DeleteAsync(key, conditions.ForDelete(), IdempotencyKeyOf(context), context.RequestAborted);
         if (!deleted.Happened)
-            return condition.Version is null ? Problem.NoRegister(key) : Problem.OtherVersion(key, deleted.Version);
+            return deleted.Version == 0 && conditions.Match is null ? Problem.NoRegister(key) : Problem.OtherVersion(key, deleted.Version);
         context.Response.StatusCode = StatusCodes.Status204NoContent;
         return null;
     }
 
-    // A response to HEAD has no body.
-    private static bool IsWatch(HttpContext context) => RequestTarget.Parameter(context, "watch") switch
+    private Task<Problem?> WatchAsync(HttpContext context, string keyOrPrefix, bool isPrefix, RequestInputs ignored)
     {
-        null or "false" => false,
-        "true" when HttpMethods.IsGet(context.Request.Method) => true,
-        "true" => throw new ArgumentException("watch: use GET."),
-        var other => throw new ArgumentException($"watch: '{other}' is neither true nor false."),
+        ignored.WarnIfPresent(context, "a watch does not take it");
+        return watch.HandleAsync(context, keyOrPrefix, isPrefix);
+    }
+
+    private static bool IsWatch(HttpContext context) => RequestTarget.Parameter(context, "watch") is { } text && QueryValues.Boolean(text) switch
+    {
+        null => throw new ArgumentException($"watch: '{text}' is neither true nor false."),
+        // A response to HEAD has no body.
+        true when !HttpMethods.IsGet(context.Request.Method) => throw new ArgumentException("watch: use GET."),
+        { } isWatch => isWatch,
     };
 
-    private static Consistency ConsistencyOf(HttpContext context) => RequestTarget.Parameter(context, "consistency") switch
-    {
-        null or "linearizable" => Consistency.Linearizable,
-        "local" => Consistency.Local,
-        var other => throw new ArgumentException($"consistency: '{other}' is neither linearizable nor local."),
-    };
+    private static Consistency ConsistencyOf(HttpContext context) =>
+        RequestTarget.Parameter(context, "consistency") is { } text && QueryValues.Choice("consistency", text, Consistencies) == "local"
+            ? Consistency.Local
+            : Consistency.Linearizable;
 
     private static TimeSpan? Ttl(HttpContext context)
     {
         if (RequestTarget.Parameter(context, "ttl") is not { } text)
             return null;
         const decimal Millisecond = 0.001m;
-        return decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
-            && seconds is >= Millisecond and <= MaxTtlSeconds
+        return QueryValues.Seconds(text) is { } seconds and >= Millisecond and <= MaxTtlSeconds
             // Rounded up, because a register must not expire before its TTL.
             ? TimeSpan.FromMilliseconds((long)Math.Ceiling(seconds / Millisecond))
-            : throw new ArgumentException($"ttl: '{text}' is no number of seconds from 0.001 to {MaxTtlSeconds}.");
+            : throw new ArgumentException(
+                $"ttl: '{text}' is no time from 1 ms to 100 years. Write seconds, or a number with a unit: 500ms, 10s, 5m, 1h or 7d. "
+                + "Without a ttl, the register does not expire.");
     }
 
     private static int Limit(HttpContext context)
     {
         if (RequestTarget.Parameter(context, "limit") is not { } text)
             return DefaultLimit;
-        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is >= 1 and <= MaxLimit
+        return int.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is >= 1 and <= MaxLimit
             ? limit
             : throw new ArgumentException($"limit: '{text}' is no whole number from 1 to {MaxLimit}.");
     }

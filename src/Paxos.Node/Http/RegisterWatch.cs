@@ -31,8 +31,7 @@ internal sealed class RegisterWatch(IRegisterStore registers, Func<bool> hasLead
         // event.
         if (next.IsFaulted)
             await next;
-        context.Response.ContentType = ContentType;
-        context.Response.Headers.CacheControl = "no-store";
+        Streaming.Begin(context.Response, ContentType);
         try
         {
             await context.Response.Body.FlushAsync(ended.Token);

@@ -1,3 +1,4 @@
+using System.Text;
 using Paxos.Actors.Exceptions;
 
 namespace Paxos.Node.Http;
@@ -24,6 +25,13 @@ internal static class RequestBody
         {
             throw new BadHttpRequestException($"The body can't be read: {e.Message}", e);
         }
+    }
+
+    /// <summary>Decodes UTF-8, or the encoding that a byte order mark names. Windows PowerShell writes files in UTF-16.</summary>
+    public static string TextOf(byte[] body)
+    {
+        using var reader = new StreamReader(new MemoryStream(body), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
+        return reader.ReadToEnd();
     }
 
     private static async Task<byte[]?> ReadWithinAsync(HttpContext context, int limit)

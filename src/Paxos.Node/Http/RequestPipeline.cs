@@ -1,4 +1,5 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Settings;
 
 namespace Paxos.Node.Http;
 
@@ -13,6 +14,8 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
     {
         // Otherwise a page of another site could load a register's value as a script, and so read it.
         context.Response.Headers.XContentTypeOptions = "nosniff";
+        // A cached answer, also a cached 404, would make a linearizable read stale.
+        context.Response.Headers.CacheControl = "no-store";
         if ((clients.Refuse(context) ?? browsers.Refuse(context.Request)) is { } problem)
         {
             await problem.WriteAsync(context);
@@ -28,7 +31,7 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
     public async Task AuthorizeAsync(HttpContext context, RequestDelegate next)
     {
         if (Resource.Of(context) is not { } resource)
-            await NotFound(context.Request.Path.Value!).WriteAsync(context);
+            await NotFound(context, context.Request.Path.Value!).WriteAsync(context);
         else if (access is not null && await access.RefuseAsync(context, resource.Rule) is { } refusal)
             await refusal.WriteAsync(context);
         else
@@ -44,7 +47,7 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
             // The targets of OPTIONS * and CONNECT are not paths.
             if (!path.StartsWith('/'))
             {
-                await NotFound(path).WriteAsync(context);
+                await NotFound(context, path).WriteAsync(context);
                 return;
             }
             // The router, the access rules and the handlers all see the raw path. The implicit conversion from a string would decode it.
@@ -71,7 +74,21 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
         }
     }
 
-    private static Problem NotFound(string path) => Problem.NotFound(
-        $"There is nothing at '{path}'. The paths are {DecisionRoute.Prefix}{{name}}, {RegisterRoutes.All}, {RegisterRoutes.Prefix}{{key}}, "
+    private static Problem NotFound(HttpContext context, string path) => Problem.NotFound(
+        $"There is nothing at '{path}'.{Hint(context, path)} The paths are {DecisionRoute.Prefix}{{name}}, {RegisterRoutes.All}, {RegisterRoutes.Prefix}{{key}}, "
         + $"{MemberRoutes.Members}, {MemberRoutes.Leader}, {StatusRoutes.Status}, {StatusRoutes.Live}, {StatusRoutes.Ready} and {MetricsRoute.Path}.");
+
+    private static string Hint(HttpContext context, string path)
+    {
+        var endpoints = context.RequestServices.GetRequiredService<EndpointDataSource>().Endpoints;
+        List<Resource> resources = [.. endpoints.Select(endpoint => endpoint.Metadata.GetRequiredMetadata<Resource>()).Distinct()];
+        if (resources.Find(resource => resource.Path.Equals(path.TrimEnd('/'), StringComparison.OrdinalIgnoreCase)) is { } whole)
+            return $" Did you mean '{whole.Path}'? Paths are case-sensitive, and have no trailing slash.";
+        if (resources.Find(resource => resource.IsPrefix && path.StartsWith(resource.Path, StringComparison.OrdinalIgnoreCase)) is { } prefix)
+            return $" Did you mean '{prefix.Path}{path[prefix.Path.Length..]}'? Paths are case-sensitive.";
+        // What follows the second segment may be a key.
+        var rest = path.Split('/', 4) is [_, _, _, var key] ? key : "";
+        var candidates = resources.Where(resource => resource.IsPrefix == (rest.Length > 0)).Select(resource => resource.Path);
+        return Spelling.Nearest(path[..^rest.Length], candidates) is { } nearest ? $" Did you mean '{nearest}{rest}'?" : "";
+    }
 }

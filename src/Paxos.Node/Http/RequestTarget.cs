@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.AspNetCore.Http.Features;
 using Paxos.Actors.Decisions;
+using Paxos.Protocol.Registers;
 
 namespace Paxos.Node.Http;
 
@@ -30,26 +31,38 @@ internal static class RequestTarget
     {
         if (Decode(Rest(context)) is not { } name)
             throw new ArgumentException("The name is not percent-encoded UTF-8: write a byte as % and two hexadecimal digits.");
-        return InstanceName.Problem(name) is { } wrong ? throw new ArgumentException(wrong) : name;
+        var wrong = Resource.Of(context)!.Path == RegisterRoutes.Prefix ? RegisterKey.Problem(name) : InstanceName.Problem(name);
+        return wrong is null ? name : throw new ArgumentException(name.Length == 0 ? $"{wrong} The path ends with a slash." : wrong);
     }
 
     /// <summary>Returns a decoded parameter of the query, or null. A '+' is a space, as in HTML forms.</summary>
     public static string? Parameter(HttpContext context, string name)
     {
-        var target = Raw(context);
-        var query = target.IndexOf('?');
+        if (!context.Request.QueryString.HasValue)
+            return null;
         string? found = null;
-        foreach (var pair in query < 0 ? [] : target[(query + 1)..].Split('&'))
+        foreach (var (given, value) in Parameters(context))
         {
-            var equals = pair.IndexOf('=');
-            if (!string.Equals(equals < 0 ? pair : pair[..equals], name, StringComparison.Ordinal))
+            if (!RequestInputs.AreSame(given, name))
                 continue;
             if (found is not null)
                 throw new ArgumentException($"{name} is there twice.");
-            found = Decode(equals < 0 ? "" : pair[(equals + 1)..].Replace("+", "%20", StringComparison.Ordinal))
+            found = DecodeForm(value)
                 ?? throw new ArgumentException($"{name} is not percent-encoded UTF-8: write a byte as % and two hexadecimal digits.");
         }
         return found;
+    }
+
+    /// <summary>Returns all parameters of the query. The names are decoded, and the values are not.</summary>
+    public static IEnumerable<(string Name, string Value)> Parameters(HttpContext context)
+    {
+        var target = Raw(context);
+        var query = target.IndexOf('?');
+        foreach (var pair in query < 0 ? [] : target[(query + 1)..].Split('&', StringSplitOptions.RemoveEmptyEntries))
+        {
+            var parts = pair.Split('=', 2);
+            yield return (DecodeForm(parts[0]) ?? parts[0], parts is [_, var value] ? value : "");
+        }
     }
 
     /// <summary>Returns null if the text is not percent-encoded UTF-8.</summary>
@@ -85,6 +98,8 @@ internal static class RequestTarget
     }
 
     public static string Encode(string name) => string.Join('/', name.Split('/').Select(Uri.EscapeDataString));
+
+    private static string? DecodeForm(string encoded) => Decode(encoded.Replace("+", "%20", StringComparison.Ordinal));
 
     private static string Raw(HttpContext context) => context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
 }

@@ -33,7 +33,7 @@ internal sealed class Resource
 
     public Rule Rule { get; }
 
-    private bool IsPrefix => Path is [_, .., '/'];
+    public bool IsPrefix => Path is [_, .., '/'];
 
     /// <param name="hasName">The rest of the path is a key or a name. If it is invalid, every method returns 400.</param>
     public static Resource Map(IEndpointRouteBuilder app, string path, Rule rule, bool hasName = false) => new(app, path, rule, hasName);
@@ -41,23 +41,28 @@ internal sealed class Resource
     /// <summary>Returns null if no endpoint matches the request.</summary>
     public static Resource? Of(HttpContext context) => context.GetEndpoint()?.Metadata.GetMetadata<Resource>();
 
-    public Resource GetAndHead(Handler handler) => On(handler, HttpMethods.Get, HttpMethods.Head);
+    public Resource GetAndHead(Handler handler, RequestInputs? inputs = null) => On(handler, inputs, HttpMethods.Get, HttpMethods.Head);
 
-    public Resource Get(Handler handler) => On(handler, HttpMethods.Get);
+    public Resource Get(Handler handler) => On(handler, null, HttpMethods.Get);
 
-    public Resource Put(Handler handler) => On(handler, HttpMethods.Put);
+    public Resource Put(Handler handler, RequestInputs? inputs = null) => On(handler, inputs, HttpMethods.Put);
 
-    public Resource Post(Handler handler) => On(handler, HttpMethods.Post);
+    public Resource Post(Handler handler, RequestInputs? inputs = null) => On(handler, inputs, HttpMethods.Post);
 
-    public Resource Delete(Handler handler) => On(handler, HttpMethods.Delete);
+    public Resource Delete(Handler handler, RequestInputs? inputs = null) => On(handler, inputs, HttpMethods.Delete);
 
     /// <summary>Handles the methods that would otherwise return 405.</summary>
     public void Otherwise(Handler handler) => otherMethods = handler;
 
-    private Resource On(Handler handler, params string[] methods)
+    private Resource On(Handler handler, RequestInputs? inputs, params string[] methods)
     {
+        inputs ??= RequestInputs.None;
         allowed.AddRange(methods);
-        endpoints.MapMethods("", methods, Adapt(handler));
+        endpoints.MapMethods("", methods, Adapt(context =>
+        {
+            inputs.Check(context);
+            return handler(context);
+        })).WithMetadata(inputs);
         return this;
     }
 

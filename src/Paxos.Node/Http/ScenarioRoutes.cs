@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 using Paxos.Actors.Settings;
 using Paxos.TestKit.Animations;
 using Paxos.TestKit.Scenarios;
@@ -42,8 +41,8 @@ internal sealed class ScenarioRoutes
 
     public void Map(IEndpointRouteBuilder app)
     {
-        Resource.Map(app, All, Rule.User).GetAndHead(ListAsync).Post(PlayBodyAsync);
-        Resource.Map(app, Prefix, Rule.User).GetAndHead(PlayBuiltInAsync);
+        Resource.Map(app, All, Rule.User).GetAndHead(ListAsync).Post(PlayBodyAsync, RequestInputs.Query("protocol"));
+        Resource.Map(app, Prefix, Rule.User).GetAndHead(PlayBuiltInAsync, RequestInputs.Query("protocol", "what-if"));
     }
 
     private static async Task<Problem?> ListAsync(HttpContext context)
@@ -55,27 +54,38 @@ internal sealed class ScenarioRoutes
     private async Task<Problem?> PlayBuiltInAsync(HttpContext context)
     {
         var name = RequestTarget.Rest(context);
-        if (RequestTarget.Parameter(context, "what-if") == "true" && ScenarioLibrary.WithWhatIf.Contains(name))
-        {
-            context.Response.ContentType = "application/json; charset=utf-8";
-            await context.Response.WriteAsync(ScenarioLibrary.WhatIf(name), context.RequestAborted);
+        if (ScenarioLibrary.Open(name) is not { } scenario)
+            return Problem.NotFound($"There is no scenario '{name}'. {All} lists them.");
+        if (WhatIfOf(context, scenario) is not { } recorded)
+            return await PlayAsync(context, () => scenario);
+        RequestInputs.Query("protocol").WarnIfPresent(context, "what-if returns a recording");
+        context.Response.ContentType = "application/json; charset=utf-8";
+        await context.Response.WriteAsync(ScenarioLibrary.WhatIf(recorded), context.RequestAborted);
+        return null;
+    }
+
+    // Returns the name of the recording that the request asks for, or null.
+    private static string? WhatIfOf(HttpContext context, Scenario scenario)
+    {
+        var isWanted = QueryValues.Boolean(RequestTarget.Parameter(context, "what-if") ?? "false");
+        if (isWanted == false)
             return null;
-        }
-        return ScenarioLibrary.Open(name) is { } scenario
-            ? await PlayAsync(context, () => scenario)
-            : Problem.NotFound($"There is no scenario '{name}'. {All} lists them.");
+        var recorded = isWanted is null ? null : ScenarioLibrary.WithWhatIf.FirstOrDefault(name => ScenarioLibrary.Open(name)?.Title == scenario.Title);
+        if (recorded is null)
+            RequestInputs.Query("what-if").WarnIfPresent(context, isWanted is null ? "it is neither true nor false" : "this scenario has no recording");
+        return recorded;
     }
 
     private async Task<Problem?> PlayBodyAsync(HttpContext context)
     {
         if (await RequestBody.ReadAsync(context, MaxBytes) is not { } body)
             return Problem.BadRequest($"The scenario has more than {MaxBytes} bytes.");
-        return await PlayAsync(context, () => Scenario.Parse(Encoding.UTF8.GetString(body), "scenario"));
+        return await PlayAsync(context, () => Scenario.Parse(RequestBody.TextOf(body), "scenario"));
     }
 
     private async Task<Problem?> PlayAsync(HttpContext context, Func<Scenario> open)
     {
-        var protocol = RequestTarget.Parameter(context, "protocol");
+        var protocol = RequestTarget.Parameter(context, "protocol")?.Trim().ToLowerInvariant();
         if (protocol is not null && !ProtocolNames.All.Contains(protocol))
             return Problem.BadRequest($"'{protocol}' is no protocol. The protocols: {string.Join(", ", ProtocolNames.All)}.");
         try

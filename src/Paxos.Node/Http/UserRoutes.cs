@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Paxos.Actors.Users;
 
 namespace Paxos.Node.Http;
@@ -21,6 +20,16 @@ internal sealed class UserRoutes(UserDirectory users, AuditLog audit)
         Resource.Map(app, Prefix, Rule.SomeAdmin, hasName: true).Put(AddAsync).Delete(RemoveAsync);
     }
 
+    /// <summary>Maps the paths on a node that has no users, to say why they do not exist.</summary>
+    public static void MapAbsent(IEndpointRouteBuilder app)
+    {
+        foreach (var path in (string[])[All, Prefix])
+        {
+            Resource.Map(app, path, Rule.SomeAdmin).Otherwise(_ => Task.FromResult<Problem?>(
+                Problem.NotFound("This node runs without --users, so it has no users. Start all nodes with --users.")));
+        }
+    }
+
     private async Task<Problem?> ListAsync(HttpContext context)
     {
         var all = await users.ReadAsync(context.RequestAborted);
@@ -32,20 +41,10 @@ internal sealed class UserRoutes(UserDirectory users, AuditLog audit)
     private async Task<Problem?> AddAsync(HttpContext context)
     {
         var name = RequestTarget.Name(context);
-        if (await RequestBody.ReadAsync(context, MaxBytes) is not { } body)
-            return Problem.BadRequest($"The body has more than {MaxBytes} bytes.");
-        User? user;
-        try
-        {
-            user = JsonSerializer.Deserialize(body, Json.Http.User);
-        }
-        catch (JsonException e)
-        {
-            return Problem.BadRequest($"The body is not the expected JSON: {e.Message}");
-        }
-        if (user is null)
-            return Problem.BadRequest("The body is null. It must contain the permissions of the user.");
-        user = user with { Name = name };
+        var user = await JsonBody.ReadAsync(context, Json.Http.User, MaxBytes);
+        if (!string.IsNullOrEmpty(user.Name) && user.Name != name)
+            RequestInputs.Warn(context, "The field 'name' was ignored, because the path names the user.");
+        user = user with { Name = name, TokenHash = user.TokenHash?.Trim().ToLowerInvariant() };
         if (user.Problem is { } wrong)
             return Problem.BadRequest(wrong);
         return Refuse(context, user)

@@ -21,22 +21,27 @@ internal sealed class ZooKeeperRoutes(ZooKeeperAdmin admin)
     public const int MaxChildren = 1000;
     private const int MaxImportBytes = 1024 * 1024;
 
+    private static readonly RequestInputs TraceMask = RequestInputs.Query("traceMask");
+
     /// <param name="admin">Null: the node does not serve ZooKeeper's clients.</param>
     public static void Map(IEndpointRouteBuilder app, ZooKeeperAdmin? admin)
     {
         var import = Resource.Map(app, Import, Rule.Admin);
         if (admin is null)
         {
-            import.Otherwise(_ => Task.FromResult<Problem?>(
-                Problem.NotFound("This node does not serve ZooKeeper's clients. Start all nodes with --zookeeper.")));
+            foreach (var resource in (Resource[])[import, Resource.Map(app, Nodes, Rule.Admin)])
+            {
+                resource.Otherwise(_ => Task.FromResult<Problem?>(
+                    Problem.NotFound("This node does not serve ZooKeeper's clients. Start all nodes with --zookeeper.")));
+            }
             return;
         }
         var routes = new ZooKeeperRoutes(admin);
         import.Get(routes.DescribeTargetAsync).Post(routes.ImportAsync);
         // ZooKeeper's own access control lists do not apply here.
-        Resource.Map(app, Nodes, Rule.Admin).GetAndHead(routes.ReadAsync);
+        Resource.Map(app, Nodes, Rule.Admin).GetAndHead(routes.ReadAsync, RequestInputs.Query("path", "after"));
         Resource.Map(app, All, Rule.ReadAll).GetAndHead(routes.RunCommandAsync);
-        Resource.Map(app, Prefix, Rule.ReadAll).GetAndHead(routes.RunCommandAsync);
+        Resource.Map(app, Prefix, Rule.ReadAll).GetAndHead(routes.RunCommandAsync, TraceMask);
     }
 
     private async Task<Problem?> DescribeTargetAsync(HttpContext context)
@@ -63,7 +68,7 @@ internal sealed class ZooKeeperRoutes(ZooKeeperAdmin admin)
             return Problem.Unavailable(Problem.Forming, "This node has not started yet.");
         var path = RequestTarget.Parameter(context, "path") ?? "/";
         if (await server.ReadAsync(path, context.RequestAborted) is not var (node, names))
-            return Problem.NotFound($"ZooKeeper's tree has no node '{path}'.");
+            return Problem.NotFound($"ZooKeeper's tree has no node '{path}'.{(path is ['/', .., not '/'] ? "" : " A path begins with a slash, and does not end with one.")}");
         RequestMemory.Of(context).Reserve(node.Data?.Length ?? 0);
         var after = RequestTarget.Parameter(context, "after") ?? "";
         names.Sort(StringComparer.Ordinal);
@@ -78,10 +83,12 @@ internal sealed class ZooKeeperRoutes(ZooKeeperAdmin admin)
     private async Task<Problem?> RunCommandAsync(HttpContext context)
     {
         var isList = RequestTarget.Rest(context).Length == 0;
+        if (!isList && RequestTarget.Name(context) is not ("set_trace_mask" or "stmk"))
+            TraceMask.WarnIfPresent(context, "only set_trace_mask takes it");
         context.Response.ContentType = isList ? "text/html; charset=utf-8" : "application/json";
         var answer = isList
             ? ZooKeeperAdmin.List()
-            : admin.Answer(RequestTarget.Name(context), RequestTarget.Parameter(context, "traceMask"));
+            : admin.Answer(RequestTarget.Name(context), RequestTarget.Parameter(context, "traceMask")?.Trim());
         await context.Response.WriteAsync(answer, context.RequestAborted);
         return null;
     }

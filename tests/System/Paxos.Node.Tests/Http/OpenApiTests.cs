@@ -22,7 +22,7 @@ public sealed partial class OpenApiTests : IAsyncLifetime, IDisposable
 
     private static readonly string Text = File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "openapi.json"));
     private static readonly JsonNode Document = JsonNode.Parse(Text)!;
-    private static readonly string[] ApiHeaders = ["ETag", "Retry-After", "WWW-Authenticate", "Allow", DecisionRoute.DecidedHeader];
+    private static readonly string[] ApiHeaders = ["ETag", "Retry-After", "WWW-Authenticate", "Allow", DecisionRoute.DecidedHeader, RegisterRoutes.TtlHeader];
 
     private readonly StandInDecisions decisions = new() { HasLeader = true };
     private readonly RecentActivity activity = new(new CallTimes(), TimeProvider.System);
@@ -88,12 +88,13 @@ public sealed partial class OpenApiTests : IAsyncLifetime, IDisposable
     {
         await ExpectAsync(404, "GET", Register, "a/b");
         await ExpectAsync(201, "PUT", Register, "a/b", "1");
-        await ExpectAsync(200, "PUT", Register, "a/b", "2");
+        await ExpectAsync(200, "PUT", Register, "a/b?ttl=1h", "2");
         await ExpectAsync(412, "PUT", Register, "a/b", "3", ("If-None-Match", "*"));
         await ExpectAsync(400, "PUT", Register, "a/b?ttl=0", "3");
         await ExpectAsync(200, "GET", Register, "a/b");
         await ExpectAsync(200, "HEAD", Register, "a/b");
         await ExpectAsync(304, "GET", Register, "a/b", header: ("If-None-Match", "*"));
+        await ExpectAsync(412, "GET", Register, "a/b", header: ("If-Match", "\"9\""));
         await ExpectAsync(200, "GET", "/v1/registers");
         await ExpectAsync(204, "DELETE", Register, "a/b");
         await ExpectAsync(404, "GET", Decision, "d");

@@ -60,14 +60,15 @@ public sealed class RegisterHttpTests : RegisterServer
     }
 
     [Theory]
-    [InlineData("PUT", "color", "If-Match: *")]
     [InlineData("PUT", "color", "If-Match: 1")]
-    [InlineData("PUT", "color", "If-Match: \"0\"")]
-    [InlineData("PUT", "color", "If-Match: \"-1\"")]
-    [InlineData("PUT", "color", "If-Match: W/\"1\"")]
-    [InlineData("PUT", "color", "If-Match: \"1\", \"2\"")]
-    [InlineData("PUT", "color", "If-None-Match: \"1\"")]
-    [InlineData("DELETE", "color", "If-None-Match: *")]
+    [InlineData("PUT", "color", "If-Match: \"1\", 2")]
+    [InlineData("PUT", "color", "If-Match: ")]
+    [InlineData("PUT", "color", "If-None-Match: \"1\", 2")]
+    [InlineData("PUT", "color?tll=10", null)]
+    [InlineData("PUT", "color?tlt=10", null)]
+    [InlineData("PUT", "color?ttl=10x", null)]
+    [InlineData("PUT", "color?ttl=1m30", null)]
+    [InlineData("PUT", "color?ttl=1&TTL=2", null)]
     [InlineData("PUT", "color?ttl=0", null)]
     [InlineData("PUT", "color?ttl=-1", null)]
     [InlineData("PUT", "color?ttl=0.0009", null)]
@@ -80,7 +81,7 @@ public sealed class RegisterHttpTests : RegisterServer
     [InlineData("PUT", "%FF", null)]
     [InlineData("PUT", "", null)]
     [InlineData("GET", "color?consistency=eventual", null)]
-    [InlineData("GET", "color?watch=yes", null)]
+    [InlineData("GET", "color?watch=maybe", null)]
     [InlineData("GET", "color?watch=true", "Last-Event-ID: x")]
     public async Task What_makes_no_sense_is_400_and_nothing_is_written(string method, string target, string? header)
     {
@@ -107,6 +108,11 @@ public sealed class RegisterHttpTests : RegisterServer
     [InlineData("", null)]
     [InlineData("?ttl=90", 90_000)]
     [InlineData("?ttl=1.5", 1500)]
+    [InlineData("?ttl=500ms", 500)]
+    [InlineData("?ttl=10s", 10_000)]
+    [InlineData("?ttl=+5+min+", 300_000)]
+    [InlineData("?TTL=1H30m", 5_400_000)]
+    [InlineData("?ttl=1d", 86_400_000)]
     [InlineData("?ttl=0.0011", 2)]
     public async Task A_ttl_is_seconds_and_never_less_than_was_asked(string query, int? milliseconds)
     {

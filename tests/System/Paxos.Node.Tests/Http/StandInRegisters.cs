@@ -57,9 +57,9 @@ internal sealed class StandInRegisters : IRegisterStore
         return Once(idempotencyKey, $"put {key} {Convert.ToHexString(value.Span)} {condition} {ttl}", () =>
         {
             var current = items.GetValueOrDefault(key)?.Version ?? 0;
-            if (condition.Version is { } wanted && wanted != current)
+            if (!Holds(condition, current))
                 return new Written(false, false, current);
-            items[key] = new RegisterItem(key, ++revision, value);
+            items[key] = new RegisterItem(key, ++revision, value) { Ttl = ttl };
             Tell(new RegisterEvent(RegisterEventKind.Put, revision, key, value, revision));
             return new Written(true, current == 0, revision);
         });
@@ -72,7 +72,7 @@ internal sealed class StandInRegisters : IRegisterStore
         return Once(idempotencyKey, $"delete {key} {condition}", () =>
         {
             var current = items.GetValueOrDefault(key)?.Version ?? 0;
-            if (current == 0 || (condition.Version is { } wanted && wanted != current))
+            if (current == 0 || !Holds(condition, current))
                 return new Written(false, false, current);
             items.Remove(key);
             revision++;
@@ -146,6 +146,8 @@ internal sealed class StandInRegisters : IRegisterStore
         lock (gate)
             watchers.ForEach(watcher => watcher.Writer.TryComplete(with));
     }
+
+    private static bool Holds(Condition condition, ulong version) => condition.Versions?.Contains(version) ?? (condition.Version ?? version) == version;
 
     private List<RegisterEvent> Now(string keyOrPrefix, bool isPrefix)
     {

@@ -1,0 +1,224 @@
+using System.Net.Http.Headers;
+using System.Text;
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Paxos.Actors.Monitoring;
+using Paxos.Actors.Users;
+using Paxos.Node.Http;
+using Paxos.ZooKeeper;
+
+namespace Paxos.Node.Tests.Http;
+
+/// <summary>An ordinary form of a request has the result of the clean one, and nothing in a request is silently ignored.</summary>
+public sealed class RequestFormsTests
+{
+    private const string Hash = "abababababababababababababababababababababababababababababababab";
+
+    private static readonly JsonNode Document = JsonNode.Parse(File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "openapi.json")))!;
+
+    // A request is "METHOD target", and then a header or a JSON body. The input takes the place of the '@'.
+    private static readonly Form[] Forms =
+    [
+        new("GET /v1/registers", "prefix", "GET /v1/registers?@", "prefix=b", "Prefix=b", "prefx=b"),
+        new("GET /v1/registers", "after", "GET /v1/registers?@", "after=a", "AFTER=a", "aftr=a"),
+        new("GET /v1/registers", "limit", "GET /v1/registers?@", "limit=1", "Limit=+1+", "limt=1"),
+        new("GET /v1/registers", "consistency", "GET /v1/registers?@", "consistency=local", "Consistency=Local", "consistancy=local"),
+        new("GET /v1/registers", "watch", "GET /v1/registers?@", "watch=true", "watch", "wacth=true"),
+        new("GET /v1/registers", "watch", "GET /v1/registers?@", "watch=false", "watch=0", "wach=0"),
+        new("GET /v1/registers", "Last-Event-ID", "GET /v1/registers?watch=1 @", "Last-Event-ID: 1", "last-event-id: 1", "Last-Event-Ids: 1"),
+        new("GET /v1/registers/{key}", "consistency", "GET /v1/registers/a?@", "consistency=local", "consistency=LOCAL", "consitency=local"),
+        new("GET /v1/registers/{key}", "watch", "GET /v1/registers/a?@", "watch=true", "Watch=True", "watc=true"),
+        new("GET /v1/registers/{key}", "watch", "GET /v1/registers/a?@", "watch=true", "watch=yes", "watchh=1"),
+        new("GET /v1/registers/{key}", "Last-Event-ID", "GET /v1/registers/a?watch @", "Last-Event-ID: 1", "LAST-EVENT-ID: 1", "LastEventID: 1"),
+        new("GET /v1/registers/{key}", "If-Match", "GET /v1/registers/a @", "If-Match: \"9\"", "if-match: \"8\",\"9\"", "IfMatch: \"9\""),
+        new("GET /v1/registers/{key}", "If-None-Match", "GET /v1/registers/a @", "If-None-Match: \"1\"", "If-None-Match: W/\"1\"", "If-Non-Match: *"),
+        new("PUT /v1/registers/{key}", "ttl", "PUT /v1/registers/a?@", "ttl=300", "TTL=5m", "tll=300"),
+        new("PUT /v1/registers/{key}", "If-Match", "PUT /v1/registers/a @", "If-Match: \"1\"", "If-Match: *", "If_Match: *"),
+        new("PUT /v1/registers/{key}", "If-None-Match", "PUT /v1/registers/a @", "If-None-Match: *", "If-None-Match: \"1\"", "If-No-Match: *"),
+        new("PUT /v1/registers/{key}", "Idempotency-Key", "PUT /v1/registers/a @", "Idempotency-Key: k", "idempotency-key: k", "X-Idempotency-Key: k"),
+        new("DELETE /v1/registers/{key}", "If-Match", "DELETE /v1/registers/a @", "If-Match: \"1\"", "If-Match: \"9\", \"1\"", "IfMatch: *"),
+        new("DELETE /v1/registers/{key}", "If-None-Match", "DELETE /v1/registers/a @", "If-None-Match: *", "If-None-Match: W/\"1\"", "IfNoneMatch: *"),
+        new("DELETE /v1/registers/{key}", "Idempotency-Key", "DELETE /v1/registers/a @", "Idempotency-Key: k", "IDEMPOTENCY-KEY: k", "IdempotencyKey: k"),
+        new("GET /v1/activity", "after", "GET /v1/activity?@", "after=1", "After=1+", "afte=1"),
+        new("GET /v1/zookeeper/nodes", "path", "GET /v1/zookeeper/nodes?@", "path=/a", "Path=%2Fa", "pth=/a"),
+        new("GET /v1/zookeeper/nodes", "after", "GET /v1/zookeeper/nodes?@", "after=a", "After=a", "atfer=a"),
+        new("GET /commands/{name}", "traceMask", "GET /commands/set_trace_mask?@", "traceMask=4", "trace_mask=4", "traceMsk=4"),
+        new("GET /v1/scenarios/{name}", "protocol", "GET /v1/scenarios/41?@", "protocol=raft", "Protocol=Raft", "protocl=raft"),
+        new("GET /v1/scenarios/{name}", "what-if", "GET /v1/scenarios/17?@", "what-if=true", "whatIf", "wat-if=true"),
+        new("POST /v1/scenarios", "protocol", "POST /v1/scenarios?@ \uFEFFlog a", "protocol=raft", "protocol=RAFT", "protokol=raft"),
+        new("POST /v1/members", "action", """POST /v1/members {@,"id":"d"}""", "\"action\":\"add\"", "\"Action\":\"Add\"", "\"acton\":\"add\""),
+        new("POST /v1/members", "id", """POST /v1/members {"action":"add",@}""", "\"id\":\"d\"", "\"ID\":\" d \"", "\"ids\":\"d\""),
+        new("POST /v1/members", "address", """POST /v1/members {"action":"add","id":"d",@}""", "\"address\":\"h:1\"", "\"Address\":\" h:1\"", "\"adress\":\"h:1\""),
+        new("POST /v1/leader", "id", "POST /v1/leader @", """{"id":"a"}""", "\uFEFF{\"Id\":\"a\"}", """{"di":"a"}"""),
+        new("PUT /v1/users/{name}", "name", """PUT /v1/users/ann {"read":["a"],@}""", "\"name\":\"ann\"", "\"Name\":\"ann\"", "\"nam\":\"ann\""),
+        new("PUT /v1/users/{name}", "read", "PUT /v1/users/ann @", """{"read":["a"]}""", "\uFEFF{\"Read\":[\"a\"]}", """{"raed":["a"]}"""),
+        new("PUT /v1/users/{name}", "write", "PUT /v1/users/ann @", """{"write":["a"]}""", """{"WRITE":["a"]}""", """{"writes":["a"]}"""),
+        new("PUT /v1/users/{name}", "admin", "PUT /v1/users/ann @", """{"admin":["a"]}""", """{"Admin":["a"]}""", """{"admn":["a"]}"""),
+        new("PUT /v1/users/{name}", "tokenHash", """PUT /v1/users/ann {"read":["a"],@}""",
+            $"\"tokenHash\":\"{Hash}\"", $"\"token_hash\":\"{Hash.ToUpperInvariant()}\"", $"\"tokenHsh\":\"{Hash}\""),
+    ];
+
+    public static TheoryData<string, string, string, string, string> Rows()
+    {
+        var rows = new TheoryData<string, string, string, string, string>();
+        foreach (var form in Forms)
+            rows.Add(form.Name, form.Request, form.Clean, form.Ordinary, form.Typo);
+        return rows;
+    }
+
+    [Fact]
+    public void Every_documented_parameter_header_and_field_has_a_row() =>
+        Assert.Empty(Documented(withFields: true).Except(Forms.Select(form => $"{form.Operation} {form.Name}")));
+
+    [Fact]
+    public async Task The_operations_take_the_documented_parameters_and_headers()
+    {
+        await using var node = await Rig.StartAsync();
+        var taken =
+            from endpoint in node.Server.Services.GetRequiredService<EndpointDataSource>().Endpoints
+            let resource = endpoint.Metadata.GetRequiredMetadata<Resource>()
+            let inputs = endpoint.Metadata.GetMetadata<RequestInputs>()
+            where inputs is not null && resource.Path is not (PageRoutes.Index or PageRoutes.Prefix)
+            from name in inputs.Parameters.Concat(inputs.Headers)
+            select $"{endpoint.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods[0]} {resource.Path} {name}";
+        var documented = Documented(withFields: false)
+            .Select(input => input.Replace("{key}", "", StringComparison.Ordinal).Replace("{name}", "", StringComparison.Ordinal));
+
+        Assert.Equal(documented.Order(), taken.Order());
+    }
+
+    [Theory]
+    [MemberData(nameof(Rows))]
+    public async Task An_ordinary_form_has_the_result_of_the_clean_one_and_a_typo_gets_a_hint(
+        string name, string request, string clean, string ordinary, string typo)
+    {
+        var expected = await SendAsync(request.Replace("@", clean, StringComparison.Ordinal));
+
+        Assert.NotEqual(400, expected.Status);
+        Assert.Equal("", expected.Warnings);
+        Assert.Equal(expected, await SendAsync(request.Replace("@", ordinary, StringComparison.Ordinal)));
+        var mistyped = await SendAsync(request.Replace("@", typo, StringComparison.Ordinal));
+        Assert.Contains($"Did you mean '{name}'?", mistyped.Status == 400 ? mistyped.Body : mistyped.Warnings);
+    }
+
+    [Theory]
+    [InlineData("GET /v1/registers/a?_=123", 200, "'_' was ignored")]
+    [InlineData("GET /v1/registers/a?%0A%C3%BC=1", 200, "'??' was ignored")]
+    [InlineData("GET /v1/registers/a?ttl=10", 200, "'ttl' was ignored")]
+    [InlineData("GET /v1/registers/a Last-Event-ID: 1", 200, "lacks watch=true")]
+    [InlineData("GET /v1/registers?watch&limit=1", 200, "'limit' was ignored")]
+    [InlineData("GET /v1/registers?prefix=/a", 200, "begins with a slash")]
+    [InlineData("PUT /v1/registers/a Paxos-TTL: 5", 200, "'Paxos-TTL' was ignored")]
+    [InlineData("PUT /v1/registers/a If-Match: W/\"1\"", 412, "weak ETag")]
+    [InlineData("DELETE /v1/registers/a?prefix=true", 204, "'prefix' was ignored")]
+    [InlineData("DELETE /v1/registers/a {}", 204, "body was ignored")]
+    [InlineData("POST /v1/decisions/d?ttl=1 blue", 200, "'ttl' was ignored")]
+    [InlineData("GET /v1/status If-Match: *", 200, "'If-Match' was ignored")]
+    [InlineData("GET /v1/scenarios/1?what-if=true", 200, "no recording")]
+    [InlineData("""POST /v1/leader {"id":"a","force":true}""", 200, "'force' was ignored")]
+    [InlineData("""PUT /v1/users/ann {"name":"bob","read":["a"]}""", 204, "'name' was ignored")]
+    public async Task An_input_without_effect_gets_a_warning(string request, int status, string warning)
+    {
+        var result = await SendAsync(request);
+
+        Assert.Equal(status, result.Status);
+        Assert.Contains(warning, result.Warnings);
+    }
+
+    [Theory]
+    [InlineData("GET /v1/registers//a", 400, "The key '/a' begins with a slash")]
+    [InlineData("GET /v1/registers/a/", 400, "The key 'a/' ends with a slash")]
+    [InlineData("GET /v1/decisions/a//b", 400, "The name 'a//b' has an empty segment")]
+    [InlineData("GET /v1/status/", 404, "Did you mean '/v1/status'?")]
+    [InlineData("GET /V1/Registers/Key", 404, "Did you mean '/v1/registers/Key'?")]
+    [InlineData("GET /v1/register/a/b", 404, "Did you mean '/v1/registers/a/b'?")]
+    [InlineData("GET /v1/registers/a?consistency=locl", 400, "Did you mean 'local'?")]
+    [InlineData("POST /v1/leader", 400, "The body is empty")]
+    [InlineData("POST /v1/leader {}", 400, "'id' is missing")]
+    [InlineData("""POST /v1/leader {"id":"a","Id":"b"}""", 400, "twice")]
+    [InlineData("""POST /v1/leader {"\ud800":"a"}""", 400, "not Unicode")]
+    [InlineData("""PUT /v1/users/ann {"read":"a"}""", 400, "'read' has the wrong type")]
+    public async Task A_refusal_names_its_cause(string request, int status, string cause)
+    {
+        var result = await SendAsync(request);
+
+        Assert.Equal(status, result.Status);
+        Assert.Contains(cause, result.Body);
+    }
+
+    [Theory]
+    [InlineData("GET /v1/users")]
+    [InlineData("PUT /v1/users/ann {}")]
+    public async Task A_node_without_users_says_so(string request)
+    {
+        var result = await SendAsync(request, hasUsers: false);
+
+        Assert.Equal(404, result.Status);
+        Assert.Contains("without --users", result.Body);
+    }
+
+    // HEAD has the handler of GET.
+    private static IEnumerable<string> Documented(bool withFields) =>
+        from path in Document["paths"]!.AsObject()
+        from operation in path.Value!.AsObject()
+        where operation.Key != "head"
+        let parameters = (operation.Value!["parameters"]?.AsArray() ?? []).Select(Resolve).Where(parameter => $"{parameter!["in"]}" != "path")
+        let fields = withFields ? Resolve(operation.Value!["requestBody"]?["content"]?["application/json"]?["schema"])?["properties"]?.AsObject() : null
+        from name in parameters.Select(parameter => $"{parameter!["name"]}").Concat((fields ?? []).Select(field => field.Key))
+        select $"{operation.Key.ToUpperInvariant()} {path.Key} {name}";
+
+    private static JsonNode? Resolve(JsonNode? node) =>
+        node?["$ref"] is { } target ? $"{target}".Split('/').Skip(1).Aggregate(Document, (parent, name) => parent[name]!) : node;
+
+    // Each request has its own server, so that two forms meet the same state.
+    private static async Task<Result> SendAsync(string text, bool hasUsers = true)
+    {
+        await using var node = await Rig.StartAsync(hasUsers);
+        var parts = text.Split(' ', 3);
+        using var request = new HttpRequestMessage(new HttpMethod(parts[0]), node.Server.Url + parts[1]);
+        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", node.RootToken);
+        if (parts is [_, _, var header] && header.Split(": ") is [var name, var value])
+            Assert.True(request.Headers.TryAddWithoutValidation(name, value));
+        else if (parts is [_, _, var body])
+            request.Content = new ByteArrayContent(Encoding.UTF8.GetBytes(body));
+        using var http = new HttpClient(new SocketsHttpHandler { MaxResponseDrainSize = 0 });
+        using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        var isStream = response.Content.Headers.ContentType?.MediaType == RegisterWatch.ContentType;
+        return new Result(
+            (int)response.StatusCode,
+            isStream ? "a stream" : await response.Content.ReadAsStringAsync(),
+            response.Headers.TryGetValues(RequestInputs.WarningHeader, out var warnings) ? string.Join(' ', warnings) : "",
+            $"{string.Join(' ', node.Registers.Reads)} {string.Join(' ', node.Registers.Writes.Select(write => (write.Ttl, write.IdempotencyKey)))}");
+    }
+
+    private sealed record Form(string Operation, string Name, string Request, string Clean, string Ordinary, string Typo);
+
+    /// <param name="Calls">What the server asked of the registers.</param>
+    private sealed record Result(int Status, string Body, string Warnings, string Calls);
+
+    private sealed record Rig(HttpServer Server, StandInRegisters Registers, string RootToken) : IAsyncDisposable
+    {
+        public static async Task<Rig> StartAsync(bool hasUsers = true)
+        {
+            var users = new UserDirectory(TimeSpan.FromHours(1), TimeProvider.System);
+            var log = new StandInUserLog(users.NewMachine());
+            users.Open(log);
+            var token = Token.Create("root");
+            await log.ApplyAsync(new UserChange("root", null, new User { Name = "root", Admin = [""], TokenHash = Token.Hash(token) }));
+            var registers = new StandInRegisters();
+            await registers.WriteAsync("a", "1"u8.ToArray());
+            await registers.WriteAsync("b", "2"u8.ToArray());
+            var server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), new StandInDecisions { HasLeader = true }, registers, _ => { })
+            {
+                Members = new MemberHttpTests.StandInMembers(),
+                ZooKeeper = new ZooKeeperAdmin(),
+                Users = hasUsers ? users : null,
+                Activity = new RecentActivity(new CallTimes(), TimeProvider.System),
+            });
+            return new Rig(server, registers, token);
+        }
+
+        public ValueTask DisposeAsync() => Server.DisposeAsync();
+    }
+}
