@@ -53,6 +53,22 @@ export function commandOf(action, id, address, node) {
 }
 
 /**
+ * Returns the command that starts a node which is to be added.
+ * @param {string} id Empty: a free one is suggested.
+ * @param {string} address Empty: it is not known yet.
+ * @param {{ id: string, peerAddress: string }[]} members
+ */
+export function joinCommandOf(id, address, members) {
+  const known = members.filter((member) => member.peerAddress).map((member) => `${member.id}=${member.peerAddress}`);
+  return `paxos node --id ${id || freeIdOf(members)} --bind ${address || 'HOST:PORT'} --http HOST:PORT --data DIR --members ${known.join(',') || 'ID=HOST:PORT'} --join`;
+}
+
+/** @param {{ id: string }[]} members */
+export function freeIdOf(members) {
+  return [...'abcdefghijklmnopqrstuvwxyz'].find((id) => members.every((member) => member.id !== id)) ?? 'ID';
+}
+
+/**
  * @param {number} before
  * @param {number} after
  */

@@ -40,11 +40,12 @@ export function sumOf(nodes, now) {
 /**
  * Draws lines over the last minutes.
  * @param {string} title
- * @param {string} unit
+ * @param {string} unit Follows a value in the legend.
+ * @param {string} axis The label of the vertical axis.
  * @param {Point[]} points
  * @param {Line[]} lines
  */
-export function chart(title, unit, points, lines) {
+export function chart(title, unit, axis, points, lines) {
   const top = ceilingOf(Math.max(0, ...points.flatMap((point) => lines.map((line) => line.value(point) ?? 0))));
   const x = (/** @type {number} */ i) => i / (points.length - 1) * width;
   const y = (/** @type {number} */ value) => height - value / top * height;
@@ -53,10 +54,14 @@ export function chart(title, unit, points, lines) {
     h('figcaption', {},
       h('h2', {}, title),
       ...lines.map((line) => h('span', { class: `key ${line.style}` }, line.name, ' ', h('b', {}, now ? format(line.value(now)) : '–'), ` ${unit}`))),
-    svg('svg', { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': `${title}, in the last five minutes` },
-      svg('path', { class: 'grid', d: `M0 ${height / 2}H${width}M0 0H${width}M0 ${height}H${width}` }),
-      ...lines.map((line) => svg('path', { class: `line ${line.style}`, d: pathOf(points.map((point) => line.value(point)), x, y) }))),
-    h('p', { class: 'axis' }, h('span', {}, '5 minutes ago'), h('span', {}, `top: ${format(top)} ${unit}`), h('span', {}, 'now')));
+    h('div', { class: 'plot' },
+      h('p', { class: 'axis-name' }, axis),
+      h('p', { class: 'axis vertical' }, ...[top, top / 2, 0].map((value) => h('span', {}, format(value)))),
+      svg('svg', { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': `${title}, in the last five minutes` },
+        svg('path', { class: 'grid', d: `M0 ${height / 2}H${width}M0 0H${width}M0 0V${height}H${width}` }),
+        ...lines.map((line) => svg('path', { class: `line ${line.style}`, d: pathOf(points.map((point) => line.value(point)), x, y) }))),
+      h('p', { class: 'axis horizontal' }, ...[5, 4, 3, 2, 1, 0].map((minutes) => h('span', {}, minutes))),
+      h('p', { class: 'axis-name horizontal' }, 'minutes ago')));
 }
 
 /** @param {number | null} value */

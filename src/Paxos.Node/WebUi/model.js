@@ -4,6 +4,7 @@
  * @typedef {object} Member
  * @property {string} id
  * @property {string} address Of its HTTP port. Empty: it has none, or no node knows it.
+ * @property {string} peerAddress HOST:PORT at which the other nodes reach it. Empty: no node knows it.
  * @property {'voter' | 'learner'} role
  * @property {'up' | 'elsewhere' | 'away' | 'stopped'} state up: it answers this page. elsewhere: only the other nodes reach it. stopped: it
  * answers, but does not take part.
@@ -50,7 +51,7 @@ export function clusterOf(nodes) {
   const groups = groupsOf(answers).map((group) => group.leader && stateOfNode(group.leader) === 'away' ? { ...group, leader: null } : group);
   const { leader, chosen } = groups[0];
   /** @type {Member[]} */
-  const members = everyone.map(({ id, http }) => {
+  const members = everyone.map(({ id, address, http }) => {
     const node = nodes.get(id);
     const status = node?.status;
     const applied = status?.groups[0].applied ?? null;
@@ -59,6 +60,7 @@ export function clusterOf(nodes) {
     return {
       id,
       address: http ?? node?.address ?? '',
+      peerAddress: address,
       role: configuration.learners.some((learner) => learner.id === id) ? 'learner' : 'voter',
       state: stateOfNode(id),
       problem: status?.reason ?? status?.groups.find((group) => group.reason)?.reason ?? '',
@@ -112,20 +114,20 @@ export function summaryOf(cluster) {
   if (missing.length > 0) {
     return {
       level: 'warn',
-      title: `${leader} leads, ${listOf(missing)} ${missing.length === 1 ? 'is' : 'are'} away`,
+      title: `Node ${leader} is the leader, and ${missing.length === 1 ? `node ${missing[0]} is` : `nodes ${listOf(missing)} are`} away`,
       text: `The cluster still serves reads and writes, ${spare > 0 ? `and can lose ${spare} more ${spare === 1 ? 'voter' : 'voters'}.` : 'but stops if it loses another voter.'}`,
     };
   }
   if (cutsOf(cluster).length > 0) {
     return {
       level: 'warn',
-      title: `${leader} leads, but not all nodes hear each other`,
+      title: `Node ${leader} is the leader, but not all nodes hear each other`,
       text: `The cluster still serves reads and writes, because ${leader} is connected to ${connected} of ${voters} voters, with itself. It needs ${needed}.`,
     };
   }
   return {
     level: 'good',
-    title: `${leader} leads`,
+    title: `Node ${leader} is the leader`,
     text: voters === 1 ? 'The cluster serves reads and writes. It stops with its only voter.'
       : spare > 0 ? `All ${voters} voters are connected. The cluster serves reads and writes as long as ${needed} of them are.`
       : 'Both voters are connected. The cluster serves reads and writes as long as both are.',

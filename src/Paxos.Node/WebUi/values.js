@@ -11,10 +11,18 @@ const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
  */
 export function valueOf(base64) {
   const bytes = Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
+  return { text: textOf(bytes), bytes: bytes.length };
+}
+
+/**
+ * Returns null if the bytes are not UTF-8. A byte order mark stays in the text.
+ * @param {Uint8Array | ArrayBuffer} bytes
+ */
+export function textOf(bytes) {
   try {
-    return { text: strict.decode(bytes), bytes: bytes.length };
+    return strict.decode(bytes);
   } catch {
-    return { text: null, bytes: bytes.length };
+    return null;
   }
 }
 
@@ -35,5 +43,9 @@ export function preview({ text, bytes }) {
  * @param {string} name
  */
 export function encodePath(name) {
-  return name.split('/').map(encodeURIComponent).join('/');
+  const segments = name.split('/');
+  // The browser would resolve these segments, and so address another name.
+  if (segments.includes('.') || segments.includes('..'))
+    throw new Error(`'${name}' has a segment '.' or '..'. Keys and names must not have one.`);
+  return segments.map(encodeURIComponent).join('/');
 }

@@ -44,11 +44,11 @@ function viewOf(cluster, app) {
             + 'The leader at the top of the page leads the group default.'),
           groupsTable(cluster)))),
     h('div', { class: 'halves' },
-      h('section', { class: 'panel' }, chart('Calls', 'per second', points, [
+      h('section', { class: 'panel' }, chart('Calls', 'per second', 'calls per second', points, [
         { name: 'writes', style: 'first', value: (point) => point.writes },
         { name: 'reads', style: 'second', value: (point) => point.reads },
       ])),
-      h('section', { class: 'panel' }, chart('Latency', 'ms', points, [
+      h('section', { class: 'panel' }, chart('Latency', 'ms', 'milliseconds', points, [
         { name: 'half within', style: 'first', value: (point) => point.medianMs },
         { name: '99 % within', style: 'second', value: (point) => point.slowestMs },
       ]))),
@@ -88,7 +88,7 @@ function mapOf(cluster) {
 
 /** @param {Member} member */
 function wordOf(member) {
-  return member.isLeader ? 'leads' : member.state === 'up' || member.state === 'elsewhere' ? member.role : member.state;
+  return member.isLeader ? 'leader' : member.state === 'up' || member.state === 'elsewhere' ? member.role : member.state;
 }
 
 /** @param {ClusterModel} cluster */

@@ -17,7 +17,7 @@ export function mount(root, app) {
 
   async function look() {
     try {
-      const response = await app.api(`/v1/decisions/${encodePath(name.value)}`);
+      const response = await app.api(`/v1/decisions/${encodePath(name.value.trim())}`);
       answer.replaceChildren(h('p', {}, 'It is decided, and never changes:'), h('pre', {}, await response.text()));
     } catch (error) {
       if (error instanceof ApiError && error.status === 404)
@@ -38,7 +38,7 @@ export function mount(root, app) {
   /** @param {string} value */
   async function propose(value) {
     try {
-      const response = await app.api(`/v1/decisions/${encodePath(name.value)}`, { method: 'POST', body: value });
+      const response = await app.api(`/v1/decisions/${encodePath(name.value.trim())}`, { method: 'POST', body: value });
       answer.replaceChildren(
         h('p', {}, response.headers.get('Paxos-Decided') === 'mine' ? 'Your value is decided:' : 'Another proposal was first. This value is decided:'),
         h('pre', {}, await response.text()));

@@ -1,23 +1,46 @@
 /** @import { ApiError, App } from '../app.js' */
-/** @import { Change, Register } from './registers.js' */
+/** @import { Change } from './registers.js' */
 import { h } from '../dom.js';
-import { encodePath, valueOf } from '../values.js';
+import { editable, withEdits } from '../edits.js';
+import { encodePath, textOf } from '../values.js';
 
 /**
- * Creates the form that writes and deletes a register. It writes only if the register still has the version that the visitor has seen.
+ * A register as the visitor has seen it.
+ * @typedef {object} Seen
+ * @property {string} key
+ * @property {number} version 0: the register does not exist.
+ * @property {ArrayBuffer} bytes
+ * @property {string} ttl The remaining time to live. Empty: the register does not expire.
+ */
+
+/**
+ * @param {string} key
+ * @returns {Seen}
+ */
+const absent = (key) => ({ key, version: 0, bytes: new ArrayBuffer(0), ttl: '' });
+
+/** @param {string} key */
+const pathOf = (key) => `/v1/registers/${encodePath(key)}`;
+
+/** @param {Response} response */
+const versionOf = (response) => Number(response.headers.get('ETag')?.replaceAll(/\D/g, ''));
+
+/**
+ * Creates the form that writes and deletes a register. It writes only if the register still has the version that the visitor has seen, and
+ * changes only what the visitor has changed.
  * @param {App} app
  */
 export function editor(app) {
-  /** The version that the visitor has seen. 0: the register does not exist. */
-  let version = 0;
-
+  let seen = absent('');
   let isWriting = false;
+
+  /** Counts the clicks that open a register, so that a slow answer does not replace a later one. */
+  let opened = 0;
 
   const heading = h('h2');
   const key = h('input', { id: 'key', required: true, autocomplete: 'off', spellcheck: 'false', class: 'mono' });
   const value = h('textarea', { id: 'value', rows: 8, spellcheck: 'false', class: 'mono' });
-  const seconds = h('input', { id: 'ttl', type: 'number', min: '0.001', step: 'any', placeholder: 'never' });
-  const save = h('button', { class: 'primary' }, 'Save');
+  const ttl = h('input', { id: 'ttl', autocomplete: 'off', spellcheck: 'false', placeholder: 'never' });
   const remove = h('button', { type: 'button', class: 'danger', onclick: () => act('DELETE') }, 'Delete');
   const news = h('div', { role: 'status' });
   const form = h('form', { class: 'panel editor', onsubmit: (/** @type {Event} */ e) => {
@@ -27,114 +50,151 @@ export function editor(app) {
   heading,
   h('label', { for: 'key' }, 'Key'), key,
   h('label', { for: 'value' }, 'Value'), value,
-  h('label', { for: 'ttl' }, 'Delete it after this many seconds'), seconds,
+  h('label', { for: 'ttl' }, 'Delete it after (seconds, or 5m, 1h)'), ttl,
   news,
-  h('div', { class: 'inline' }, save, remove, h('button', { type: 'button', onclick: () => form.hidden = true }, 'Close')));
+  h('div', { class: 'inline' }, h('button', { class: 'primary' }, 'Save'), remove, h('button', { type: 'button', onclick: () => form.hidden = true }, 'Close')));
   form.hidden = true;
+
+  /** @param {Seen} register */
+  function show(register) {
+    seen = register;
+    const text = textOf(seen.bytes);
+    heading.textContent = seen.version ? `Version ${seen.version}` : 'New register';
+    key.value = seen.key;
+    key.readOnly = seen.version > 0;
+    value.value = editable(text ?? '');
+    value.disabled = text === null;
+    remove.hidden = seen.version === 0;
+    ttl.value = seen.ttl;
+    news.replaceChildren(text === null ? 'This value is not text, so the page cannot edit it. Saving keeps its bytes.' : '');
+    form.hidden = false;
+    (seen.version ? value : key).focus();
+  }
 
   /**
    * @param {string} name
-   * @param {number} seen
-   * @param {string | null} text Null: it cannot be edited.
+   * @returns {Promise<Seen>}
    */
-  function show(name, seen, text) {
-    version = seen;
-    heading.textContent = seen ? `Version ${seen}` : 'New register';
-    key.value = name;
-    key.readOnly = seen > 0;
-    value.value = text ?? '';
-    value.disabled = text === null;
-    save.disabled = text === null;
-    remove.hidden = seen === 0;
-    seconds.value = '';
-    news.replaceChildren(text === null ? 'This value is not text, so the page cannot edit it.' : '');
-    form.hidden = false;
-    (seen ? value : key).focus();
+  async function read(name) {
+    try {
+      const response = await app.api(pathOf(name));
+      return { key: name, version: versionOf(response), bytes: await response.arrayBuffer(), ttl: response.headers.get('Paxos-TTL') ?? '' };
+    } catch (error) {
+      if (/** @type {ApiError} */ (error).status === 404)
+        return absent(name);
+      throw error;
+    }
+  }
+
+  /** Returns the bytes of the value in the form. */
+  function edited() {
+    const text = textOf(seen.bytes);
+    return text === null ? seen.bytes : /** @type {ArrayBuffer} */ (new TextEncoder().encode(withEdits(text, value.value)).buffer);
+  }
+
+  /** Returns the time to live to write. It has run down since the form was filled, so an unchanged one is read again. */
+  async function wantedTtl() {
+    const typed = ttl.value.trim();
+    if (typed && typed === seen.ttl && seen.version > 0)
+      return (await read(seen.key)).ttl || typed;
+    return typed.toLowerCase() === 'never' ? '' : typed;
   }
 
   /** @param {'PUT' | 'DELETE'} method */
   async function act(method) {
-    const path = `/v1/registers/${encodePath(key.value)}`;
+    if (isWriting)
+      return;
+    const { version } = seen;
+    const name = version ? seen.key : key.value.trim();
     // With the key, the page can repeat the request at another node, and it is applied once.
     const headers = { 'Idempotency-Key': crypto.getRandomValues(new Uint32Array(4)).join('-'), ...version ? { 'If-Match': `"${version}"` } : { 'If-None-Match': '*' } };
     isWriting = true;
     try {
       if (method === 'DELETE') {
-        await app.api(path, { method, headers });
+        await app.api(pathOf(name), { method, headers });
         form.hidden = true;
         return;
       }
-      const ttl = seconds.value ? `?ttl=${seconds.value}` : '';
-      const response = await app.api(path + ttl, { method, headers, body: value.value });
-      const written = Number(response.headers.get('ETag')?.replaceAll('"', ''));
-      show(key.value, written, value.value);
-      news.replaceChildren(`Saved as version ${written}.`);
+      const [bytes, time] = [edited(), await wantedTtl()];
+      const response = await app.api(pathOf(name) + (time && `?ttl=${encodeURIComponent(time)}`), { method, headers, body: bytes });
+      show({ key: name, version: versionOf(response), bytes, ttl: time });
+      news.replaceChildren(`Saved as version ${seen.version}.`);
     } catch (error) {
-      const { status, message } = /** @type {ApiError} */ (error);
-      if (status === 412 || (status === 404 && method === 'DELETE'))
-        await explain();
+      if (/** @type {ApiError} */ (error).status === 412)
+        await offer(name, (now) => `Nothing was changed, because the register ${now.version ? `has version ${now.version} now` : 'was deleted or has expired'}.`);
       else
-        news.replaceChildren(h('p', { class: 'problem' }, message));
+        fail(error);
     } finally {
       isWriting = false;
     }
   }
 
-  // Somebody else was faster.
-  async function explain() {
-    const path = `/v1/registers/${encodePath(key.value)}`;
-    const name = key.value;
+  /**
+   * Somebody else was faster. Lets the visitor choose between the two values.
+   * @param {string} name
+   * @param {(now: Seen) => string} describe
+   */
+  async function offer(name, describe) {
+    const before = seen;
     try {
-      const now = await app.api(path);
-      const bytes = new Uint8Array(await now.arrayBuffer());
-      const current = Number(now.headers.get('ETag')?.replaceAll('"', ''));
-      const { text } = valueOf(btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')));
-      conflict(`Nothing was changed, because the register has version ${current} now.`, name, current, text);
+      const now = await read(name);
+      if (seen !== before)
+        return;
+      const text = textOf(now.bytes);
+      news.replaceChildren(
+        h('p', { class: 'problem' }, describe(now)),
+        text !== null && now.version > 0 ? h('pre', {}, text.slice(0, 500)) : '',
+        h('div', { class: 'inline' },
+          h('button', { type: 'button', onclick: () => show(now) }, now.version ? 'Take the new value' : 'Start again'),
+          h('button', { type: 'button', onclick: () => keepMine(now) }, 'Keep mine')));
     } catch (error) {
-      if (/** @type {ApiError} */ (error).status === 404)
-        conflict('Nothing was changed, because the register was deleted meanwhile.', name, 0, '');
-      else
-        news.replaceChildren(h('p', { class: 'problem' }, /** @type {Error} */ (error).message));
+      fail(error);
     }
   }
 
-  /**
-   * @param {string} what
-   * @param {string} name
-   * @param {number} current
-   * @param {string | null} text
-   */
-  function conflict(what, name, current, text) {
-    news.replaceChildren(
-      h('p', { class: 'problem' }, what),
-      text !== null && current > 0 ? h('pre', {}, text.slice(0, 500)) : '',
-      h('div', { class: 'inline' },
-        h('button', { type: 'button', onclick: () => show(name, current, text) }, current ? 'Take the new value' : 'Start again'),
-        h('button', { type: 'button', onclick: () => {
-          const mine = value.value;
-          show(name, current, mine);
-          news.replaceChildren('Your value is still here. Save it again to replace the new one.');
-        } }, 'Keep mine')));
+  /** @param {Seen} now */
+  function keepMine(now) {
+    const typed = ttl.value;
+    const keepsTtl = typed.trim() !== seen.ttl || now.version === 0;
+    show({ ...now, bytes: edited() });
+    if (keepsTtl)
+      ttl.value = typed;
+    news.replaceChildren('Your value is still here. Save it again to replace the new one.');
+  }
+
+  /** @param {unknown} error */
+  function fail(error) {
+    news.replaceChildren(h('p', { class: 'problem' }, /** @type {Error} */ (error).message));
   }
 
   return {
     element: form,
 
-    /** @param {Register} item */
-    open: (item) => show(item.key, item.version, item.value.text),
+    /**
+     * Reads the register, because the list does not follow its time to live.
+     * @param {string} name
+     * @throws {ApiError}
+     */
+    async open(name) {
+      const click = ++opened;
+      const register = await read(name);
+      if (click === opened)
+        show(register);
+    },
 
     /** @param {string} prefix */
-    create: (prefix) => show(prefix, 0, ''),
+    create(prefix) {
+      opened++;
+      show(absent(prefix));
+    },
 
     /**
      * Tells the visitor if the open register was changed by somebody else.
      * @param {Change} change
      */
     changed(change) {
-      if (!form.hidden && !isWriting && version > 0 && change.key === key.value && change.version > version) {
-        conflict(change.value ? `Somebody has changed it. It has version ${change.version} now.` : 'Somebody has deleted it.',
-          change.key, change.value ? change.version : 0, change.value ? change.value.text : '');
-      }
+      if (!form.hidden && !isWriting && seen.version > 0 && change.key === seen.key && change.version > seen.version)
+        offer(seen.key, (now) => now.version ? `Somebody has changed it. It has version ${now.version} now.` : 'Somebody has deleted it, or it has expired.');
     },
   };
 }

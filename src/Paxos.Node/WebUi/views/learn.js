@@ -216,6 +216,7 @@ class Learn {
     const width = Math.max(200, (this.#chart.clientWidth - 50) / runs.length - (runs.length - 1) * 16);
     this.#chart.replaceChildren(...runs.map((run, i) => h('div', {},
       h('h2', {}, runs.length > 1 ? protocolNames[run.animation.protocol ?? ''] : 'Messages so far'),
+      h('p', { class: 'muted' }, 'Time runs down. ■ is a write to the disk.'),
       h('div', { class: 'lanes' }, ...run.animation.nodes.map((node) => h('span', {}, node.id))),
       h('div', { class: 'scroll' }, drawChart(run, frames[i], width, (frame) => player.seek(player.momentOf(i, frame)))))));
     this.#chart.querySelectorAll('.scroll').forEach((part) => part.scrollTop = part.scrollHeight);

@@ -1,6 +1,6 @@
 /** @import { App } from '../app.js' */
 /** @import { Action } from '../changes.js' */
-import { commandOf, effectOf } from '../changes.js';
+import { commandOf, effectOf, freeIdOf, joinCommandOf } from '../changes.js';
 import { h, update } from '../dom.js';
 import { clusterOf, stateOf, summaryOf } from '../model.js';
 
@@ -25,8 +25,21 @@ export function mount(root, app) {
     },
   });
   const done = h('p', { role: 'status', class: 'done' });
-  const id = h('input', { id: 'new-id', required: true, autocomplete: 'off', placeholder: 'd', pattern: '[A-Za-z0-9_.\\-]+' });
-  const address = h('input', { id: 'new-address', autocomplete: 'off', placeholder: 'HOST:PORT (optional)', pattern: '.+:[0-9]+' });
+  const id = h('input', {
+    id: 'new-id', required: true, autocomplete: 'off', pattern: '\\s*[A-Za-z0-9_.\\-]+\\s*', title: 'Letters, digits, "-", "_" and ".".', oninput: showJoin,
+  });
+  const address = h('input', {
+    id: 'new-address', autocomplete: 'off', placeholder: 'HOST:PORT (optional)', pattern: '\\s*([^\\s\\/]+:[0-9]+)?\\s*',
+    title: 'HOST:PORT as in --bind, without http://.', oninput: showJoin,
+  });
+  const join = h('pre');
+
+  function showJoin() {
+    const members = clusterOf(app.nodes.known)?.members ?? [];
+    id.placeholder = freeIdOf(members);
+    // Replacing the same text would end the visitor's selection.
+    update(join, h('pre', {}, joinCommandOf(id.value.trim(), address.value.trim(), members)));
+  }
 
   /**
    * Explains the change, and makes it if the visitor confirms it.
@@ -48,7 +61,7 @@ export function mount(root, app) {
         problem.textContent = '';
         try {
           await send(action, node, at);
-          done.textContent = action === 'lead' ? `${node} leads now.` : `Done: ${names[action].toLowerCase()} ${node}.`;
+          done.textContent = action === 'lead' ? `Node ${node} is the leader now.` : `Done: ${names[action].toLowerCase()} ${node}.`;
           dialog.close();
         } catch (error) {
           problem.textContent = /** @type {Error} */ (error).message;
@@ -83,11 +96,11 @@ export function mount(root, app) {
       h('table', { class: 'members' }, h('thead', {}, h('tr', {}, ...['Node', 'State', 'Changes'].map((name) => h('th', {}, name)))), rows)),
     h('section', { class: 'panel' },
       h('h2', {}, 'Add a node'),
-      h('p', {}, 'First start it with an empty data directory and some of the members:'),
-      h('pre', {}, 'paxos node --id d --bind HOST:PORT --http HOST:PORT --data DIR --members a=HOST:PORT,b=HOST:PORT --join'),
+      h('p', {}, 'First start it with an empty data directory. --bind and --http are its own addresses:'),
+      join,
       h('form', { class: 'inline', onsubmit: (/** @type {Event} */ e) => {
         e.preventDefault();
-        ask('add', id.value, address.value);
+        ask('add', id.value.trim(), address.value.trim());
       } },
       h('label', { for: 'new-id' }, 'Id'), id,
       h('label', { for: 'new-address' }, 'Address'), address,
@@ -97,6 +110,7 @@ export function mount(root, app) {
     const cluster = clusterOf(app.nodes.known);
     if (!cluster)
       return;
+    showJoin();
     const { title: heading, text } = summaryOf(cluster);
     summary.textContent = `${heading}. ${text}`;
     update(rows, h('tbody', {}, ...cluster.members.map((member) => {

@@ -41,7 +41,7 @@ export function mount(root, app) {
     onclick: (/** @type {Event} */ e) => {
       const item = shown.get(/** @type {HTMLElement} */ (e.target).dataset.key ?? '');
       if (item)
-        side.open(item);
+        side.open(item.key).catch((error) => problem.textContent = error.message);
     },
   });
   const count = h('p', { class: 'muted' });
@@ -56,7 +56,7 @@ export function mount(root, app) {
     reading.abort();
     const { signal } = reading = new AbortController();
     try {
-      const query = new URLSearchParams({ prefix: prefix.value, limit: String(pageSize) });
+      const query = new URLSearchParams({ prefix: prefix.value.trim(), limit: String(pageSize) });
       if (pages.length > 1)
         query.set('after', /** @type {string} */ (pages.at(-1)));
       const page = await (await app.api(`/v1/registers?${query}`, { signal })).json();
@@ -83,7 +83,7 @@ export function mount(root, app) {
   async function follow(revision, signal) {
     let last = String(revision);
     while (!signal.aborted) {
-      const response = await app.api(`/v1/registers?${new URLSearchParams({ prefix: prefix.value, watch: 'true' })}`, { signal, headers: { 'Last-Event-ID': last } });
+      const response = await app.api(`/v1/registers?${new URLSearchParams({ prefix: prefix.value.trim(), watch: 'true' })}`, { signal, headers: { 'Last-Event-ID': last } });
       try {
         for await (const event of eventsIn(/** @type {ReadableStream<Uint8Array>} */ (response.body))) {
           // The node does not remember all changes any more.
@@ -114,8 +114,9 @@ export function mount(root, app) {
         shown.delete(key);
       else if (shown.has(key) || (key > /** @type {string} */ (pages.at(-1)) && (!next || key <= next)))
         shown.set(key, { key, version, value });
-      side.changed(item);
     }
+    // The editor reads its register again, so only the last change of each key matters.
+    new Map(batch.map((item) => [item.key, item])).forEach((item) => side.changed(item));
     show();
     for (const row of rows.rows) {
       if (batch.some((item) => item.key === row.dataset.key))
@@ -135,7 +136,8 @@ export function mount(root, app) {
       h('th', { scope: 'row' }, h('button', { class: 'link mono', 'data-key': item.key }, item.key)),
       h('td', { class: 'value' }, preview(item.value)),
       h('td', { 'data-name': 'Version', class: 'number' }, item.version)))));
-    count.textContent = items.length > 0 ? '' : prefix.value ? 'No key begins with this.' : 'There are no registers yet.';
+    count.textContent = items.length > 0 ? '' : prefix.value.trim().startsWith('/') ? 'No key begins with a slash. Remove it.'
+      : prefix.value.trim() ? 'No key begins with this.' : 'There are no registers yet.';
     back.disabled = pages.length === 1;
     forth.disabled = !next;
   }
@@ -144,7 +146,7 @@ export function mount(root, app) {
     h('section', { class: 'panel' },
       h('div', { class: 'inline' },
         h('label', { for: 'prefix' }, 'Keys that begin with'), prefix,
-        h('button', { class: 'primary', onclick: () => side.create(prefix.value) }, 'New register')),
+        h('button', { class: 'primary', onclick: () => side.create(prefix.value.trim()) }, 'New register')),
       problem,
       h('table', { class: 'registers' },
         h('thead', {}, h('tr', {}, h('th', {}, 'Key'), h('th', {}, 'Value'), h('th', { class: 'number' }, 'Version'))), rows),

@@ -108,3 +108,24 @@ test('Multi-Paxos and Raft take the same faults side by side', async () => {
   await page.waitForFunction(() => document.querySelectorAll('.node.down').length === 2);
   assert.deepEqual(errors, []);
 });
+
+test('The first lesson begins with the problem and the roles, and its arrows have names', async () => {
+  const { page } = await open('#learn');
+  assert.match(await page.locator('.story p').first().innerText(), /^The problem: /);
+  assert.match(await page.locator('.story').innerText(), /A proposer is .*An acceptor is .*A promise is /s);
+  await moveToTheEnd(page);
+  assert.deepEqual([...new Set(await page.locator('.history text.name').allTextContents())], ['Prepare', 'Promise', 'Accept', 'Accepted', 'Chosen']);
+});
+
+test('On a phone, all three nodes are in sight, and no ballot is clipped', async () => {
+  for (const place of ['', '/17-the-second-proposer/12']) {
+    const { page } = await browser.open(`${url}/#learn${place}`, { viewport: { width: 360, height: 740 }, isMobile: true, reducedMotion: 'reduce' });
+    await page.getByRole('region', { name: 'Node c' }).waitFor();
+    const hidden = await page.evaluate(() => [...document.querySelectorAll('.node, .node .ballot')].filter((element) => {
+      const box = element.getBoundingClientRect();
+      const line = element.closest('li')?.getBoundingClientRect();
+      return box.bottom > innerHeight || box.right > (line?.right ?? innerWidth) + .5;
+    }).map((element) => element.textContent));
+    assert.deepEqual(hidden, [], place);
+  }
+});

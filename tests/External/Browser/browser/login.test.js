@@ -53,11 +53,11 @@ test('A cluster with users shows a login, and then what the user may see', async
   await page.getByLabel('Keys that begin with').fill('shop/');
   await page.getByRole('cell', { name: 'hot' }).waitFor();
   await page.getByRole('link', { name: 'Cluster' }).click();
-  await page.getByRole('heading', { name: 'a leads' }).waitFor();
+  await page.getByRole('heading', { name: 'Node a is the leader' }).waitFor();
   await page.getByText('You need the permission to read everything.').waitFor();
 
   // The tab keeps the token, but no address contains it.
   await page.reload();
-  await page.getByRole('heading', { name: 'a leads' }).waitFor();
+  await page.getByRole('heading', { name: 'Node a is the leader' }).waitFor();
   assert.ok(!page.url().includes(token));
 });

@@ -27,10 +27,11 @@ async function leader() {
 
 test('The first view says who leads, and shows all nodes', async () => {
   const { page, errors } = await browser.open(cluster.urls[0]);
-  await page.getByRole('heading', { name: /^[abc] leads$/ }).waitFor();
+  await page.getByRole('heading', { name: /^Node [abc] is the leader$/ }).waitFor();
   await page.getByText('All 3 voters are connected.').waitFor();
   assert.equal(await page.locator('table.nodes tbody tr').count(), 3);
   await page.getByText('All nodes that are up hear each other.').waitFor();
+  assert.deepEqual(await page.locator('.axis-name').allTextContents(), ['calls per second', 'minutes ago', 'milliseconds', 'minutes ago']);
   await page.locator('.events li', { hasText: 'leads, ballot' }).first().waitFor();
   assert.deepEqual(errors, []);
 });
@@ -58,6 +59,42 @@ test('Registers are written with compare-and-set, and changes appear by themselv
   assert.deepEqual(errors, []);
 });
 
+test('Saving a register changes only what the visitor has changed', async () => {
+  const url = (/** @type {string} */ key) => `${cluster.urls[0]}/v1/registers/edit/${key}`;
+  const stored = async (/** @type {string} */ key) => {
+    const response = await fetch(url(key));
+    return { bytes: Buffer.from(await response.arrayBuffer()), ttl: Number(response.headers.get('Paxos-TTL')) };
+  };
+  const binary = Buffer.from([0xff, 0, 0x0d, 0xfe]);
+  await fetch(`${url('text')}?ttl=1h`, { method: 'PUT', body: '\uFEFFa\r\nb\nc\r\n' });
+  await fetch(url('binary'), { method: 'PUT', body: binary });
+  const { page } = await browser.open(`${cluster.urls[0]}/#data`);
+  const ttl = page.getByLabel('Delete it after');
+  const save = async (/** @type {string} */ answer) => {
+    await page.getByRole('button', { name: 'Save' }).click();
+    await page.getByText(answer).waitFor();
+  };
+
+  await page.getByRole('button', { name: 'edit/text' }).click();
+  await page.getByLabel('Value').fill('a\nB\nc\n');
+  const shown = Number(await ttl.inputValue());
+  await save('Saved as version');
+  const text = await stored('text');
+  assert.equal(text.bytes.toString(), '\uFEFFa\r\nB\nc\r\n');
+  assert.ok(text.ttl > 0 && text.ttl <= shown && shown <= 3600, `${text.ttl}, ${shown}`);
+
+  await page.getByRole('button', { name: 'edit/binary' }).click();
+  await page.getByText('Saving keeps its bytes.').waitFor();
+  await ttl.fill('soon');
+  await save("'soon' is no time");
+  await ttl.fill(' 2h ');
+  await save('Saved as version');
+  const saved = await stored('binary');
+  assert.deepEqual(saved.bytes, binary);
+  assert.ok(saved.ttl > 3600);
+  await Promise.all(['text', 'binary'].map((key) => fetch(url(key), { method: 'DELETE' })));
+});
+
 test('The first proposal of a name wins', async () => {
   const { page, errors } = await browser.open(`${cluster.urls[1]}/#data/decisions`);
   await page.getByLabel('Name').fill('t-shirt/color');
@@ -81,6 +118,7 @@ test('The tree of ZooKeeper is shown', async () => {
 
 test('A change of the members is explained before it is made', async () => {
   const { page, errors } = await browser.open(`${cluster.urls[0]}/#operate`);
+  await page.getByText(/--id d .*--members a=127\.0\.0\.1:\d+,b=127\.0\.0\.1:\d+,c=127\.0\.0\.1:\d+ --join/).waitFor();
   await page.locator('[data-action=remove]').first().click();
   await page.getByText('The cluster goes from 3 to 2 voters.').waitFor();
   await page.getByRole('button', { name: 'Cancel' }).click();
@@ -89,13 +127,13 @@ test('A change of the members is explained before it is made', async () => {
   await page.locator('[data-action=lead]').first().click();
   await page.getByText(`paxos leader transfer ${target} --endpoints ${cluster.urls[0]}`).waitFor();
   await page.getByRole('button', { name: 'Make leader', exact: true }).click();
-  await page.getByText(`${target} leads now.`).waitFor();
+  await page.getByText(`Node ${target} is the leader now.`).waitFor();
   assert.deepEqual(errors, []);
 });
 
 test('The page can be used with the keyboard alone', async () => {
   const { page } = await browser.open(cluster.urls[0]);
-  await page.getByRole('heading', { name: /leads/ }).waitFor();
+  await page.getByRole('heading', { name: /is the leader/ }).waitFor();
   const focused = () => page.evaluate(() => document.activeElement?.textContent);
   await page.keyboard.press('Tab');
   assert.equal(await focused(), 'Skip to the content');
@@ -128,10 +166,10 @@ test('If the leader is killed, the page goes on with another node and shows the 
   // The node calls itself 127.0.0.1.
   const url = cluster.urlOf(killed).replace('127.0.0.1', 'localhost');
   const { page } = await browser.open(url);
-  await page.getByRole('heading', { name: `${killed} leads`, exact: true }).waitFor();
+  await page.getByRole('heading', { name: `Node ${killed} is the leader`, exact: true }).waitFor();
   await cluster.kill(killed);
   await page.getByText(`${new URL(url).host} is away. The page goes on with`).waitFor();
-  await page.getByRole('heading', { name: new RegExp(`^[^${killed}] leads, ${killed} is away$`) }).waitFor();
+  await page.getByRole('heading', { name: new RegExp(`^Node [^${killed}] is the leader, and node ${killed} is away$`) }).waitFor();
   await page.getByText('The cluster still serves reads and writes').waitFor();
   await page.locator('.events li', { hasText: `because ${killed} is not heard` }).first().waitFor();
 

@@ -36,7 +36,7 @@ test('A healthy cluster has a leader and no cut link', () => {
   assert.deepEqual(cutsOf(model), []);
   assert.deepEqual(model.members.map((member) => [member.id, member.state, member.isLeader, member.behind]),
     [['a', 'up', true, 0], ['b', 'up', false, 0], ['c', 'up', false, 3]]);
-  assert.deepEqual(summaryOf(model), { level: 'good', title: 'a leads', text: 'All 3 voters are connected. The cluster serves reads and writes as long as 2 of them are.' });
+  assert.deepEqual(summaryOf(model), { level: 'good', title: 'Node a is the leader', text: 'All 3 voters are connected. The cluster serves reads and writes as long as 2 of them are.' });
 });
 
 test('A cut link is named, in one direction or in both', () => {
@@ -44,7 +44,7 @@ test('A cut link is named, in one direction or in both', () => {
   assert.deepEqual(cutsOf(cluster({ deaf: { c: ['b'] } })), [{ from: 'c', to: 'b', isOneWay: true }]);
   for (const [one, other, connected] of [['a', 'c', 2], ['b', 'c', 3]]) {
     const { title, text } = summaryOf(cluster({ deaf: { [one]: [`${other}`], [other]: [`${one}`] } }));
-    assert.equal(title, 'a leads, but not all nodes hear each other');
+    assert.equal(title, 'Node a is the leader, but not all nodes hear each other');
     assert.match(text, new RegExp(`connected to ${connected} of 3 voters`));
   }
 });
@@ -67,7 +67,7 @@ test('A node that has not been asked yet is as the others say', () => {
 test('A node that is down is away, and is no cut link', () => {
   const model = cluster({ up: ['a', 'b'] });
   assert.deepEqual(cutsOf(model), []);
-  assert.deepEqual(summaryOf(model), { level: 'warn', title: 'a leads, c is away', text: 'The cluster still serves reads and writes, but stops if it loses another voter.' });
+  assert.deepEqual(summaryOf(model), { level: 'warn', title: 'Node a is the leader, and node c is away', text: 'The cluster still serves reads and writes, but stops if it loses another voter.' });
 });
 
 test('Without a majority the cluster does not serve, whatever the last ballot says', () => {

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { commandOf, effectOf } from '../../../../src/Paxos.Node/WebUi/changes.js';
+import { commandOf, effectOf, joinCommandOf } from '../../../../src/Paxos.Node/WebUi/changes.js';
 import { ceilingOf, sumOf } from '../../../../src/Paxos.Node/WebUi/chart.js';
+import { editable, withEdits } from '../../../../src/Paxos.Node/WebUi/edits.js';
 import { mergeEvents } from '../../../../src/Paxos.Node/WebUi/events.js';
 import { eventsIn } from '../../../../src/Paxos.Node/WebUi/sse.js';
 import { encodePath, preview, valueOf } from '../../../../src/Paxos.Node/WebUi/values.js';
@@ -22,6 +23,30 @@ test('A change says what it does to the number of losses that the cluster surviv
 test('A change has the same command', () => {
   assert.equal(commandOf('lead', 'b', '', 'http://127.0.0.1:8081'), 'paxos leader transfer b');
   assert.equal(commandOf('add', 'd', '10.0.0.4:4053', 'https://10.0.0.1:8080'), 'paxos members add d 10.0.0.4:4053 --endpoints https://10.0.0.1:8080');
+});
+
+test('The join command has the known addresses and a free id', () => {
+  const members = [{ id: 'a', peerAddress: '10.0.0.1:4053' }, { id: 'b', peerAddress: '' }, { id: 'c', peerAddress: '10.0.0.3:4053' }];
+  assert.equal(joinCommandOf('', '', members), 'paxos node --id d --bind HOST:PORT --http HOST:PORT --data DIR --members a=10.0.0.1:4053,c=10.0.0.3:4053 --join');
+  assert.match(joinCommandOf('x', 'h:1', members), /--id x --bind h:1 /);
+});
+
+test('An edit keeps the byte order mark and the end of each line', () => {
+  const mixed = '\uFEFFa\r\nb\nc\rd\r\n';
+  assert.equal(editable(mixed), 'a\nb\nc\nd\n');
+  for (const [original, edited, expected] of [
+    [mixed, 'a\nb\nc\nd\n', mixed],
+    [mixed, 'A\nb\nc\nD\n', '\uFEFFA\r\nb\nc\rD\r\n'],
+    [mixed, 'a\nc\nd\n', '\uFEFFa\r\nc\rd\r\n'],
+    [mixed, 'new\na\nB\nc\nd\ne', '\uFEFFnew\r\na\r\nB\nc\rd\r\ne'],
+    ['a\r\nb', 'a\nb\nc\n', 'a\r\nb\r\nc\r\n'],
+    ['', 'a\nb', 'a\nb'],
+  ])
+    assert.equal(withEdits(original, edited), expected);
+});
+
+test('A name that the browser would resolve to another one is refused', () => {
+  assert.throws(() => encodePath('a/../b'), /segment/);
 });
 
 test('An event that several nodes have logged appears once, with its reason', () => {

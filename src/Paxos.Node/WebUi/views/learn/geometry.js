@@ -5,6 +5,9 @@
 
 const margin = 8;
 
+/** A message needs this much room between two cards. */
+const minGap = 40;
+
 /**
  * Places the nodes on a ring. The first one is at the top.
  * @param {number} width The width of the stage.
@@ -13,7 +16,7 @@ const margin = 8;
  * @returns {Layout}
  */
 export function layOut(width, count, cardHeight) {
-  const perRow = count <= 3 ? 2.3 : count <= 5 ? 3.1 : 3.9;
+  const perRow = count <= 3 ? (width < 500 ? 2.04 : 2.3) : count <= 5 ? 3.1 : 3.9;
   const card = { width: Math.round(Math.min(count <= 3 ? 216 : 190, width / perRow - margin)), height: cardHeight };
   const rows = count <= 3 ? 2 : count <= 5 ? 3 : 4;
   const gap = width < 500 ? 64 : 80;
@@ -69,6 +72,11 @@ export function onTheWay(layout, from, to, part, turn = 0) {
   const [a, b] = [edge(layout, from, to), edge(layout, to, from)];
   const [dx, dy] = [b.x - a.x, b.y - a.y];
   const length = Math.hypot(dx, dy) || 1;
+  // On a phone, no message fits between two cards in one row. It moves along their lower edge, where it hides no ballot.
+  if (Math.abs(dy) < 1 && length < minGap) {
+    const [start, end] = [layout.centers[from], layout.centers[to]];
+    return { x: start.x + (end.x - start.x) * (part * .6 - turn % 3 * .15), y: start.y + layout.card.height / 2 - 3 };
+  }
   const aside = 11 + turn * 21;
   return { x: a.x + dx * part - dy / length * aside, y: a.y + dy * part + dx / length * aside };
 }

@@ -56,7 +56,9 @@ export class Stage {
     this.#showing++;
     this.#at = at;
     const { nodes, inFlight } = this.run.scenes[at];
-    this.#layout = layOut(this.root.clientWidth || 600, nodes.size, this.run.animation.protocol ? 140 : 132);
+    // The style sheet uses a smaller font on a phone.
+    const cardHeight = (this.run.animation.protocol ? 140 : 132) - (matchMedia('(width < 40rem)').matches ? 16 : 0);
+    this.#layout = layOut(this.root.clientWidth || 600, nodes.size, cardHeight);
     this.root.style.height = `${this.#layout.height}px`;
     this.#messages.forEach((message, id) => inFlight.has(id) || this.#remove(id, message));
     this.#drawLinks(at);
