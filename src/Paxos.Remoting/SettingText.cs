@@ -48,7 +48,7 @@ internal static class SettingText
         var rest = Unquoted(text);
         // 05:00 could be five hours or five minutes.
         if (rest.Contains(':'))
-            return rest.AsSpan().Count(':') == 2 && TimeSpan.TryParse(rest, CultureInfo.InvariantCulture, out var time) ? time : null;
+            return rest.Split(':') is [var hours, var minutes, var seconds] ? Clock(hours, minutes, seconds) : null;
         if (BareNumber(rest) is { } ms)
             return FromTicks(ms * TimeSpan.TicksPerMillisecond);
         var ticks = 0.0;
@@ -63,11 +63,16 @@ internal static class SettingText
     }
 
     /// <summary>Like <see cref="Duration"/>, but a number without a unit is seconds, as on command lines and in HTTP.</summary>
+    /// <remarks>With the unit appended, a sign, an exponent and a comma are refused. <c>1,5</c> would otherwise be 15.</remarks>
     public static TimeSpan? Seconds(string text) => Duration(Unquoted(text) is var bare && BareNumber(bare) is not null ? bare + "s" : text);
 
     /// <summary>Parses a number without a unit, in every form that Akka takes for milliseconds.</summary>
     public static double? BareNumber(string text) =>
         double.TryParse(Unquoted(text), NumberStyles.Float | NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    // .NET would read 24:00:00 as 24 days. Its own format puts the days before a dot.
+    private static TimeSpan? Clock(string hours, string minutes, string seconds) =>
+        Duration(hours.Split('.') is [var days, var rest] ? $"{days}d{rest}h{minutes}m{seconds}s" : $"{hours}h{minutes}m{seconds}s");
 
     private static TimeSpan? FromTicks(double ticks) => Math.Abs(ticks) < long.MaxValue ? TimeSpan.FromTicks((long)Math.Round(ticks)) : null;
 

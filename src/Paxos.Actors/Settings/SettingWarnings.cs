@@ -127,7 +127,7 @@ internal sealed class SettingWarnings
         else if (duration.TotalMilliseconds < 1 && !setting.EndsWith(".max-delay", StringComparison.Ordinal))
             found.Add($"The setting {setting} is {text}, but timers count whole milliseconds. Write 1ms or more.");
         else if (duration.Days > 0 && setting is not ("paxos.log.idempotency-keep" or "paxos.log.session-timeout"))
-            found.Add($"The setting {setting} is {duration.TotalDays:0} d. In a TimeSpan option, a bare number means days. Write 00:00:10 for 10 s.");
+            found.Add($"The setting {setting} is {duration.TotalDays:0} d. If you mean less, note that .NET reads a bare number in a TimeSpan option as days. Write 00:00:10 for 10 s.");
     }
 
     private static bool IsUnderstoodByAkka(HoconValue value)

@@ -38,7 +38,7 @@ internal interface ILogProtocol
     ulong? HeldThrough(Message message);
 
     /// <summary>Returns the slot up to which the message says that entries are chosen, or null.</summary>
-    ulong? ChosenIn(Message message) => null;
+    ulong? ChosenIn(Message message);
 
     ulong? SlotOf(Event @event);
 

@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Coordination;
 using Paxos.Actors;
-using Paxos.Ports;
 
 namespace Paxos.Coordination.Tests;
 

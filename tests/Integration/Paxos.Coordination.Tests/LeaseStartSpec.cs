@@ -4,7 +4,6 @@ using Akka.Configuration;
 using Akka.Coordination;
 using Akka.Event;
 using Paxos.Actors;
-using Paxos.Ports;
 
 namespace Paxos.Coordination.Tests;
 

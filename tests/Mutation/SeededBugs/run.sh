@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks that the specs find the seeded bugs. Each file *.bug in this folder adds one bug, and may name a spec. The spec must pass without
 # the bug, and fail with it.
-# usage: [JOBS=6] [NO_BUILD=1] [COMPILED=DIRECTORY] tests/Mutation/SeededBugs/run.sh [NAME...]
+# usage: [JOBS=8] [NO_BUILD=1] [COMPILED=DIRECTORY] tests/Mutation/SeededBugs/run.sh [NAME...]
 #   NAME      the name of a bug or the start of it, such as 78-actors. Default: all bugs that name a spec.
 #   JOBS      the number of bugs that are tried at the same time. Many specs find their bug by waiting in vain, which needs no CPU.
 #   NO_BUILD  the solution is built already
@@ -80,7 +80,7 @@ try() { # BUG
 export -f run try
 export work patience
 # shellcheck disable=SC2016 # The inner shell expands the argument.
-printf '%s\n' "${bugs[@]}" | xargs -n 1 -P "${JOBS:-6}" bash -c 'try "$1"' - | tee "$work/results"
+printf '%s\n' "${bugs[@]}" | xargs -n 1 -P "${JOBS:-8}" bash -c 'try "$1"' - | tee "$work/results"
 found=$(grep -c '^found: ' "$work/results")
 echo "$found passed, $((${#bugs[@]} - found)) failed"
 [ "$found" -eq ${#bugs[@]} ]

@@ -144,7 +144,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
     [InlineData("\"paxos.node\" = a", "a name in quotes is not a path")]
     [InlineData("paxos.members.a.role = [learner]", "Did you mean 'roles'?")]
     [InlineData("paxos.member.a.address = x", "Did you mean 'members'?")]
-    [InlineData("paxos.operation-timeout = 864000000ms", "a bare number means days")]
+    [InlineData("paxos.operation-timeout = 864000000ms", "a bare number in a TimeSpan option as days")]
     [InlineData("paxos.election.timeout = 5us", "Write 1ms or more")]
     [InlineData("akka.coordination.lease.paxos.heartbeat-timout = 9s", "Did you mean 'heartbeat-timeout'?")]
     [InlineData("akka.coordination.lease.paxos.heartbeat-timeout = 9sec", "Write 9000ms")]

@@ -55,6 +55,10 @@ public sealed class TypedSettingsTests : IDisposable
     [InlineData("PAXOS_DATA_DIR", "Did you mean PAXOS__DATA_DIR?")]
     [InlineData("PAXOS_ELECTION_TIMOUT", "Did you mean PAXOS__ELECTION__TIMEOUT?")]
     [InlineData("PAXSO__NODE", "Did you mean PAXOS__NODE?")]
+    [InlineData("PAXOS_PROTOCOL", "Did you mean PAXOS__PROTOCOL?")]
+    [InlineData("PAXOS_ID", "Did you mean PAXOS__NODE?")]
+    [InlineData("PAXOS_CERTIFICATE", "A node takes --certificate.")]
+    [InlineData("Paxos__Insecure", "The variable Paxos__Insecure is ignored. ")]
     [InlineData("Paxos__DataDri", "Did you mean 'data-dir'?")]
     [InlineData("Paxos__Members__A", "paxos.members has A and a")]
     public void A_variable_that_is_probably_a_mistake_is_warned_of(string name, string warning) =>
@@ -63,7 +67,7 @@ public sealed class TypedSettingsTests : IDisposable
     [Fact]
     public void Variables_of_clients_and_Kubernetes_are_left_alone()
     {
-        var names = "TOKEN TOKEN_FILE ENDPOINTS CERTIFICATE AUTHORITY LOCK_NAME LOCK_TOKEN SERVICE_HOST SERVICE_PORT PORT PORT_8080_TCP PROTOCOL JOURNAL BIN SEEDS";
+        var names = "TOKEN TOKEN_FILE ENDPOINTS LOCK_NAME LOCK_TOKEN SERVICE_HOST SERVICE_PORT PORT PORT_8080_TCP JOURNAL BIN SEEDS";
         Assert.Empty(Compose("", [.. names.Split(' ').Select(name => ($"PAXOS_{name}", "x"))]).InputWarnings);
     }
 

@@ -24,6 +24,8 @@ internal abstract record Answer
 
     public sealed record Absent : Settled;
 
+    public sealed record Ready : Settled;
+
     /// <param name="Version">Null: the register was deleted.</param>
     public sealed record Written(ulong? Version) : Settled;
 

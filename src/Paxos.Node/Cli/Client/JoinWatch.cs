@@ -3,10 +3,9 @@ using Paxos.Node.Http;
 namespace Paxos.Node.Client;
 
 /// <summary>Waits until a node that was added or replaced has caught up, has got its vote, and that change has settled.</summary>
-internal sealed class JoinWatch(NodeClient node, IReadOnlyList<Uri> endpoints, string id, uint epoch)
+internal sealed class JoinWatch(NodeClient node, IReadOnlyList<Uri> endpoints, string id, uint epoch, TimeProvider time)
 {
-    private const long SilentAfterMs = 30_000;
-
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>What the change waits for.</summary>
@@ -15,30 +14,26 @@ internal sealed class JoinWatch(NodeClient node, IReadOnlyList<Uri> endpoints, s
     /// <summary>Returns the settled configuration, or null if it does not come.</summary>
     public async Task<ConfigurationDocument?> RunAsync(CancellationToken ct)
     {
-        using var timer = new PeriodicTimer(Interval);
+        using var timer = new PeriodicTimer(Interval, time);
+        var heardAt = time.GetTimestamp();
         try
         {
             do
             {
-                await foreach (var (_, (_, status, _)) in SideBySide.AskAsync(endpoints, node.StatusAsync, ct))
+                var status = await StatusAsync(ct);
+                if (status?.Groups[0].Configuration is { } members && !members.Voters.Concat(members.Learners).Any(member => member.Id == id))
                 {
-                    if (status is not { State: "running", Groups: [{ Configuration: var members }, ..] } || members.Epoch < epoch)
-                        continue;
-                    if (Obstacle(status, members) is { } obstacle)
-                    {
-                        Missing = obstacle;
-                        return null;
-                    }
-                    if (status.Settled)
-                        return members;
-                    if (members.Voters.Any(voter => voter.Id == id))
-                        Missing = $"{id} has its vote, but not all groups and decisions have followed yet";
-                    else if (status.Groups[0].Lags.TryGetValue(id, out var lag))
-                        Missing = $"{id} is {lag} slots behind";
-                    break;
+                    Missing = $"{id} was removed again";
+                    return null;
                 }
+                if (status is { Settled: true })
+                    return status.Groups[0].Configuration;
+                var problem = status is null ? "no running node answers at --endpoints" : Silence(status);
+                if (problem is null)
+                    heardAt = time.GetTimestamp();
+                Missing = problem ?? Lag(status!);
             }
-            while (await timer.WaitForNextTickAsync(ct));
+            while (time.GetElapsedTime(heardAt) < Patience && await timer.WaitForNextTickAsync(ct));
         }
         catch (OperationCanceledException)
         {
@@ -47,8 +42,24 @@ internal sealed class JoinWatch(NodeClient node, IReadOnlyList<Uri> endpoints, s
         return null;
     }
 
-    private string? Obstacle(StatusDocument status, ConfigurationDocument members) =>
-        !members.Voters.Concat(members.Learners).Any(member => member.Id == id) ? $"{id} was removed again"
-        : !status.Settled && status.Peers.Any(peer => peer.Id == id && peer.HeardMsAgo > SilentAfterMs) ? $"{id} has been silent for {SilentAfterMs / 1000} s"
+    private async Task<StatusDocument?> StatusAsync(CancellationToken ct)
+    {
+        await foreach (var (_, (_, status, _)) in SideBySide.AskAsync(endpoints, node.StatusAsync, ct))
+        {
+            if (status is { State: "running", Groups: [var first, ..] } && first.Configuration.Epoch >= epoch)
+                return status;
+        }
+        ct.ThrowIfCancellationRequested();
+        return null;
+    }
+
+    private string? Silence(StatusDocument status) =>
+        !status.Groups[0].QuorumConnected ? $"node {status.Node} reaches no quorum"
+        : status.Peers.FirstOrDefault(peer => peer.Id == id)?.Problem is { } problem ? $"{id} does not answer at {problem}"
         : null;
+
+    private string Lag(StatusDocument status) =>
+        status.Groups[0].Configuration.Voters.Any(voter => voter.Id == id) ? $"{id} has its vote, and the groups and decisions are still following"
+        : status.Groups[0].Lags.TryGetValue(id, out var lag) ? $"{id} is {lag} slots behind"
+        : $"{id} has not caught up yet";
 }

@@ -112,7 +112,7 @@ internal static class CommandLine
     {
         try
         {
-            terminal.Error.WriteLine(line);
+            terminal.Error.WriteLine(Printable.Line(line));
         }
         catch (IOException)
         {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Text.Json;
 using Paxos.Actors;
 using Paxos.Node.Client;
@@ -17,17 +18,22 @@ internal static class DecideCommand
             "decide",
             "Propose a value for a name, and print the decided value",
             [name, value, raw],
-            (parsed, run, ct) => RunAsync(run, parsed.GetRequiredValue(name), parsed.GetRequiredValue(value), parsed.GetValue(raw), ct));
+            (parsed, run, ct) =>
+            {
+                var isLiteral = parsed.Tokens.Any(token => token.Type == TokenType.DoubleDash);
+                return RunAsync(run, parsed.GetRequiredValue(name), parsed.GetRequiredValue(value), isLiteral, parsed.GetValue(raw), ct);
+            });
     }
 
-    private static async Task<int> RunAsync(ClientRun run, string name, string text, bool isRaw, CancellationToken ct)
+    private static async Task<int> RunAsync(ClientRun run, string name, string text, bool isLiteral, bool isRaw, CancellationToken ct)
     {
         ArgumentText.Name("NAME", name);
         if (text.Length == 0)
             throw new UsageException("VALUE is empty: give at least one byte.");
         if (isRaw && run.Json)
             throw new UsageException("--raw prints one value and nothing else, so it excludes --json.");
-        var value = await PipedAsync(run.Terminal, text, ct) ?? ArgumentText.Value("VALUE", text, PaxosExtension.MaxDecisionBytes);
+        var piped = text == "-" && !isLiteral ? await PipedAsync(run.Terminal, ct) : null;
+        var value = piped ?? ArgumentText.Value("VALUE", text, PaxosExtension.MaxDecisionBytes);
         using var client = run.Connect();
         // A decision never changes, so several nodes may get the proposal.
         var outcome = await EndpointRound.RunAsync(client, run.Endpoints, (endpoint, token) => client.DecideAsync(endpoint, name, value, token), ct);
@@ -55,11 +61,9 @@ internal static class DecideCommand
         return ExitCode.Done;
     }
 
-    // Without input, a dash is the value itself, because released programs may propose it.
-    private static async Task<byte[]?> PipedAsync(Terminal terminal, string text, CancellationToken ct)
+    // Returns null if nothing is piped. A script may mean the dash itself, and an empty value is invalid anyway.
+    private static async Task<byte[]?> PipedAsync(Terminal terminal, CancellationToken ct)
     {
-        if (text != "-")
-            return null;
         var piped = terminal.Process.IsInputTerminal ? [] : await terminal.ReadInputAsync(PaxosExtension.MaxDecisionBytes, ct);
         if (piped.Length == 0)
             terminal.Warn("nothing was piped to this command, so it proposes the value '-' itself.");

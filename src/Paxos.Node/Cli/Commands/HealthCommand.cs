@@ -35,11 +35,11 @@ internal static class HealthCommand
     {
         var answer = await node.ProbeAsync(endpoint, ct) ?? await node.SendAsync(
             () => new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, StatusRoutes.Ready)),
-            (response, _) => Task.FromResult<Answer?>(response.IsSuccessStatusCode ? new Answer.Absent() : null),
+            (response, _) => Task.FromResult<Answer?>(response.IsSuccessStatusCode ? new Answer.Ready() : null),
             isWrite: false,
             ct);
-        // A node stays ready for a moment after it has lost its quorum, but a read asks the quorum. A caller who may not read relies on the former.
-        if (answer is Answer.Settled && await new RegisterClient(node).ReadAsync(endpoint, "health", Consistency.Linearizable, ct) is not Answer.Invalid and var read)
+        // A node stays ready for a moment after it has lost its quorum, so a read confirms it. Without the permission, readiness must do.
+        if (answer is Answer.Ready && await new RegisterClient(node).ReadAsync(endpoint, "health", Consistency.Linearizable, ct) is not Answer.Invalid and var read)
             answer = read;
         return new HealthReport(endpoint.GetLeftPart(UriPartial.Authority), answer is Answer.Settled, (answer as Answer.Unsettled)?.Detail);
     }

@@ -91,7 +91,7 @@ internal static class MembersCommand
         var outcome = await EndpointRound.RunAsync(node, run.Endpoints, (endpoint, token) => client.ChangeAsync(endpoint, request, token), ct);
         if (outcome.Answer is not Answer.Changed { Configuration: var members })
             return await FailAsync(run, outcome, "it is not known whether the members were changed. Look with 'paxos members' before you ask again:");
-        var joining = new JoinWatch(node, run.Endpoints, request.Id!, members.Epoch);
+        var joining = new JoinWatch(node, run.Endpoints, request.Id!, members.Epoch, run.Terminal.Process.Time);
         run.Terminal.Progress.Show(() => $"{joining.Missing}");
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
         limit.CancelAfter(wait);
@@ -99,7 +99,7 @@ internal static class MembersCommand
         await PrintAsync(run, settled ?? members);
         if (settled is not null)
             return ExitCode.Done;
-        await run.Error.WriteLineAsync($"{run.Name}: the change was made, but {joining.Missing}. The cluster goes on with it. Look with 'paxos members'.");
+        await run.Error.WriteLineAsync($"{run.Name}: the change was made, but {joining.Missing}. It can still complete. Look with 'paxos members'.");
         return ExitCode.Unknown;
     }
 

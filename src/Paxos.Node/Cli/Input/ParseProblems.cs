@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Paxos.Actors.Settings;
+using Paxos.Remoting;
 
 namespace Paxos.Node.Commands;
 
@@ -37,8 +38,15 @@ internal static class ParseProblems
     {
         var command = parsed.CommandResult.Command;
         // The parser takes an unknown option for an argument, and may then blame a later word.
-        if (parsed.UnmatchedTokens.Count > 0 && OptionsTakenAsArguments(parsed).Select(each => each.Word).Concat(parsed.UnmatchedTokens.Where(LooksLikeOption)).FirstOrDefault() is { } option)
+        var beforeDashes = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).Select(token => token.Value).ToList();
+        var suspects = OptionsTakenAsArguments(parsed).Select(each => each.Word).Concat(parsed.UnmatchedTokens.Where(LooksLikeOption).Intersect(beforeDashes));
+        if (parsed.UnmatchedTokens.Count > 0 && suspects.FirstOrDefault() is { } option)
             return NoOption(parsed, option);
+        foreach (var flag in command.Options.Where(each => each.ValueType == typeof(bool) && parsed.UnmatchedTokens.Count > 0))
+        {
+            if (beforeDashes.SkipWhile(word => word != flag.Name).ElementAtOrDefault(1) is { } next && SettingText.Flag(next) is not null && !bool.TryParse(next, out _))
+                return $"{flag.Name} takes no value after a space. Leave out '{next}', or write {flag.Name}={next}.";
+        }
         if (parsed.UnmatchedTokens is [var unknown, ..])
         {
             return command.Subcommands.Count > 0

@@ -12,9 +12,15 @@ internal static class TypedArguments
         var parsed = ParseAsIs(root, [.. path, .. Rewrite(rest, word => WithPlainFlag(command, word))]);
         if (parsed.Errors.Count == 0)
             return parsed;
-        // Only after an error, because a word that merely looks like an option may be a value.
-        var respelled = ParseAsIs(root, [.. path, .. Rewrite(rest, word => WithPlainFlag(command, Respelled(command, word)))]);
-        return respelled.Errors.Count == 0 || !respelled.Tokens.SequenceEqual(parsed.Tokens) ? respelled : parsed;
+        // Only after an error, because a word that merely looks like an option may be a value. So one word is tried before all.
+        var attempts = rest.AsEnumerable().Reverse().Where(word => Respelled(command, word) != word)
+            .Select(only => Rewrite(rest, word => word == only ? Respelled(command, word) : word))
+            .Append(Rewrite(rest, word => Respelled(command, word)))
+            .Select(words => ParseAsIs(root, [.. path, .. Rewrite([.. words], word => WithPlainFlag(command, word))]))
+            .ToList();
+        // An attempt that leaves a misspelled option as an optional argument has not understood the line.
+        var isExact = command.Arguments.All(argument => argument.Arity.Equals(ArgumentArity.ExactlyOne));
+        return attempts.Find(attempt => isExact && attempt.Errors.Count == 0) ?? attempts[^1];
     }
 
     /// <summary>Returns the command that the words name, its names, and all other words in their order.</summary>
@@ -23,9 +29,12 @@ internal static class TypedArguments
         Command command = root;
         List<string> path = [], rest = [], help = [];
         var next = 0;
-        for (; next < args.Count && command.Subcommands.Count > 0 && args[next] != "--"; next++)
+        for (; next < args.Count && command.Subcommands.Count > 0; next++)
         {
             var word = args[next];
+            // Before a command, "--" has nothing to protect. It is left over from 'dotnet run --'.
+            if (word == "--")
+                continue;
             if (word.StartsWith('-'))
             {
                 rest.Add(word);
@@ -69,17 +78,19 @@ internal static class TypedArguments
 
     private static Command? Subcommand(Command command, string word) => command.Subcommands.FirstOrDefault(below => Is(word, below.Name));
 
+    // The command is not known yet, so the option may belong to any command below this one.
     private static bool TakesValue(Command command, string word, string following)
     {
-        var options = AllBelow(command).Prepend(command).Select(each => Find(each, word)).OfType<Option>().ToList();
         if (word.Contains('='))
             return false;
-        var isCommand = Subcommand(command, following) is not null || Is(following, "help");
-        return options.Count > 0 && options.TrueForAll(option => option.Arity.MinimumNumberOfValues > 0) || (!isCommand && MayTake(options, following));
+        var options = AllBelow(command).Prepend(command).Select(each => Find(each, word)).OfType<Option>().ToList();
+        if (options.Count > 0 && options.TrueForAll(option => option.Arity.MinimumNumberOfValues > 0))
+            return true;
+        if (Subcommand(command, following) is not null || Is(following, "help"))
+            return false;
+        var isFlag = options.Count > 0 && options.TrueForAll(option => option.ValueType == typeof(bool) || option.Arity.MaximumNumberOfValues == 0);
+        return !isFlag || bool.TryParse(following, out _);
     }
-
-    private static bool MayTake(List<Option> options, string following) =>
-        options.Count == 0 || options.Exists(option => option.ValueType != typeof(bool) && option.Arity.MaximumNumberOfValues > 0) || bool.TryParse(following, out _);
 
     // Another letter case, underscores, one dash as in Go, or the long dash of a word processor.
     private static Option? Find(Command command, string word) => word is ['-' or '\u2013' or '\u2014', ..]

@@ -14,8 +14,15 @@ internal sealed record EnvironmentSettings(IReadOnlyList<EnvironmentSettings.Var
 {
     public static readonly EnvironmentSettings None = new([], []);
 
-    // The TestKit reads this variable, and nodes that a spec starts inherit it.
-    private const string OfTestKit = "PAXOS_PROTOCOL";
+    // The names of options, and of a setting of Akka, as people guess them.
+    private static readonly Dictionary<string, string> Guesses = new(StringComparer.OrdinalIgnoreCase)
+    {
+        ["PAXOS_ID"] = "paxos.node",
+        ["PAXOS_DATA"] = "paxos.data-dir",
+        ["PAXOS_HTTP"] = "paxos.http-address",
+        ["PAXOS_USERS"] = "paxos.http-users",
+        ["AKKA_LOGLEVEL"] = "akka.loglevel",
+    };
 
     /// <param name="Hocon">The lines that set the value.</param>
     internal sealed record Variable(VariableName Name, string Hocon);
@@ -33,13 +40,17 @@ internal sealed record EnvironmentSettings(IReadOnlyList<EnvironmentSettings.Var
         {
             if (VariableName.Words(name.ToLowerInvariant()) is not [("paxos" or "akka") and var prefix, _, ..])
             {
-                if (SettingNear(name, paxos) is { } near)
+                if (name is "PAXOS_CERTIFICATE" or "PAXOS_AUTHORITY")
+                    warnings.Add($"The variable {name} is for the commands of clients. A node takes --{name["PAXOS_".Length..].ToLowerInvariant()}.");
+                else if (SettingNear(name, paxos) is { } near)
                     warnings.Add($"The variable {name} is ignored. Did you mean {VariableName.Of(near)}?");
                 continue;
             }
             var defaults = prefix == "paxos" ? paxos.Value : akka.Value;
             var parsed = VariableName.Parse(name, defaults);
-            if (SettingNames.HintIfUnknown(parsed.Setting, defaults) is not { } hint)
+            if (!parsed.IsStandard && string.IsNullOrWhiteSpace((string?)variables[name]))
+                warnings.Add($"The variable {name} is ignored, because it is empty.");
+            else if (SettingNames.HintIfUnknown(parsed.Setting, defaults) is not { } hint)
                 given.Add((parsed, ValueOf(parsed, (string?)variables[name] ?? "", warnings)));
             else if (parsed.IsStandard)
                 throw new UsageException($"{name}: there is no setting '{parsed.Setting}'.{hint}");
@@ -61,6 +72,9 @@ internal sealed record EnvironmentSettings(IReadOnlyList<EnvironmentSettings.Var
                 warnings.Add($"The variable {name.Name} has quotes around its value. They are taken as part of the password.");
             return trimmed;
         }
+        // The levels of Microsoft.Extensions.Logging.
+        if (name.Setting == "akka.loglevel")
+            return unquoted.ToUpperInvariant() switch { "TRACE" => "DEBUG", "INFORMATION" => "INFO", "WARN" => "WARNING", "CRITICAL" => "ERROR", "NONE" => "OFF", var level => level };
         // The reader of a path removes the quotes, unless the literal path is in use.
         return name.Setting is "paxos.data-dir" or "paxos.tls.authority" or "akka.remote.dot-netty.tcp.ssl.certificate.path" ? trimmed : unquoted;
     }
@@ -113,8 +127,10 @@ internal sealed record EnvironmentSettings(IReadOnlyList<EnvironmentSettings.Var
     // Clients, Kubernetes and scripts have variables that begin with PAXOS_ too, so only a name close to a setting is a mistake.
     private static string? SettingNear(string name, Lazy<HoconObject> defaults)
     {
+        if (Guesses.TryGetValue(name, out var meant))
+            return meant;
         var prefix = name.Split('_', ':', '-')[0];
-        if (prefix == name || name == OfTestKit || Spelling.Nearest(prefix, ["paxos"]) is null)
+        if (prefix == name ||  Spelling.Nearest(prefix, ["paxos"]) is null)
             return null;
         var settings = Paths(defaults.Value.GetKey("paxos").GetObject()).Append("members");
         return SettingNames.Nearest(name[prefix.Length..], settings) is { } nearest ? $"paxos.{nearest}" : null;

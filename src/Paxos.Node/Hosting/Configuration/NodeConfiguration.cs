@@ -116,6 +116,39 @@ internal sealed class NodeConfiguration
     /// <exception cref="UsageException">An option or a setting is missing or wrong.</exception>
     public static NodeConfiguration Compose(NodeOptions options)
     {
+        try
+        {
+            return ComposeExactly(options);
+        }
+        catch (UsageException wrong)
+        {
+            // Older versions ignore these spellings, so a wrong value in one must not stop a node after an upgrade.
+            var all = options.Environment;
+            foreach (var variable in all.Variables.Where(variable => !variable.Name.IsStandard))
+            {
+                var others = new EnvironmentSettings(
+                    [.. all.Variables.Except([variable])], [.. all.Warnings, $"The variable {variable.Name.Name} is ignored. {wrong.Message}"]);
+                if (TryCompose(options with { Environment = others }) is { } without)
+                    return without;
+            }
+            throw;
+        }
+    }
+
+    private static NodeConfiguration? TryCompose(NodeOptions options)
+    {
+        try
+        {
+            return ComposeExactly(options);
+        }
+        catch (UsageException)
+        {
+            return null;
+        }
+    }
+
+    private static NodeConfiguration ComposeExactly(NodeOptions options)
+    {
         var members = options.Members is null ? null : MemberList.Parse(options.Members);
         var bind = options.Bind is null ? (HostPort?)null : HostPort.Parse(options.Bind, "--bind");
         var http = options.Http is null ? (HostPort?)null : HostPort.Parse(WithoutScheme(options.Http), "--http");

@@ -146,6 +146,6 @@ function eventsOf(app) {
   const events = mergeEvents(/** @type {Map<string, import('../nodes.js').LogLine[]>} */ (logs)).slice(0, maxEvents);
   return h('ol', { class: 'events' }, ...events.map((event) => h('li', { class: event.level },
     h('time', { datetime: new Date(event.at).toISOString() }, new Date(event.at).toLocaleTimeString([], { hourCycle: 'h23' })),
-    h('span', { class: 'text' }, event.level === 'info' ? '' : h('b', {}, event.level === 'error' ? 'Error ' : 'Warning '), event.text),
+    h('span', { class: 'text' }, event.level === 'info' ? '' : h('b', {}, event.level === 'error' ? 'Error ' : 'Warning '), event.text.replace(/^(Group \S+): (?!nobody )(\S+) leads/, '$1: node $2 leads')),
     h('span', { class: 'by' }, event.nodes.join(' ')))));
 }

@@ -79,6 +79,7 @@ internal sealed class Administrator(LogSimulation world)
     {
         if (repeated.Remove(refused.Id, out var configuration))
         {
+            world.Marks.Hit(refused.Why == Refusal.Behind, LogMarks.DoneLater);
             if (refused.Why == Refusal.Settled)
                 world.Changes.CheckDone(configuration);
             return true;

@@ -4,7 +4,6 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote;
 using Paxos.Actors.Exceptions;
-using Paxos.Remoting;
 
 namespace Paxos.Actors.Tests.Remoting;
 

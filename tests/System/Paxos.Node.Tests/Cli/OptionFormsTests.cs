@@ -14,6 +14,7 @@ public sealed class OptionFormsTests
     private static readonly string[] LargeNumber = ["10000", "10,000", "10_000", "1e4", "\"10000\""];
     private static readonly string[] Size = ["2048", "2KiB", "2 kib", "2048B", "2Ki"];
     private static readonly string[] Duration = ["90", "90s", "90 S", "1.5m", "1m30s", "90000ms", "1.5 minutes", "00:01:30", "90.0\r"];
+    private static readonly string[] LongDuration = ["86400", "1d", "24h", "24:00:00", "1.00:00:00"];
     private static readonly string[] FilePath = [Home + "/x y", "~/x y", "\"~/x y\"", $"'{Home}/x y'"];
     private static readonly string[] Protocol = ["raft", "Raft", "RAFT "];
 
@@ -26,7 +27,8 @@ public sealed class OptionFormsTests
         (Number, "--nodes,--days,--acceptors,--proposers,--readers,--learners,--rounds,--crashes,--cores"),
         (LargeNumber, "--http-port,up --zookeeper,--limit,--max-states,--seed,--steps,--clients,--total,--rate,--keys,--groups,--watches"),
         (Size, "--size"),
-        (Duration, "--ttl,--wait,--timeout,--grace"),
+        (Duration, "--ttl,--wait"),
+        (LongDuration, "--timeout,--grace"),
         (FilePath, "--config,--certificate,--authority,--token-file,--save,--svg,--out,--replay,--logs,up --data,restore --data,recover --data"),
         (Protocol, "--protocol"),
         (["local-read", "Local_Read"], "--op"),

@@ -68,6 +68,8 @@ public sealed class TypedCommandTests : TwoServers
         Assert.Equal(bytes, (await PipeAsync([], "get", "k", "--raw")).Raw);
         Assert.Equal("a\r\n"u8.ToArray(), (await PipeAsync("a\r\n"u8.ToArray(), "decide", "d", "-", "--raw")).Raw);
 
+        var literal = await CommandLineRun.Of(process => process with { OpenInput = () => new MemoryStream(bytes) }, "decide", "--endpoints", Address, "--", "dash", "-");
+        Assert.Equal(new(0, "-\n", ""), literal);
         var (dash, value) = await PipeAsync([], "decide", "other", "-", "--raw");
         Assert.Equal("-", Encoding.UTF8.GetString(value));
         Assert.Contains("nothing was piped", dash.Error);

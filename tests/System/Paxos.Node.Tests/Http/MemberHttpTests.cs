@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
+using Microsoft.Extensions.Time.Testing;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Members;
 using Paxos.Actors.Monitoring;
@@ -110,7 +111,23 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
     {
         var added = await CommandLineRun.Of("members", "add", "d", "--wait", "200ms", "--endpoints", server.Url);
         Assert.Equal(3, added.ExitCode);
-        Assert.Contains("the change was made, but d has not caught up yet", added.Error);
+        Assert.Contains("the change was made, but ", added.Error);
+    }
+
+    [Fact]
+    public async Task The_wait_for_a_new_member_ends_if_no_node_reports_on_it()
+    {
+        var time = new FakeTimeProvider();
+        var adding = CommandLineRun.Of(process => process with { Time = time }, "members", "add", "d", "--endpoints", server.Url);
+        await Processes.Eventually.HoldsAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(10));
+                return Task.FromResult(adding.IsCompleted);
+            },
+            () => "The command still waits.");
+        Assert.Equal(3, (await adding).ExitCode);
+        Assert.Contains("no running node answers", (await adding).Error);
     }
 
     [Fact]

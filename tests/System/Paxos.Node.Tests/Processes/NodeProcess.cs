@@ -32,6 +32,8 @@ internal sealed class NodeProcess : IAsyncDisposable
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            // This variable is for the tests. A node would warn of it.
+            Environment = { ["PAXOS_PROTOCOL"] = null },
         })!;
         process.OutputDataReceived += Keep;
         process.ErrorDataReceived += Keep;

@@ -37,6 +37,8 @@ internal class FixedLeaderProtocol : ILogProtocol
 
     public ulong? HeldThrough(Message message) => null;
 
+    public ulong? ChosenIn(Message message) => (message as Store)?.ChosenThrough ?? (message as Final)?.Through;
+
     public ulong? SlotOf(Event @event) => @event is EntryStored stored ? stored.Slot : null;
 
     public ulong? TrimmedThrough(Event @event) => @event is StoreTrimmed trimmed ? trimmed.Through : null;
