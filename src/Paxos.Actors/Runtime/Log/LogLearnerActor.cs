@@ -101,6 +101,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 return;
             case ConnectivityChanged changed:
                 learner.Connectivity = changed.View;
+                time.OnConnectivity(Voters.IsQuorumHeard(node.Self.Id, changed.View.Hears));
                 return;
             case Protocol.Timer timer:
                 retrier.End();

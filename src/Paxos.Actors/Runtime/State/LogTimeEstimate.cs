@@ -8,12 +8,19 @@ namespace Paxos.Actors.State;
 /// </summary>
 internal sealed class LogTimeEstimate(Func<Now> clock)
 {
-    private readonly ulong startWallMs = clock().WallMs;
+    // Later entries are taken as fresh. Otherwise a leader whose wall clock is behind would shorten their keys' times to live.
+    private const ulong ReplayMs = 10_000;
+
+    private readonly Now start = clock();
+    private bool passes = true;
     private ulong slot;
     private ulong logMs;
     private ulong monotonicMs;
 
-    public ulong NowMs => logMs + (clock().MonotonicMs - monotonicMs);
+    public ulong NowMs => passes ? logMs + (clock().MonotonicMs - monotonicMs) : logMs;
+
+    /// <summary>The log's time stands still without a quorum.</summary>
+    public void OnConnectivity(bool hearsQuorum) => (logMs, monotonicMs, passes) = (NowMs, clock().MonotonicMs, hearsQuorum);
 
     /// <param name="timeMs">The log's time after the last applied entry.</param>
     /// <param name="origin">The entry from which the leader counts on, and its wall-clock time or 0.</param>
@@ -21,8 +28,9 @@ internal sealed class LogTimeEstimate(Func<Now> clock)
     {
         if (origin.Slot == slot)
             return;
-        // Only the wall clock knows the age of an entry from before the learner's start. Later entries do not depend on it.
-        var ageMs = origin.WallMs > 0 && origin.WallMs < startWallMs ? startWallMs - origin.WallMs : 0;
-        (slot, logMs, monotonicMs) = (origin.Slot, timeMs + ageMs, clock().MonotonicMs);
+        // Only the wall clock knows the age of an entry from before the learner's start.
+        var nowMs = clock().MonotonicMs;
+        var isOld = nowMs - start.MonotonicMs < ReplayMs && origin.WallMs > 0 && origin.WallMs < start.WallMs;
+        (slot, logMs, monotonicMs) = (origin.Slot, timeMs + (isOld ? start.WallMs - origin.WallMs : 0), nowMs);
     }
 }
