@@ -57,7 +57,7 @@ internal sealed class NodeGroups(Member self, Configuration genesis, IReadOnlyLi
     /// <param name="newest">If it removes this node, the node's own log may never contain it.</param>
     public void OnMembership(Configuration naming, Configuration newest, Effects effects)
     {
-        // Without the vote, the group may never elect the leader from whom this node would learn of its promotion.
+        // The group may need this vote to elect a leader, and the node's own log may be far from its promotion.
         if (naming.Voters.Contains(self) && !current.Voters.Contains(self))
         {
             foreach (var group in groups.Where(open.ContainsKey))

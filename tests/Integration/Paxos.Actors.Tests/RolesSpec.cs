@@ -133,12 +133,15 @@ public sealed class RolesSpec : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public async Task A_promoted_learner_votes_after_a_restart_of_all_nodes()
     {
-        await using var cluster = await Cluster.LedAsync("paxos.members.b.roles = [learner]", "a", "b");
-        Assert.Single(cluster["a"].Status.Groups[0].Voters);
+        await using var cluster = await Cluster.LedAsync("paxos.members.b.roles = [learner]", "a", "b", "c");
+        Assert.Equal(2, cluster["a"].Status.Groups[0].Voters.Count);
         await cluster["a"].Members.PromoteAsync(new NodeId("b"));
         await cluster["a"].Register<string>("lamp").WriteAsync("on");
 
-        await cluster.RestartAsync();
+        // Without c, there is no leader until b votes.
+        await Task.WhenAll(cluster.StopAsync("a"), cluster.StopAsync("b"), cluster.StopAsync("c"));
+        cluster.Start("a");
+        cluster.Start("b");
         await Eventually.HoldsAsync(() => cluster["a"].Status.IsReady && cluster["b"].Status.IsReady, () => $"{cluster["b"].Status.Missing}");
         await cluster["b"].Register<string>("lamp").WriteAsync("off");
         Assert.Equal("off", (await cluster["a"].Register<string>("lamp").ReadAsync())!.Value);
