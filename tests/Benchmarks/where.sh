@@ -26,7 +26,7 @@ write 10000000 >"$work/bench.log" 2>&1 &
 pids[bench]=$!
 deadline=$((SECONDS + 120))
 while applied=$(status a applied); ((applied < slot + 10)); do
-  is_running bench && ((SECONDS < deadline)) || fail "the clients did not start to write."
+  if ! is_running bench || ((SECONDS >= deadline)); then fail "the clients did not start to write."; fi
   sleep 0.1
 done
 sleep "$(sized 6 0)"

@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
 # Checks that the specs find the seeded bugs. Each file *.bug in this folder adds one bug, and may name a spec. The spec must pass without
 # the bug, and fail with it.
-# usage: [JOBS=8] [NO_BUILD=1] [COMPILED=DIRECTORY] tests/Mutation/SeededBugs/run.sh [NAME...]
+# usage: [JOBS=8] [NO_BUILD=1] tests/Mutation/SeededBugs/run.sh [NAME...]
 #   NAME      the name of a bug or the start of it, such as 78-actors. Default: all bugs that name a spec.
 #   JOBS      the number of bugs that are tried at the same time. Many specs find their bug by waiting in vain, which needs no CPU.
 #   NO_BUILD  the solution is built already
-#   COMPILED  ActorsBugTests has written the assemblies into this directory already, because PAXOS_ACTORS_BUGS named it
 # The last line is "N passed, N failed". A bug has passed if its spec has found it.
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
@@ -28,15 +27,11 @@ done
 work=$(mktemp -d "${TMPDIR:-/tmp}/paxos-actors-bugs-XXXXXX")
 trap 'rm -rf "$work"' EXIT
 [ -n "${NO_BUILD:-}" ] || dotnet build --nologo -v q || fail "The build failed."
-if [ -n "${COMPILED:-}" ]; then
-  cp -R "$COMPILED/." "$work" || fail "$COMPILED has no assemblies."
-else
-  compiled="FullyQualifiedName~The_actors_as_they_are_compile"
-  # xunit shortens the arguments in the name of a test to 50 characters.
-  for bug in "${bugs[@]}"; do compiled+="|(FullyQualifiedName~ActorsBugTests&DisplayName~${bug:0:50})"; done
-  PAXOS_ACTORS_BUGS=$work dotnet test tests/Unit/Paxos.Verification.Tests --no-build --filter "$compiled" >"$work/log" 2>&1 \
-    || { cat "$work/log"; fail "The assemblies with the seeded bugs did not compile."; }
-fi
+compiled="FullyQualifiedName~The_actors_as_they_are_compile"
+# xunit shortens the arguments in the name of a test to 50 characters.
+for bug in "${bugs[@]}"; do compiled+="|(FullyQualifiedName~ActorsBugTests&DisplayName~${bug:0:50})"; done
+PAXOS_ACTORS_BUGS=$work dotnet test tests/Unit/Paxos.Verification.Tests --no-build --filter "$compiled" >"$work/log" 2>&1 \
+  || { cat "$work/log"; fail "The assemblies with the seeded bugs did not compile."; }
 for bug in "${bugs[@]}"; do cat "$work/$bug/spec" || fail "The assembly with the bug $bug is missing."; done >"$work/specs"
 projects=$(cut -d' ' -f1 "$work/specs" | sort -u)
 

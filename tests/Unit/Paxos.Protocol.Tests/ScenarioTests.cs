@@ -18,7 +18,7 @@ public sealed class ScenarioTests
         Assert.Null(run.Broken);
         if (Environment.GetEnvironmentVariable("PAXOS_REWRITE") == "1" && Environment.GetEnvironmentVariable("CI") is not "true")
         {
-            File.WriteAllText(Path.Combine(Repository.Root, "src", "Paxos.Verification", "Scenarios", "Library",  scenario.FileName), scenario.WithCourse(run.Course));
+            File.WriteAllText(Path.Combine(Repository.Root, "src", "Paxos.Verification", "Scenarios", "Library", scenario.FileName), scenario.WithCourse(run.Course));
             return;
         }
         Assert.Equal(scenario.Expected, run.Course);

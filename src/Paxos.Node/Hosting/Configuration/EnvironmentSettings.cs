@@ -130,7 +130,7 @@ internal sealed record EnvironmentSettings(IReadOnlyList<EnvironmentSettings.Var
         if (Guesses.TryGetValue(name, out var meant))
             return meant;
         var prefix = name.Split('_', ':', '-')[0];
-        if (prefix == name ||  Spelling.Nearest(prefix, ["paxos"]) is null)
+        if (prefix == name || Spelling.Nearest(prefix, ["paxos"]) is null)
             return null;
         var settings = Paths(defaults.Value.GetKey("paxos").GetObject()).Append("members");
         return SettingNames.Nearest(name[prefix.Length..], settings) is { } nearest ? $"paxos.{nearest}" : null;

@@ -45,7 +45,7 @@ public sealed class UserTests : IDisposable
         foreach (var id in cluster.Ids)
         {
             var refused = await AsAnnAsync(cluster, id, token);
-            Assert.Equal(2, refused.ExitCode);
+            Assert.Equal(1, refused.ExitCode);
             Assert.Contains("its user was removed", refused.Error);
         }
         Assert.Contains(cluster.Ids, id => cluster[id].Printed.Contains("User admin at 127.0.0.1 added user ann."));
