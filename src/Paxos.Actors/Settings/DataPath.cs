@@ -1,3 +1,5 @@
+using Paxos.Remoting;
+
 namespace Paxos.Actors.Settings;
 
 /// <summary>Decides which directory <c>paxos.data-dir</c> means.</summary>
@@ -19,7 +21,7 @@ internal static class DataPath
         var path = TypedPath.Resolve(typed, HoldsNode, warning => warn($"The setting paxos.{Setting}: {warning}"));
         if (string.IsNullOrWhiteSpace(path))
             throw paxos.Wrong(Setting, "is empty. Set it to a directory");
-        if (path[0] is '$' or '%' or '~' && path == TypedPath.Meant(path))
+        if (path[0] is '$' or '%' or '~' && path == SettingText.Path(path))
             warn($"The setting paxos.{Setting} is {path}, which is taken literally, because only ~/ is expanded. The data is in {Path.GetFullPath(path)}.");
         return path;
     }

@@ -31,7 +31,7 @@ internal sealed record ClientRun(
 
     public NodeClient Connect() => new(Tls, Token);
 
-    /// <summary>Refuses at once if the cluster has users, and so admits no app without a certificate.</summary>
+    /// <summary>Fails at once if the user has only a token. A cluster with users demands a certificate on its port for apps.</summary>
     /// <exception cref="UsageException">The command would wait in vain.</exception>
     public async Task CheckAppCanConnectAsync(Uri endpoint, CancellationToken ct)
     {

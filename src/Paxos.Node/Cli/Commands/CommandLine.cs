@@ -37,7 +37,7 @@ internal static class CommandLine
             await root.Parse("--help").InvokeAsync(terminal);
             return ExitCode.Usage;
         }
-        // For a read, 1 means that the key is missing, and 3 cannot be true.
+        // A failed read must not exit with 1, which means a missing key, or with 3, which means that it may have taken effect.
         var isRead = Reading.Contains(command.Name);
         try
         {

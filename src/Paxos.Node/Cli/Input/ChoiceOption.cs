@@ -6,7 +6,7 @@ namespace Paxos.Node.Commands;
 /// <summary>An option whose value is one of a few words, in any letter case.</summary>
 internal sealed class ChoiceOption : Option<string?>
 {
-    /// <param name="noun">What a value is, for the error.</param>
+    /// <param name="noun">Names the kind of value in the error message, such as "protocol".</param>
     public ChoiceOption(string name, string noun, string description, params IReadOnlyList<string> choices)
         : base(name)
     {

@@ -11,7 +11,10 @@ internal sealed class ClientVariables
     public const string TokenFile = "PAXOS_TOKEN_FILE";
     public const string Token = "PAXOS_TOKEN";
 
-    private static readonly Dictionary<string, string> ByLetters = ((string[])[Endpoints, Certificate, Authority, TokenFile, Token]).ToDictionary(Letters);
+    private const string Prefix = "paxos";
+
+    private static readonly Dictionary<string, string> ByLetters =
+        ((string[])[Endpoints, Certificate, Authority, TokenFile, Token]).ToDictionary(SettingNames.Letters);
 
     private readonly Dictionary<string, (string Name, string Value)> found = [];
 
@@ -22,8 +25,8 @@ internal sealed class ClientVariables
         // The documented spelling comes first, and wins.
         foreach (var name in variables.Keys.Cast<string>().OrderBy(name => !ByLetters.ContainsValue(name)).ThenBy(name => name, StringComparer.Ordinal))
         {
-            var (letters, value) = (Letters(name), ((string?)variables[name] ?? "").Trim());
-            if (!letters.StartsWith("PAXOS", StringComparison.Ordinal) || value.Trim('"', '\'').Length == 0)
+            var (letters, value) = (SettingNames.Letters(name), ((string?)variables[name] ?? "").Trim());
+            if (!letters.StartsWith(Prefix, StringComparison.Ordinal) || value.Trim('"', '\'').Length == 0)
                 continue;
             if (!ByLetters.TryGetValue(letters, out var known))
             {
@@ -40,13 +43,11 @@ internal sealed class ClientVariables
     /// <summary>Returns the variable's name as the user wrote it, and its value. Null: it is not set, or empty.</summary>
     public (string Name, string Value)? this[string variable] => found.TryGetValue(variable, out var set) ? set : null;
 
-    private static string? Meant(string letters) => letters["PAXOS".Length..] switch
+    private static string? Meant(string letters) => letters[Prefix.Length..] switch
     {
-        "CERT" => Certificate,
-        "CA" or "CACERT" => Authority,
-        "URL" => Endpoints,
-        var rest => Spelling.Nearest(rest, ByLetters.Keys.Select(known => known["PAXOS".Length..])) is { } near ? ByLetters["PAXOS" + near] : null,
+        "cert" => Certificate,
+        "ca" or "cacert" => Authority,
+        "url" => Endpoints,
+        var rest => Spelling.Nearest(rest, ByLetters.Keys.Select(known => known[Prefix.Length..])) is { } near ? ByLetters[Prefix + near] : null,
     };
-
-    private static string Letters(string name) => string.Concat(name.Where(char.IsLetterOrDigit)).ToUpperInvariant();
 }

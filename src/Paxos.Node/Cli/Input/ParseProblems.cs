@@ -37,22 +37,8 @@ internal static class ParseProblems
     public static string Error(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
-        // The parser takes an unknown option for an argument, and may then blame a later word.
-        var beforeDashes = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).Select(token => token.Value).ToList();
-        var suspects = OptionsTakenAsArguments(parsed).Select(each => each.Word).Concat(parsed.UnmatchedTokens.Where(LooksLikeOption).Intersect(beforeDashes));
-        if (parsed.UnmatchedTokens.Count > 0 && suspects.FirstOrDefault() is { } option)
-            return NoOption(parsed, option);
-        foreach (var flag in command.Options.Where(each => each.ValueType == typeof(bool) && parsed.UnmatchedTokens.Count > 0))
-        {
-            if (beforeDashes.SkipWhile(word => word != flag.Name).ElementAtOrDefault(1) is { } next && SettingText.Flag(next) is not null && !bool.TryParse(next, out _))
-                return $"{flag.Name} takes no value after a space. Leave out '{next}', or write {flag.Name}={next}.";
-        }
-        if (parsed.UnmatchedTokens is [var unknown, ..])
-        {
-            return command.Subcommands.Count > 0
-                ? $"there is no command '{unknown}'.{Hint(unknown, [.. command.Subcommands.Select(sub => sub.Name)])}"
-                : $"'{unknown}' is one argument too many. If an argument contains spaces, put it in quotes.";
-        }
+        if (parsed.UnmatchedTokens.Count > 0)
+            return Unmatched(parsed);
         if (command.Arguments.FirstOrDefault(argument => argument.Arity.MinimumNumberOfValues > 0 && parsed.GetResult(argument) is null or { Tokens.Count: 0 }) is { } missing)
             return $"{missing.Name} is missing.";
         if (command.Action is null && command.Subcommands.Count > 0)
@@ -96,6 +82,24 @@ internal static class ParseProblems
         return others.Count > 0 && hint == ""
             ? $"this command has no option '{name}'. These have it: {string.Join(", ", others)}."
             : $"there is no option '{name}'.{hint}";
+    }
+
+    private static string Unmatched(ParseResult parsed)
+    {
+        var (command, unknown) = (parsed.CommandResult.Command, parsed.UnmatchedTokens[0]);
+        var beforeDashes = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash).Select(token => token.Value).ToList();
+        // The parser takes an unknown option for an argument, and may then blame a later word.
+        var suspects = OptionsTakenAsArguments(parsed).Select(each => each.Word).Concat(parsed.UnmatchedTokens.Where(LooksLikeOption).Intersect(beforeDashes));
+        if (suspects.FirstOrDefault() is { } option)
+            return NoOption(parsed, option);
+        foreach (var flag in command.Options.Where(each => each.ValueType == typeof(bool)))
+        {
+            if (beforeDashes.SkipWhile(word => word != flag.Name).ElementAtOrDefault(1) is { } next && SettingText.Flag(next) is not null && !bool.TryParse(next, out _))
+                return $"{flag.Name} takes no value after a space. Leave out '{next}', or write {flag.Name}={next}.";
+        }
+        return command.Subcommands.Count > 0
+            ? $"there is no command '{unknown}'.{Hint(unknown, [.. command.Subcommands.Select(sub => sub.Name)])}"
+            : $"'{unknown}' is one argument too many. If an argument contains spaces, put it in quotes.";
     }
 
     private static string Hint(string word, List<string> known) =>

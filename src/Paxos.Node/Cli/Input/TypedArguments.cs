@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Paxos.Actors.Settings;
 using Paxos.Remoting;
 
 namespace Paxos.Node.Commands;
@@ -12,13 +13,13 @@ internal static class TypedArguments
         var parsed = ParseAsIs(root, [.. path, .. Rewrite(rest, word => WithPlainFlag(command, word))]);
         if (parsed.Errors.Count == 0)
             return parsed;
-        // Only after an error, because a word that merely looks like an option may be a value. So one word is tried before all.
+        // A word that looks like an option may be a value. So words are respelled only after an error, first one at a time and then all.
         var attempts = rest.AsEnumerable().Reverse().Where(word => Respelled(command, word) != word)
             .Select(only => Rewrite(rest, word => word == only ? Respelled(command, word) : word))
             .Append(Rewrite(rest, word => Respelled(command, word)))
             .Select(words => ParseAsIs(root, [.. path, .. Rewrite([.. words], word => WithPlainFlag(command, word))]))
             .ToList();
-        // An attempt that leaves a misspelled option as an optional argument has not understood the line.
+        // An optional argument would take a second misspelled option without an error, so such a command needs all words respelled.
         var isExact = command.Arguments.All(argument => argument.Arity.Equals(ArgumentArity.ExactlyOne));
         return attempts.Find(attempt => isExact && attempt.Errors.Count == 0) ?? attempts[^1];
     }
@@ -53,7 +54,7 @@ internal static class TypedArguments
             {
                 rest.Add("--version");
             }
-            // A command that lists by itself needs no subcommand for it.
+            // 'members list' means 'members'. Any other word ends the search.
             else if (command.Action is null || !Is(word, "list"))
             {
                 break;
@@ -94,10 +95,8 @@ internal static class TypedArguments
 
     // Another letter case, underscores, one dash as in Go, or the long dash of a word processor.
     private static Option? Find(Command command, string word) => word is ['-' or '\u2013' or '\u2014', ..]
-        ? command.Options.FirstOrDefault(option => Is(Letters(word.Split('=')[0]), Letters(option.Name)))
+        ? command.Options.FirstOrDefault(option => SettingNames.Letters(word.Split('=')[0]) == SettingNames.Letters(option.Name))
         : null;
-
-    private static string Letters(string name) => string.Concat(name.Where(char.IsLetterOrDigit));
 
     private static string Respelled(Command command, string word) =>
         Find(command, word) is { } option ? option.Name + (word.IndexOf('=') is >= 0 and var equals ? word[equals..] : "") : word;

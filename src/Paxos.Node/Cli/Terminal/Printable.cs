@@ -35,7 +35,7 @@ internal static class Printable
         return escaped?.ToString() ?? text;
     }
 
-    // Unicode's separators of lines and paragraphs, and the characters that reverse the direction of the following text.
+    // The two ranges are Unicode's line and paragraph separators, and its bidirectional controls, which can reorder the visible text.
     private static bool IsUnsafe(char character) =>
         char.IsControl(character) || character is (>= '\u2028' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
 }

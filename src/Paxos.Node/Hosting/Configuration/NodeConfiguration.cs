@@ -170,15 +170,14 @@ internal sealed class NodeConfiguration
         if (options.ConfigFile is null)
             RequireAll(options);
 
-        var warnings = new List<string>();
-        var file = options.ConfigFile is null ? "" : NodeFile.Read(TypedPath.Resolve(options.ConfigFile, File.Exists, warnings.Add));
+        var file = options.ConfigFile is null ? "" : NodeFile.Read(options.ConfigFile);
         // All are one text, so that a later list of members replaces an earlier one. Akka would merge a fallback's list.
         Config With(EnvironmentSettings variables) =>
             NodeFile.Parse(options.ConfigFile ?? "the options", $"{file}\n{variables.ToHocon()}\n{ToHocon(options, members, bind)}");
         var environment = ExistingNode.Protect(options.Environment, variables => TryReadSettings(With(variables)));
         var given = With(environment);
         var settings = ReadSettings(options.ConfigFile, given);
-        warnings.AddRange([.. environment.Warnings, .. SimilarMembers(settings)]);
+        List<string> warnings = [.. environment.Warnings, .. SimilarMembers(settings)];
         CheckRemoting(given, settings);
         var self = HostPort.Parse(WithoutSystem(settings.Self.Address), MembersSource(options, settings));
         var listen = (bind ?? Listen(given, self)).ToListen();

@@ -10,7 +10,7 @@ using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Tests.Http;
 
-/// <summary>An ordinary form of a request has the result of the clean one, and nothing in a request is silently ignored.</summary>
+/// <summary>Common spellings of a request give the same result as the documented one, and no input is silently ignored.</summary>
 public sealed class RequestFormsTests
 {
     private const string Hash = "abababababababababababababababababababababababababababababababab";
