@@ -1,9 +1,9 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Log;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Leases;
@@ -30,6 +30,8 @@ internal sealed class LeaseKeeper
         clock = new LeaseClock(time);
     }
 
+    public Platform Platform => calls.Sessions.Platform;
+
     /// <exception cref="PaxosConfigurationException"><c>paxos.leases</c> is off.</exception>
     public static LeaseKeeper Of(IPaxos paxos) => Keepers.GetValue(paxos, static paxos => paxos is not ILeaseSource source
         ? throw new ArgumentException($"Leases need a {nameof(PaxosExtension)} or a {nameof(PaxosClient)}, not a {paxos.GetType().Name}.", nameof(paxos))
@@ -52,12 +54,12 @@ internal sealed class LeaseKeeper
         string name, string owner, LeaseTimes times, bool waits, string note, Action<Task>? onWithdrawal, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
-        var attempt = Incarnations.Draw().Number;
+        var attempt = Incarnations.Draw(Platform).Number;
         var command = new LeaseCommand.Acquire(name, owner, attempt, (ulong)times.Timeout.TotalMilliseconds, waits, note);
         if (command.Problem is { } problem)
             throw new ArgumentException(problem);
         // All copies have one idempotency key, so a late copy cannot get the lease again after it was released.
-        var (startedAt, outcome) = (Stopwatch.GetTimestamp(), "failed");
+        var (startedAt, outcome) = (Platform.Time.GetTimestamp(), "failed");
         var sentMs = clock.NowMs;
         LeaseAnswer answer;
         try
@@ -73,7 +75,7 @@ internal sealed class LeaseKeeper
         }
         finally
         {
-            LeaseMeter.OnAnswer(startedAt, outcome);
+            LeaseMeter.OnAnswer(Platform.Time.GetElapsedTime(startedAt), outcome);
         }
         if (answer.Ticket == 0)
             return null;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Paxos.Actors;
 
@@ -22,8 +21,8 @@ internal static class LeaseMeter
         "paxos.lease.losses", "{lease}", "Leases that this process has lost without releasing them.");
 
     /// <param name="outcome">acquired, queued, refused or failed.</param>
-    public static void OnAnswer(long startedAt, string outcome) =>
-        Acquired.Record(Stopwatch.GetElapsedTime(startedAt).TotalSeconds, new KeyValuePair<string, object?>("paxos.lease.outcome", outcome));
+    public static void OnAnswer(TimeSpan took, string outcome) =>
+        Acquired.Record(took.TotalSeconds, new KeyValuePair<string, object?>("paxos.lease.outcome", outcome));
 
     public static void OnWon() => Held.Add(1);
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Paxos.Actors;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol.Leases;
 
 namespace Paxos.Coordination;
@@ -18,13 +19,13 @@ public static class PaxosCoordination
         new LeasedElection(LeaseKeeper.Of(paxos), name, (options ?? new LockOptions()).Times);
 
     // Each call is an owner of its own, so that two calls in one process exclude each other too.
-    private static string NewOwner() => $"{Environment.MachineName}/{Environment.ProcessId}/{Guid.NewGuid():n}";
+    private static string NewOwner(Platform platform) => $"{platform.ProcessName}/{platform.UniqueName()}";
 
     private static async Task<HeldLock> WinAsync(LeaseKeeper keeper, string name, LeaseTimes times, string note, CancellationToken ct)
     {
         while (true)
         {
-            var lease = (await keeper.AcquireAsync(name, NewOwner(), times, waits: true, note, onWithdrawal: null, ct).ConfigureAwait(false))!;
+            var lease = (await keeper.AcquireAsync(name, NewOwner(keeper.Platform), times, waits: true, note, onWithdrawal: null, ct).ConfigureAwait(false))!;
             try
             {
                 await lease.Won.WaitAsync(ct).ConfigureAwait(false);
@@ -51,11 +52,11 @@ public static class PaxosCoordination
 
         public async Task<IHeldLock?> TryAcquireAsync(CancellationToken ct)
         {
-            if (await keeper.AcquireAsync(lease, NewOwner(), times, waits: false, "", onWithdrawal: null, ct).ConfigureAwait(false) is not { } won)
+            if (await keeper.AcquireAsync(lease, NewOwner(keeper.Platform), times, waits: false, "", onWithdrawal: null, ct).ConfigureAwait(false) is not { } won)
                 return null;
             // After a late answer, another process may hold the lock by now. Only a renewal can tell.
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            patience.CancelAfter(times.Timeout);
+            using var limit = new CancellationTokenSource(times.Timeout, keeper.Platform.Time);
+            using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct, limit.Token);
             var isHeld = false;
             try
             {
@@ -113,7 +114,7 @@ public static class PaxosCoordination
                 return;
             // A lost lock is released too, because a late renewal may have kept it. Its holder is probably cut off, and does not wait.
             var patience = lease.Ended.IsCompleted ? TimeSpan.Zero : ReleaseWithin;
-            await keeper.GiveUpAsync(lease).WaitAsync(patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await keeper.GiveUpAsync(lease).WaitAsync(patience, keeper.Platform.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

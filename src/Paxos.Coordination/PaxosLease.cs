@@ -3,6 +3,7 @@ using Akka.Coordination;
 using Akka.Event;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
 
 namespace Paxos.Coordination;
@@ -20,6 +21,7 @@ public sealed class PaxosLease : Lease
     public const string ConfigPath = "akka.coordination.lease.paxos";
 
     private readonly ExtendedActorSystem system;
+    private readonly TimeProvider time;
     private readonly ILoggingAdapter log;
     private readonly string name;
     private readonly LeaseTimes times;
@@ -36,6 +38,7 @@ public sealed class PaxosLease : Lease
         : base(settings)
     {
         this.system = system;
+        time = Platform.Of(system).Time;
         log = Logging.GetLogger(system, typeof(PaxosLease));
         name = LeaseNames.Of(LeaseNames.Lease, settings.LeaseName);
         times = new LeaseTimes(settings.TimeoutSettings.HeartbeatTimeout, settings.TimeoutSettings.HeartbeatInterval);
@@ -140,7 +143,7 @@ public sealed class PaxosLease : Lease
         if (!acquired.IsCompletedSuccessfully || held is not { } lease)
             return;
         // A cluster singleton ignores a loss that it hears of before the result of Acquire.
-        var notBefore = Task.Delay(times.Interval);
+        var notBefore = Task.Delay(times.Interval, time);
         var callback = onLost;
         var loss = await lease.Ended.ConfigureAwait(false);
         await notBefore.ConfigureAwait(false);
@@ -164,7 +167,7 @@ public sealed class PaxosLease : Lease
     // Calls that overlap take effect in the order in which they were made.
     private Task<bool> InOrder(Func<CancellationToken, Task<bool>> call)
     {
-        var limit = new CancellationTokenSource(Settings.TimeoutSettings.OperationTimeout);
+        var limit = new CancellationTokenSource(Settings.TimeoutSettings.OperationTimeout, time);
         lock (gate)
         {
             var before = last;

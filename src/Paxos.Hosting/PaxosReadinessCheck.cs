@@ -19,8 +19,8 @@ public sealed class PaxosReadinessCheck : IAkkaHealthCheck
     {
         if (!context.ActorSystem.TryGetExtension<PaxosExtension>(out var paxos))
             return new HealthCheckResult(context.Registration.FailureStatus, "This actor system is not a node. Call WithPaxos.");
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(Patience);
+        using var limit = new CancellationTokenSource(Patience, paxos.Settings.Time);
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {
             await paxos.ReadyAsync(patience.Token).ConfigureAwait(false);

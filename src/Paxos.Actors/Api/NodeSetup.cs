@@ -17,7 +17,7 @@ internal static class NodeSetup
     public static NodeContext Prepare(
         ExtendedActorSystem system, PaxosSettings settings, PaxosSetup setup, DataDirectory directory, PortCounts ports)
     {
-        var board = new StatusBoard(settings, TimeProvider.System)
+        var board = new StatusBoard(settings, settings.Time)
         {
             JournalBytes = () => new FileInfo(directory.JournalFile) is { Exists: true } file ? file.Length : null,
             FreeBytes = () => FreeSpace(Path.GetFullPath(settings.DataDirectory)),
@@ -32,8 +32,8 @@ internal static class NodeSetup
             JournalSetup.Prepare(system, settings, directory),
             board,
             meter,
-            setup.Random ?? Random.Shared,
-            setup.Clock ?? TimeProvider.System)
+            setup.Random ?? settings.Platform.Random,
+            setup.Clock ?? settings.Time)
         {
             Succession = setup.Succession,
         };

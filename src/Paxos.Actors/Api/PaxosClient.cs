@@ -24,8 +24,7 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
         SettingWarnings.Log(system, SettingWarnings.Of(system.Settings.Config, defaults));
         system.Settings.InjectTopLevelFallback(defaults);
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
-        Calls = new ClientCalls(
-            system, new ClientSettings(system, system.Settings.Config.GetConfig("paxos.client")), setup.Clock ?? TimeProvider.System);
+        Calls = new ClientCalls(system, new ClientSettings(system, system.Settings.Config.GetConfig("paxos.client")), setup.Clock);
         Registers = new ReplicatedRegisters(new RemoteRegisters(Calls));
         leases = new RemoteMachine(Calls, LeaseGroup.Name);
     }
@@ -39,7 +38,7 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
 
     IMachineCalls? ILeaseSource.Leases => leases;
 
-    TimeProvider ILeaseSource.Clock => setup.Clock ?? TimeProvider.System;
+    TimeProvider ILeaseSource.Clock => Calls.Sessions.Clock;
 
     public IRegister<T> Register<T>(string key, ICodec<T>? codec = null) => Registers.Register(key, codec);
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
@@ -12,6 +11,7 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Members;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
@@ -58,7 +58,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var defaults = DefaultConfig();
         SettingWarnings.Log(system, SettingWarnings.Of(system.Settings.Config, defaults));
         system.Settings.InjectTopLevelFallback(defaults);
-        Settings = new PaxosSettings(system.Settings.Config.GetConfig("paxos"));
+        Settings = new PaxosSettings(system.Settings.Config.GetConfig("paxos")) { Platform = Platform.Of(system) };
         SettingWarnings.Log(system, Settings.Warnings);
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         if (setup.Transport is null)
@@ -70,7 +70,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
             Settings.Bootstrap || Settings.Join,
             registerGroups: Settings.RegisterGroups,
             protocols: Protocols(),
-            isBeingFilled: !setup.Succession.IsNone);
+            isBeingFilled: !setup.Succession.IsNone,
+            platform: Settings.Platform);
         try
         {
             node = NodeSetup.Prepare(system, Settings, setup, directory, Ports);
@@ -188,7 +189,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// <exception cref="NotAppliedException">The node was refused or has failed, so it will never be ready.</exception>
     public async Task ReadyAsync(CancellationToken ct = default)
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50), Settings.Time);
         var told = "";
         while (Status.Missing is { } missing)
         {
@@ -250,7 +251,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         Decisions.Tell(new HandOver(done));
         try
         {
-            await done.Task.WaitAsync(Settings.Log.HandOverWithin).ConfigureAwait(false);
+            await done.Task.WaitAsync(Settings.Log.HandOverWithin, Settings.Time).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -333,9 +334,12 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         ct.ThrowIfCancellationRequested();
         try
         {
+            var since = Settings.Time.GetTimestamp();
+#pragma warning disable RS0030 // Without a timeout, Ask starts no timer.
+            var asked = Decisions.Ask<Decision.Response>(request, Timeout.InfiniteTimeSpan, ct);
+#pragma warning restore RS0030
             // This timeout matters only if the actor system stops.
-            var since = Stopwatch.GetTimestamp();
-            var response = await Decisions.Ask<Decision.Response>(request, Settings.OperationTimeout * 2, ct).ConfigureAwait(false);
+            var response = await asked.WaitAsync(Settings.OperationTimeout * 2, Settings.Time, CancellationToken.None).ConfigureAwait(false);
             if (response is Decision.Failed failed)
                 throw ToException(failed);
             if (request is Decision.Decide)
@@ -344,7 +348,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 node.Board.Calls.Read(since);
             return response;
         }
-        catch (AskTimeoutException)
+        catch (TimeoutException)
         {
             throw new OutcomeUnknownException("The node ended before it answered: the operation may have happened.");
         }

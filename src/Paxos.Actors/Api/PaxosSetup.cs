@@ -19,7 +19,7 @@ public sealed class PaxosSetup : Setup
     public static readonly PaxosSetup Empty = new();
 
     /// <param name="transport">Null: Akka.Remote.</param>
-    /// <param name="random">Draws random delays. It must be thread-safe. Null: <see cref="System.Random.Shared"/>.</param>
+    /// <param name="random">Draws random delays. It must be thread-safe. Null: an unseeded source.</param>
     public PaxosSetup(ITransport? transport = null, Random? random = null)
     {
         Transport = transport;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.Configuration;
 using Paxos.Actors.Members;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
@@ -23,7 +23,8 @@ internal static class NewCluster
     /// Runs the node alone, so that it forms the new cluster and decides everything again. It hosts only the registers. The other groups
     /// begin when the node starts with its own settings.
     /// </summary>
-    public static async Task FormAsync(string directory, ClusterStart start, IEnumerable<(string Name, string Value)> decisions, CancellationToken ct)
+    public static async Task FormAsync(
+        Platform platform, string directory, ClusterStart start, IEnumerable<(string Name, string Value)> decisions, CancellationToken ct)
     {
         var (cluster, node, protocol, registerGroups, succession, old) = start;
         var settings = ConfigurationFactory.ParseString(string.Create(CultureInfo.InvariantCulture, $$"""
@@ -46,7 +47,7 @@ internal static class NewCluster
             paxos.protocol = {JournalSetup.Quoted(protocol)}
             """).WithFallback(settings);
         var setup = new PaxosSetup(new Loopback()) { Succession = succession };
-        var system = ActorSystem.Create("paxos-restore", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(settings), setup));
+        var system = platform.CreateSystem("paxos-restore", settings, setup);
         try
         {
             var paxos = PaxosExtension.For(system);

@@ -1,4 +1,5 @@
 using Paxos.Actors.Backups;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -40,8 +41,12 @@ public static class PaxosBackup
 
     /// <inheritdoc cref="RestoreAsync(string, string, NodeId, string, string, CancellationToken)"/>
     /// <exception cref="ArgumentOutOfRangeException">An option is out of range.</exception>
-    public static async Task<BackupSummary> RestoreAsync(
-        string file, string directory, RestoreOptions options, NodeId node, string? cluster = null, string? protocol = null, CancellationToken ct = default)
+    public static Task<BackupSummary> RestoreAsync(
+        string file, string directory, RestoreOptions options, NodeId node, string? cluster = null, string? protocol = null, CancellationToken ct = default) =>
+        RestoreAsync(Platform.Real, file, directory, options, node, cluster, protocol, ct);
+
+    internal static async Task<BackupSummary> RestoreAsync(
+        Platform platform, string file, string directory, RestoreOptions options, NodeId node, string? cluster, string? protocol, CancellationToken ct)
     {
         NewDirectory.Require(directory);
         var summary = Check(file);
@@ -49,19 +54,20 @@ public static class PaxosBackup
         var contents = backup.Contents;
         var name = cluster ?? contents.Cluster;
         var old = StateOf(backup, file);
+        var succession = options.After(old.Succession, platform.Time);
         var start = new ClusterStart(
-            name, node, protocol ?? contents.Protocol, contents.RegisterGroups, options.After(old.Succession), old.Configurations.LastOrDefault()?.Configuration);
+            name, node, protocol ?? contents.Protocol, contents.RegisterGroups, succession, old.Configurations.LastOrDefault()?.Configuration);
         await NewDirectory.FillAsync(
             directory,
             async unfinished =>
             {
-                await Task.Run(() => WriteGroups(backup, unfinished, name, ct), ct).ConfigureAwait(false);
-                await NewCluster.FormAsync(unfinished, start, backup.ReadDecisions(), ct).ConfigureAwait(false);
+                await Task.Run(() => WriteGroups(backup, unfinished, name, platform.Time, ct), ct).ConfigureAwait(false);
+                await NewCluster.FormAsync(platform, unfinished, start, backup.ReadDecisions(), ct).ConfigureAwait(false);
             }).ConfigureAwait(false);
         return summary;
     }
 
-    private static void WriteGroups(BackupFile backup, string directory, string cluster, CancellationToken ct)
+    private static void WriteGroups(BackupFile backup, string directory, string cluster, TimeProvider time, CancellationToken ct)
     {
         var snapshots = Path.Combine(directory, DataDirectory.Snapshots);
         new DurableFile().CreateDirectory(snapshots);
@@ -69,7 +75,7 @@ public static class PaxosBackup
         {
             ct.ThrowIfCancellationRequested();
             using var snapshot = backup.OpenGroup(group);
-            using var files = new SnapshotFiles(snapshots, cluster, new GroupId(group), SnapshotFiles.FromBackup, TimeProvider.System);
+            using var files = new SnapshotFiles(snapshots, cluster, new GroupId(group), SnapshotFiles.FromBackup, time);
             files.Write(snapshot.Header.Slot, new RenewedSnapshot(snapshot, SnapshotFiles.BallotOfBackup));
         }
     }

@@ -3,6 +3,7 @@ using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Proto = Paxos.Actors.Wire.Proto;
@@ -15,14 +16,16 @@ internal sealed class ClientCalls
     private readonly IActorRef actor;
     private readonly CancellationToken ended;
 
-    public ClientCalls(ActorSystem system, ClientSettings settings, TimeProvider clock)
+    /// <param name="clock">The clock for sessions and leases. Null: the platform's.</param>
+    public ClientCalls(ActorSystem system, ClientSettings settings, TimeProvider? clock)
     {
         Patience = settings.OperationTimeout * 2;
         actor = system.ActorOf(PaxosClientActor.Props(settings), "paxos-client");
         var ending = new CancellationTokenSource();
         ended = ending.Token;
         system.RegisterOnTermination(ending.Cancel);
-        Sessions = new SessionContext(settings.OperationTimeout, settings.SessionMaxInFlight, clock, ended);
+        var platform = Platform.Of(system);
+        Sessions = new SessionContext(settings.OperationTimeout, settings.SessionMaxInFlight, clock ?? platform.Time, platform, ended);
     }
 
     /// <summary>How long a watch looks for another member before it fails.</summary>

@@ -4,7 +4,7 @@ using Proto = Paxos.Actors.Wire.Proto;
 namespace Paxos.Actors.Clients;
 
 /// <summary>A watch of an app that is not a member. The app requests the events page by page.</summary>
-internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events) : IDisposable
+internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events, TimeProvider time) : IDisposable
 {
     // Well below the timeout of the caller.
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
@@ -13,7 +13,7 @@ internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events) : IDi
     private IAsyncEnumerator<Proto.WatchEvent>? source;
     private Task<bool>? coming;
     private ulong nextPage;
-    private long idleSince = Environment.TickCount64;
+    private long idleSince = time.GetTimestamp();
     private int isBusy;
 
     /// <summary>
@@ -36,7 +36,7 @@ internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events) : IDi
             source ??= events.GetAsyncEnumerator(ending.Token);
             var result = new Proto.WatchPage();
             coming ??= source.MoveNextAsync().AsTask();
-            await ((Task)coming).WaitAsync(LongestWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)coming).WaitAsync(LongestWait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             for (var bytes = 0; coming.IsCompleted;)
             {
                 if (!await coming.ConfigureAwait(false))
@@ -53,7 +53,7 @@ internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events) : IDi
         }
         finally
         {
-            Volatile.Write(ref idleSince, Environment.TickCount64);
+            Volatile.Write(ref idleSince, time.GetTimestamp());
             Interlocked.Exchange(ref isBusy, 0);
             if (ending.IsCancellationRequested)
                 LetGo();
@@ -63,7 +63,7 @@ internal sealed class OpenWatch(IAsyncEnumerable<Proto.WatchEvent> events) : IDi
     /// <summary>Ends the watch if the app has requested no events for this long. Returns true if the watch was ended.</summary>
     public bool TryEnd(TimeSpan idle)
     {
-        if (Volatile.Read(ref isBusy) == 1 || Environment.TickCount64 - Volatile.Read(ref idleSince) < idle.TotalMilliseconds)
+        if (Volatile.Read(ref isBusy) == 1 || time.GetElapsedTime(Volatile.Read(ref idleSince)) < idle)
             return false;
         Dispose();
         return true;

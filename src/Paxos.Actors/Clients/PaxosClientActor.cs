@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Remoting;
@@ -20,7 +21,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
     private const int MaxUntaken = 16;
 
     // Identifies this actor. After a restart, the app has the same address, but must not accept the replies to its earlier calls.
-    private readonly ulong number = (ulong)Random.Shared.NextInt64();
+    private readonly ulong number = (ulong)Platform.Of(Context.System).Random.NextInt64();
 
     private readonly Dictionary<ulong, PendingCall> pending = [];
     private readonly Queue<PendingCall> waiting = new();
@@ -28,7 +29,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
     // All calls have the same timeout, so the oldest call has the earliest deadline.
     private readonly Queue<(TimeSpan Deadline, ulong Call)> deadlines = new();
     private readonly HashSet<Address> contacts = [.. settings.Contacts];
-    private readonly PeerLinks links = new((ExtendedActorSystem)Context.System, ReceptionistActor.Name);
+    private readonly PeerLinks links = new((ExtendedActorSystem)Context.System, ReceptionistActor.Name, Platform.Of(Context.System).Connections);
 
     private readonly string certificate = Tls.Of(Context.System) is { } tls ? CallerName.Of(tls.Certificate) : "";
     private readonly ILoggingAdapter log = Context.GetLogger();

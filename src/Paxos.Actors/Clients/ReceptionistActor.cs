@@ -330,7 +330,7 @@ internal sealed class ReceptionistActor(
             throw new WatchLostException();
         if (watches.Count >= MaxWatches)
             throw new NotAppliedException(NotAppliedReason.Overloaded, $"This node has reached its limit of {MaxWatches} watches. Watch at another node.");
-        return watches[(caller, asked.Id, asked.Key)] = new OpenWatch(begin(asked.HasAfter ? asked.After : null));
+        return watches[(caller, asked.Id, asked.Key)] = new OpenWatch(begin(asked.HasAfter ? asked.After : null), node.Platform.Time);
     }
 
     private static async Task AnswerAsync(ulong id, ReplyBox box, Func<Task<Proto.Reply>> ask)

@@ -1,8 +1,8 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -57,20 +57,22 @@ internal sealed class RemoteWatches(ClientCalls client)
 {
     private static readonly TimeSpan PauseBeforeReopening = TimeSpan.FromMilliseconds(100);
 
+    private readonly Platform platform = client.Sessions.Platform;
+
     /// <param name="ask">Makes the call that asks for the next events.</param>
     public async IAsyncEnumerable<Proto.WatchEvent> WatchAsync(
         Func<Proto.WatchNext, Proto.Call> ask, string keyOrPrefix, bool isPrefix, ulong? after, [EnumeratorCancellation] CancellationToken ct)
     {
         var position = new WatchPosition(after, isPrefix);
-        var since = Stopwatch.GetTimestamp();
+        var since = platform.Time.GetTimestamp();
         while (true)
         {
-            var next = new Proto.WatchNext { Id = (ulong)Random.Shared.NextInt64(), Key = keyOrPrefix, IsPrefix = isPrefix };
+            var next = new Proto.WatchNext { Id = (ulong)platform.Random.NextInt64(), Key = keyOrPrefix, IsPrefix = isPrefix };
             if (position.Reopen() is { } from)
                 (next.HasAfter, next.After) = (true, from);
             while (await NextAsync(ask(next), since, ct).ConfigureAwait(false) is { } page)
             {
-                since = Stopwatch.GetTimestamp();
+                since = platform.Time.GetTimestamp();
                 var isBehind = false;
                 foreach (var @event in page.Items)
                 {
@@ -82,7 +84,7 @@ internal sealed class RemoteWatches(ClientCalls client)
                 }
                 if (isBehind)
                 {
-                    await Task.Delay(PauseBeforeReopening, ct).ConfigureAwait(false);
+                    await Task.Delay(PauseBeforeReopening, platform.Time, ct).ConfigureAwait(false);
                     break;
                 }
                 next = next.Clone();
@@ -102,9 +104,9 @@ internal sealed class RemoteWatches(ClientCalls client)
         {
             return null;
         }
-        catch (Exception e) when ((e is NotAppliedException { Reason: not NotAppliedReason.Forbidden } or OutcomeUnknownException) && Stopwatch.GetElapsedTime(since) < client.Patience)
+        catch (Exception e) when ((e is NotAppliedException { Reason: not NotAppliedReason.Forbidden } or OutcomeUnknownException) && platform.Time.GetElapsedTime(since) < client.Patience)
         {
-            await Task.Delay(PauseBeforeReopening, ct).ConfigureAwait(false);
+            await Task.Delay(PauseBeforeReopening, platform.Time, ct).ConfigureAwait(false);
             return null;
         }
     }

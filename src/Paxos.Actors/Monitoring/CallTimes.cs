@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Numerics;
 
 namespace Paxos.Actors.Monitoring;
@@ -6,20 +5,20 @@ namespace Paxos.Actors.Monitoring;
 /// <summary>
 /// Counts the successful calls of this node, and how long they took. Reads of the node's own copy are not counted. Any thread may use it.
 /// </summary>
-internal sealed class CallTimes
+internal sealed class CallTimes(TimeProvider time)
 {
     private readonly long[] durations = new long[CallCounts.Buckets];
     private long writes;
     private long reads;
 
-    /// <param name="since">From <see cref="Stopwatch.GetTimestamp"/>.</param>
+    /// <param name="since">A timestamp of the node's clock.</param>
     public void Wrote(long since)
     {
         Interlocked.Increment(ref writes);
         Took(since);
     }
 
-    /// <param name="since">From <see cref="Stopwatch.GetTimestamp"/>.</param>
+    /// <param name="since">A timestamp of the node's clock.</param>
     public void Read(long since)
     {
         Interlocked.Increment(ref reads);
@@ -28,7 +27,7 @@ internal sealed class CallTimes
 
     public CallCounts Current => new(Volatile.Read(ref writes), Volatile.Read(ref reads), [.. durations]);
 
-    private void Took(long since) => Interlocked.Increment(ref durations[CallCounts.BucketOf(Stopwatch.GetElapsedTime(since))]);
+    private void Took(long since) => Interlocked.Increment(ref durations[CallCounts.BucketOf(time.GetElapsedTime(since))]);
 }
 
 /// <param name="Durations">The number of calls in each bucket. Each power of two, in microseconds, has four buckets.</param>

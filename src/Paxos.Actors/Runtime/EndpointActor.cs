@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Pattern;
@@ -67,9 +66,12 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         rosterKeeper = Context.ActorOf(Restarting(RosterActor.Props(node, directory, logs), "roster"), "rostering");
     }
 
+    // The node draws the jitter, because Akka would use a source of its own.
     private Props Restarting(Props child, string name) => BackoffSupervisor.Props(
-        Backoff.OnStop(child, name, node.Settings.BackoffMin, node.Settings.BackoffMax, randomFactor: 0.2, maxNrOfRetries: -1)
+        Backoff.OnStop(child, name, Jittered(node.Settings.BackoffMin), node.Settings.BackoffMax, randomFactor: 0, maxNrOfRetries: -1)
             .WithSupervisorStrategy(new OneForOneStrategy(_ => Directive.Stop)));
+
+    private TimeSpan Jittered(TimeSpan delay) => node.Draw(delay * 0.8, delay);
 
     protected override void PostStop()
     {
@@ -137,7 +139,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
                 Context.Stop(balancer);
                 balancer = ActorRefs.Nobody;
                 Context.ActorOf(
-                    LeaderHandoverActor.Props(node.Self.Id, Open.ToImmutableDictionary(), connectivity, ending.Done), LeaderHandoverActor.Name);
+                    LeaderHandoverActor.Props(node.Self.Id, Open.ToDictionary(), connectivity, ending.Done), LeaderHandoverActor.Name);
                 break;
             case ConfigurationInForce next:
                 roles.Tell(next);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.Transport;
@@ -22,7 +23,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         // Each authority has its own name. Otherwise, a certificate of another authority would be reported as damaged.
-        var request = new CertificateRequest($"CN=Paxos authority {RandomNumberGenerator.GetHexString(8, lowercase: true)}", key, Hash);
+        var request = new CertificateRequest($"CN=Paxos authority {Platform.Real.UniqueName()[..8]}", key, Hash);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(pathLengthConstraint: 0));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
@@ -62,7 +63,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate)
         request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
             certificate, includeKeyIdentifier: true, includeIssuerAndSerial: false));
         request.CertificateExtensions.Add(names.Build());
-        var serialNumber = RandomNumberGenerator.GetBytes(SerialNumberBytes);
+        var serialNumber = Platform.Real.UniqueBytes(SerialNumberBytes);
         // A serial number is positive.
         serialNumber[0] &= 0x7F;
         using var signed = request.Create(certificate, from, until, serialNumber);

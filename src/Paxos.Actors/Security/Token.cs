@@ -12,7 +12,9 @@ internal static class Token
 {
     private const int RandomBytes = 32;
 
+#pragma warning disable RS0030 // A secret must never come from a seed.
     public static string Create(string user) => $"{user}.{Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(RandomBytes))}";
+#pragma warning restore RS0030
 
     public static string Hash(string token) => Convert.ToHexStringLower(HashData(token));
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Remoting;
@@ -139,6 +140,11 @@ public sealed class PaxosSettings
     public TimeSpan BackoffMin { get; }
 
     public TimeSpan BackoffMax { get; }
+
+    /// <summary>The node's clock and randomness, from the setup of its actor system.</summary>
+    internal Platform Platform { get; init; } = Platform.Real;
+
+    internal TimeProvider Time => Platform.Time;
 
     public string JournalPlugin { get; }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
 
@@ -23,12 +24,14 @@ internal sealed class DataDirectory : IDisposable
     private readonly string path;
     private readonly string identityFile;
     private readonly DurableFile files;
+    private readonly Platform platform;
     private DirectoryLock? held;
 
-    private DataDirectory(string path, DurableFile files, IReadOnlyDictionary<string, string> protocols)
+    private DataDirectory(string path, DurableFile files, IReadOnlyDictionary<string, string> protocols, Platform platform)
     {
         Protocols = protocols;
         this.files = files;
+        this.platform = platform;
         this.path = path;
         identityFile = Path.Combine(path, IdentityName);
         JournalFile = Path.Combine(path, JournalName);
@@ -55,6 +58,7 @@ internal sealed class DataDirectory : IDisposable
     /// <param name="bootstrap">True if an empty directory may become the directory of a new node.</param>
     /// <param name="protocols">The protocol of each group that the node hosts. Null: none is checked.</param>
     /// <param name="isBeingFilled">True: the caller is the restore that fills the directory (<see cref="NewDirectory"/>).</param>
+    /// <param name="platform">Draws the incarnation of a new node. Null: the real one.</param>
     public static DataDirectory Open(
         string path,
         string cluster,
@@ -63,14 +67,15 @@ internal sealed class DataDirectory : IDisposable
         DiskSync? sync = null,
         int registerGroups = 1,
         IReadOnlyDictionary<string, string>? protocols = null,
-        bool isBeingFilled = false)
+        bool isBeingFilled = false,
+        Platform? platform = null)
     {
         var full = Path.GetFullPath(path);
         if (File.Exists(full))
             throw new PaxosConfigurationException($"The data directory {full} is a file. Use a directory.");
         if (!isBeingFilled)
             NewDirectory.RefuseUnfinished(full);
-        var directory = new DataDirectory(full, new DurableFile(sync), protocols ?? ImmutableDictionary<string, string>.Empty);
+        var directory = new DataDirectory(full, new DurableFile(sync), protocols ?? ImmutableDictionary<string, string>.Empty, platform ?? Platform.Real);
         try
         {
             directory.Open(cluster, node, bootstrap, registerGroups, isBeingFilled);
@@ -153,7 +158,7 @@ internal sealed class DataDirectory : IDisposable
         }
         new RegisterGroupsFile(path, files).Write(registerGroups);
         new ProtocolsFile(path, files).Write(Protocols);
-        Identity = new Identity(cluster, node, Incarnations.Draw());
+        Identity = new Identity(cluster, node, Incarnations.Draw(platform));
         files.Replace(identityFile, IdentityFile.Encode(Identity, isFormed: false));
     }
 

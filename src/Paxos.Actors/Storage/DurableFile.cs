@@ -90,7 +90,9 @@ internal sealed class DurableFile(DiskSync? sync = null)
             }
             catch (Exception e) when (OperatingSystem.IsWindows() && tries < MaxTries && IsInUse(e))
             {
+#pragma warning disable RS0030 // The other program runs in real time.
                 Thread.Sleep(PauseMs);
+#pragma warning restore RS0030
             }
         }
 

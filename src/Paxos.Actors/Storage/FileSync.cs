@@ -24,17 +24,22 @@ internal static unsafe class FileSync
     /// <exception cref="IOException">The data may not be on the disk.</exception>
     public static void Sync(SafeFileHandle handle, string path)
     {
-        if (OperatingSystem.IsWindows())
-        {
-            RandomAccess.FlushToDisk(handle);
-            return;
-        }
-        var error = OperatingSystem.IsMacOS() ? ErrorOf(() => Control(handle, FullSyncMac)) : Invalid;
-        if (IsUnsupported(error))
-            error = ErrorOf(() => Sync(handle));
+        var error = IVirtualDisk.Find?.Invoke(path)?.Sync(handle, path) ?? ErrorOfSync(handle);
         // Some file systems cannot sync directories, and need not. PostgreSQL ignores this error too.
         if (error != 0 && !(IsUnsupported(error) && Directory.Exists(path)))
             throw new IOException($"{path} could not be synced to the disk: {Marshal.GetPInvokeErrorMessage(error)}.", error);
+    }
+
+    private static int ErrorOfSync(SafeFileHandle handle)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            RandomAccess.FlushToDisk(handle);
+            return 0;
+        }
+
+        var error = OperatingSystem.IsMacOS() ? ErrorOf(() => Control(handle, FullSyncMac)) : Invalid;
+        return IsUnsupported(error) ? ErrorOf(() => Sync(handle)) : error;
     }
 
     private static bool IsUnsupported(int error) => error is Invalid or NotATerminal or NotSupportedMac or NotSupportedLinux;

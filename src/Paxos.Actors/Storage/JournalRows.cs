@@ -3,6 +3,7 @@ using System.Runtime.Serialization;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Serialization;
+using Paxos.Actors.Platforms;
 
 namespace Paxos.Actors.Storage;
 
@@ -25,17 +26,17 @@ internal sealed class PendingWrite
     public TaskCompletionSource<IImmutableList<Exception>> Done { get; } = new();
 }
 
-internal sealed class JournalRows(Serialization serialization)
+internal sealed class JournalRows(Serialization serialization, Platform platform)
 {
     private const char TagSeparator = ';';
 
-    private readonly string writer = Guid.NewGuid().ToString("N");
+    private readonly string writer = platform.UniqueName();
 
     /// <summary>If an event cannot be encoded, all later writes are rejected too. Otherwise the actor's records would have a gap.</summary>
     public PendingWrite Encode(IEnumerable<AtomicWrite> messages)
     {
         var write = new PendingWrite();
-        var now = DateTime.UtcNow.Ticks;
+        var now = platform.Time.GetUtcNow().UtcTicks;
         var (count, written, rejection) = (0, 0, (Exception?)null);
         foreach (var atomic in messages)
         {

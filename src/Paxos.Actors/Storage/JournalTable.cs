@@ -1,5 +1,6 @@
 using System.Runtime.Serialization;
 using Microsoft.Data.Sqlite;
+using Paxos.Actors.Platforms;
 using SQLitePCL;
 
 namespace Paxos.Actors.Storage;
@@ -93,7 +94,7 @@ internal sealed class JournalTable : IDisposable
         command.ExecuteNonQuery();
     }
 
-    public static JournalTable Open(string connectionString, bool mayInitialize)
+    public static JournalTable Open(string connectionString, bool mayInitialize, Platform? platform = null)
     {
         // A pooled connection would stay open after Dispose.
         var options = new SqliteConnectionStringBuilder(connectionString) { Pooling = false };
@@ -104,7 +105,8 @@ internal sealed class JournalTable : IDisposable
             // Syncs each commit, because the safety of Paxos depends on it.
             SqliteFiles.Ask(connection, "PRAGMA synchronous = FULL");
             SqliteFiles.Ask(connection, FullSync.Pragma);
-            SqliteFiles.Ask(connection, $"PRAGMA wal_autocheckpoint = {Random.Shared.Next(MinCheckpointPages, MaxCheckpointPages)}");
+            var checkpointPages = (platform ?? Platform.Real).Random.Next(MinCheckpointPages, MaxCheckpointPages);
+            SqliteFiles.Ask(connection, $"PRAGMA wal_autocheckpoint = {checkpointPages}");
             SqliteFiles.Ask(connection, $"PRAGMA cache_size = -{CacheKiB}");
             SqliteFiles.SyncLog(connection);
             SqliteFiles.SyncName(connection);

@@ -12,7 +12,7 @@ internal static class NewDirectory
     /// <summary>A directory inside for temporary files.</summary>
     public const string Scratch = "survivor";
 
-    private const string Marker = "unfinished";
+    public const string Marker = "unfinished";
 
     // File systems, operating systems and people put these into an empty directory.
     private static readonly string[] Harmless =

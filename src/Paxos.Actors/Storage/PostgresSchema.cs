@@ -137,6 +137,7 @@ internal sealed class PostgresSchema : IDisposable
         try
         {
             var key = LockClass | Connect();
+#pragma warning disable RS0030 // The database runs in real time.
             var since = Stopwatch.GetTimestamp();
             while (!isDisposed)
             {
@@ -152,6 +153,7 @@ internal sealed class PostgresSchema : IDisposable
                         + $"({settings.PluginId}.connection-string).");
                 }
                 Thread.Sleep(RetryAfter);
+#pragma warning restore RS0030
             }
         }
         catch

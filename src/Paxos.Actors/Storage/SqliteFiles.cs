@@ -179,7 +179,13 @@ internal static class SqliteFiles
         }
     }
 
-    private static SqliteConnectionStringBuilder Builder(string file, SqliteOpenMode mode) => new() { DataSource = file, Mode = mode };
+    private static SqliteConnectionStringBuilder Builder(string file, SqliteOpenMode mode)
+    {
+        var builder = new SqliteConnectionStringBuilder { DataSource = file, Mode = mode };
+        if (IVirtualDisk.Find?.Invoke(file) is { } disk)
+            builder.Vfs = disk.SqliteFileSystem;
+        return builder;
+    }
 
     // Without a pool, because each connection must have default settings.
     private static SqliteConnection Connect(SqliteConnectionStringBuilder builder)

@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Microsoft.Data.Sqlite;
+using Paxos.Actors.Platforms;
 
 namespace Paxos.Actors.Storage;
 
@@ -18,6 +19,7 @@ namespace Paxos.Actors.Storage;
 internal sealed class SqliteJournal : AsyncWriteJournal
 {
     private readonly IActorRef self;
+    private readonly Platform platform = Platform.Of(Context.System);
     private readonly JournalRows rows;
     private readonly SqliteJournalSettings settings;
 
@@ -32,7 +34,7 @@ internal sealed class SqliteJournal : AsyncWriteJournal
     public SqliteJournal(Config section)
     {
         self = Self;
-        rows = new JournalRows(((ExtendedActorSystem)Context.System).Serialization);
+        rows = new JournalRows(((ExtendedActorSystem)Context.System).Serialization, platform);
         // Akka names the actor after the section of its settings.
         settings = new SqliteJournalSettings(section, Self.Path.Name);
     }
@@ -215,7 +217,7 @@ internal sealed class SqliteJournal : AsyncWriteJournal
     private JournalTable Open()
     {
         ObjectDisposedException.ThrowIf(isStopped, this);
-        return table ??= JournalTable.Open(settings.ConnectionString, settings.MayInitialize);
+        return table ??= JournalTable.Open(settings.ConnectionString, settings.MayInitialize, platform);
     }
 
     // After most failures, the connection is closed. The next one first syncs what the file holds.

@@ -5,6 +5,7 @@ using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Limits;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
@@ -27,6 +28,7 @@ internal sealed class AkkaTransport : ITransport
     private readonly ConcurrentDictionary<NodeId, Place> places = [];
     private readonly ConcurrentDictionary<Address, SendQueue> queues = [];
     private readonly ExtendedActorSystem system;
+    private readonly Platform platform;
     private readonly PeerLinks links;
     private readonly long silentAfterMs;
     private readonly long maxQueuedBytes;
@@ -39,7 +41,8 @@ internal sealed class AkkaTransport : ITransport
     public AkkaTransport(ExtendedActorSystem system, bool hasUsers = false)
     {
         this.system = system;
-        links = new PeerLinks(system, EndpointName);
+        platform = Platform.Of(system);
+        links = new PeerLinks(system, EndpointName, platform.Connections);
         // The endpoint does not exist yet, so it gets no message that was not checked.
         Tls.Of(system)?.AddRule(certificate => new NodeRule(certificate, OwnerOf, hasUsers));
         silentAfterMs = (long)new SettingReader(system.Settings.Config.GetConfig("paxos"), "paxos").Duration("silent-after").TotalMilliseconds;
@@ -66,7 +69,7 @@ internal sealed class AkkaTransport : ITransport
         var link = links.To(parsed);
         if (isItsWord)
             link.OnAnswer();
-        places[node] = new Place(link, queues.GetOrAdd(parsed, static _ => new SendQueue()), isItsWord ? Environment.TickCount64 : null);
+        places[node] = new Place(link, queues.GetOrAdd(parsed, static _ => new SendQueue()), isItsWord ? platform.NowMs : null);
     }
 
     public string? ProblemAt(string address) => AddressIn(system, address) is { } parsed ? links.To(parsed).Problem : "not an address";
@@ -208,7 +211,7 @@ internal sealed class AkkaTransport : ITransport
             if (nodes.Contains(node.ToString()))
                 return null;
             // A node that has moved may use the old address of a node that is silent now. An app never uses the address of a node.
-            if (nodes.Count == 0 || Environment.TickCount64 - place.HeardAtMs <= silentAfterMs)
+            if (nodes.Count == 0 || platform.NowMs - place.HeardAtMs <= silentAfterMs)
                 owner = $"node {node}";
         }
         return owner;

@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Remote;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 using Paxos.Remoting;
 
@@ -22,6 +22,7 @@ internal sealed class ProcessWatch(Func<Address, NodeId> nodeAt, IActorRef told)
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromMilliseconds(300);
 
+    private readonly Connections connections = Platform.Of(Context.System).Connections;
     private readonly HashSet<NodeId> asked = [];
 
     protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
@@ -41,13 +42,13 @@ internal sealed class ProcessWatch(Func<Address, NodeId> nodeAt, IActorRef told)
         }
     }
 
-    private static async Task<Answer> AskAsync(Address address, NodeId node)
+    private async Task<Answer> AskAsync(Address address, NodeId node)
     {
-        var started = Stopwatch.GetTimestamp();
-        for (var pause = AskAfter; Stopwatch.GetElapsedTime(started) < AskFor; pause *= 2)
+        var started = connections.Time.GetTimestamp();
+        for (var pause = AskAfter; connections.Time.GetElapsedTime(started) < AskFor; pause *= 2)
         {
-            await Task.Delay(pause).ConfigureAwait(false);
-            if (await ConnectionTest.RunAsync(address, ConnectTimeout).ConfigureAwait(false) == SocketError.ConnectionRefused)
+            await Task.Delay(pause, connections.Time).ConfigureAwait(false);
+            if (await connections.TestAsync(address, ConnectTimeout).ConfigureAwait(false) == SocketError.ConnectionRefused)
                 return new Answer(node, IsRefused: true);
         }
         return new Answer(node, IsRefused: false);

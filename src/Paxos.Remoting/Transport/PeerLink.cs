@@ -7,7 +7,7 @@ namespace Paxos.Remoting;
 /// Sends messages to an actor in another actor system. If that system is down, Akka.Remote would log several lines for almost every
 /// message. So the link first tests silently whether the address accepts connections.
 /// </summary>
-internal sealed class PeerLink(Address address, ICanTell target)
+internal sealed class PeerLink(Address address, ICanTell target, Connections connections)
 {
     private const long MinPauseMs = 200;
     private const long MaxPauseMs = 15_000;
@@ -38,7 +38,7 @@ internal sealed class PeerLink(Address address, ICanTell target)
 
     public string? Problem => problem;
 
-    private static long Now => Environment.TickCount64;
+    private long Now => (long)connections.Time.GetElapsedTime(0).TotalMilliseconds;
 
     public bool IsTo(string host, int port) => address.Port == port && string.Equals(address.Host, host, StringComparison.OrdinalIgnoreCase);
 
@@ -110,7 +110,7 @@ internal sealed class PeerLink(Address address, ICanTell target)
 
     private async Task TestAsync()
     {
-        var error = await ConnectionTest.RunAsync(address, ConnectTimeout).ConfigureAwait(false);
+        var error = await connections.TestAsync(address, ConnectTimeout).ConfigureAwait(false);
         problem = error == SocketError.Success ? null : new SocketException((int)error).Message;
         var accepts = problem is null;
         (object, IActorRef?)? last;

@@ -12,11 +12,13 @@ internal sealed class PeerLinks
     private readonly ConcurrentDictionary<Address, PeerLink> links = [];
     private readonly ExtendedActorSystem system;
     private readonly string target;
+    private readonly Connections connections;
 
-    public PeerLinks(ExtendedActorSystem system, string target)
+    public PeerLinks(ExtendedActorSystem system, string target, Connections connections)
     {
         this.system = system;
         this.target = target;
+        this.connections = connections;
         Systems.GetOrCreateValue(system).Enqueue(this);
         system.SystemActorOf(Props.Create(() => new Listener(links)));
     }
@@ -25,7 +27,7 @@ internal sealed class PeerLinks
     public static bool AnyTo(ActorSystem system, string host, int port) =>
         Systems.TryGetValue(system, out var all) && all.Any(each => each.HasOneTo(host, port));
 
-    public PeerLink To(Address address) => links.GetOrAdd(address, static (address, of) => new PeerLink(address, of.Find(address)), this);
+    public PeerLink To(Address address) => links.GetOrAdd(address, static (address, of) => new PeerLink(address, of.Find(address), of.connections), this);
 
     public bool HasOneTo(string host, int port) => links.Any(link => link.Value.IsTo(host, port));
 

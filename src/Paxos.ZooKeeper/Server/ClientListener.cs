@@ -54,7 +54,7 @@ internal sealed class ClientListener : IAsyncDisposable
             options,
             await ResolveAsync(options.Address, ct).ConfigureAwait(false),
             new ServerLog(paxos.Logger, paxos.Ports),
-            TimeProvider.System)
+            paxos.Settings.Platform)
         {
             DataDirectory = new DirectoryInfo(paxos.Settings.DataDirectory),
             QuotaBytes = paxos.Settings.QuotaBytes,
@@ -127,7 +127,7 @@ internal sealed class ClientListener : IAsyncDisposable
                 if (ending.IsCancellationRequested)
                     return;
                 Server.Log.OnAcceptFailed(e);
-                await Task.Delay(AcceptRetryDelay).ConfigureAwait(false);
+                await Task.Delay(AcceptRetryDelay, Server.Time).ConfigureAwait(false);
             }
         }
     }
@@ -195,7 +195,7 @@ internal sealed class ClientListener : IAsyncDisposable
     // Null: the client has sent a four-letter word, or has gone.
     private async Task<byte[]?> ReadHelloAsync(ClientStream client, FrameReader reader)
     {
-        using var timer = new Timer(
+        using var timer = Server.Time.CreateTimer(
             _ =>
             {
                 Server.Log.OnLimit("first-request-within", "A connection without a request is closed");

@@ -7,7 +7,7 @@ using Paxos.ZooKeeper.Tree;
 namespace Paxos.ZooKeeper.Server;
 
 /// <summary>A request as it came from the client.</summary>
-/// <param name="ArrivedAtMs">By <see cref="Environment.TickCount64"/>.</param>
+/// <param name="ArrivedAtMs">By the real clock, for statistics only.</param>
 internal readonly record struct ClientRequest(int Xid, RequestType Type, byte[] Body, long ArrivedAtMs);
 
 /// <summary>
@@ -102,7 +102,7 @@ internal sealed class Connection
 
     public RequestCounts Counts { get; } = new();
 
-    public DateTimeOffset OpenedAt { get; } = DateTimeOffset.UtcNow;
+    public DateTimeOffset OpenedAt { get; } = server.Time.GetUtcNow();
 
     public int Waiting => waiting.Count + writes.Count;
 
@@ -283,7 +283,7 @@ internal sealed class Connection
 
     private ErrorCode Authenticate(SaslToken token, RecordWriter answer)
     {
-        sasl ??= new SaslExchange(server.Options.SaslUsers);
+        sasl ??= new SaslExchange(server.Options.SaslUsers, server.Platform.UniqueName());
         var isAccepted = sasl.TryAnswer(token.Token, out var next, out var user) && (user is not { } known || TryAdd(known));
         new SaslToken(isAccepted ? next : null).Write(answer);
         return isAccepted ? ErrorCode.Ok : ErrorCode.AuthFailed;

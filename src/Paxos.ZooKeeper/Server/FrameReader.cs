@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Paxos.Actors.Platforms;
 using Paxos.ZooKeeper.Records;
 
 namespace Paxos.ZooKeeper.Server;
@@ -59,7 +60,7 @@ internal sealed class FrameReader(Stream stream, int maxBytes, Func<int, bool>? 
             var reader = new RecordReader(Take());
             var header = RequestHeader.Read(ref reader);
             var body = reader.Take(reader.Remaining).ToArray();
-            requests.Add(new ClientRequest(header.Xid, (RequestType)header.Type, body, Environment.TickCount64));
+            requests.Add(new ClientRequest(header.Xid, (RequestType)header.Type, body, Platform.Real.NowMs));
         }
         return true;
     }

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Tree;
 
@@ -71,7 +70,7 @@ internal sealed class Handshake(ZooKeeperServer server, LocalTree local)
     private async Task<SessionResult> OpenAsync(ConnectRequest request)
     {
         (CommandKind Kind, IRecord Command) entry = request.SessionId == 0
-            ? (CommandKind.OpenSession, new OpenSession(server.Ensemble.Number, request.Timeout, RandomNumberGenerator.GetBytes(PasswordBytes)))
+            ? (CommandKind.OpenSession, new OpenSession(server.Ensemble.Number, request.Timeout, server.Platform.UniqueBytes(PasswordBytes)))
             : (CommandKind.AttachSession, new AttachSession(request.SessionId, request.Password, request.Timeout));
         var result = await server.ApplyAsync(entry.Kind, entry.Command).ConfigureAwait(false);
         var reader = new RecordReader(result.Span);
@@ -83,9 +82,9 @@ internal sealed class Handshake(ZooKeeperServer server, LocalTree local)
     {
         if (request.SessionId == 0)
         {
-            var random = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+            var random = BitConverter.ToInt64(server.Platform.UniqueBytes(sizeof(long)));
             var id = ((long)server.Ensemble.Number << 56) | (random & 0x00FF_FFFF_FFFF_FFFF);
-            return new SessionResult(id, 0, request.Timeout, RandomNumberGenerator.GetBytes(PasswordBytes), local.Zxid);
+            return new SessionResult(id, 0, request.Timeout, server.Platform.UniqueBytes(PasswordBytes), local.Zxid);
         }
         lock (local.Gate)
         {

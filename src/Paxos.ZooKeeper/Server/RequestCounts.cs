@@ -1,3 +1,5 @@
+using Paxos.Actors.Platforms;
+
 namespace Paxos.ZooKeeper.Server;
 
 /// <summary>Counts the requests of one connection or of the whole server, for the monitoring commands.</summary>
@@ -23,7 +25,7 @@ internal sealed class RequestCounts
 
     public void OnReplied(in ClientRequest request, long zxid)
     {
-        var now = Environment.TickCount64;
+        var now = Platform.Real.NowMs;
         var latency = now - request.ArrivedAtMs;
         MinMs = replies == 0 ? latency : Math.Min(MinMs, latency);
         MaxMs = Math.Max(MaxMs, latency);

@@ -7,7 +7,7 @@ namespace Paxos.ZooKeeper.Server;
 
 /// <summary>Authenticates the client of one connection with SASL and the mechanism DIGEST-MD5 (RFC 2831).</summary>
 /// <param name="users">Names and passwords, such as "ann:secret". Empty: the server does not know SASL.</param>
-internal sealed class SaslExchange(IReadOnlyList<string> users)
+internal sealed class SaslExchange(IReadOnlyList<string> users, string nonce)
 {
     // ZooKeeper's clients expect this name instead of the server's own.
     private const string Realm = "zk-sasl-md5";
@@ -15,8 +15,6 @@ internal sealed class SaslExchange(IReadOnlyList<string> users)
 
     private static readonly Regex Directive = new(
         """(?<name>[a-z-]+)=("(?<value>[^"]*)"|(?<value>[^",]*))""", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking);
-
-    private readonly string nonce = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
 
     /// <summary>Takes the client's next token.</summary>
     /// <param name="answer">Null: there is no next step.</param>

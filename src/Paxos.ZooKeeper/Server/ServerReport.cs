@@ -19,7 +19,7 @@ internal sealed class ServerReport(ZooKeeperServer server, LocalTree local)
 
     private const long DefaultTraceMask = 306;
 
-    private readonly long startedAt = Environment.TickCount64;
+    private readonly long startedAt = server.NowMs;
 
     /// <summary>The number that stmk sets and gtmk returns. This server writes no traces. Any thread may use the property.</summary>
     public long TraceMask { get; set; } = DefaultTraceMask;
@@ -108,7 +108,7 @@ internal sealed class ServerReport(ZooKeeperServer server, LocalTree local)
         yield return ("watch_count", JsonValue.Create(local.Watches.Count));
         yield return ("approximate_data_size", JsonValue.Create(local.Tree?.Tree.DataSize ?? 0));
         yield return ("global_sessions", JsonValue.Create(local.Tree?.Sessions.Count ?? 0));
-        yield return ("uptime", JsonValue.Create(Environment.TickCount64 - startedAt));
+        yield return ("uptime", JsonValue.Create(server.NowMs - startedAt));
         using (var process = Process.GetCurrentProcess())
             yield return ("open_file_descriptor_count", JsonValue.Create(process.HandleCount));
         yield return ("max_file_descriptor_count", JsonValue.Create(DescriptorGuard.Limit));

@@ -36,7 +36,7 @@ internal sealed class SessionTracker(
 
     public async Task RunAsync(CancellationToken ct)
     {
-        using var timer = new PeriodicTimer(server.Options.Tick / 8);
+        using var timer = new PeriodicTimer(server.Options.Tick / 8, server.Time);
         try
         {
             while (await timer.WaitForNextTickAsync(ct).ConfigureAwait(false))

@@ -1,5 +1,6 @@
 using System.Net;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.ZooKeeper.Records;
@@ -25,12 +26,12 @@ internal sealed class ZooKeeperServer
         ZooKeeperOptions options,
         IPEndPoint? address,
         ServerLog serverLog,
-        TimeProvider time)
+        Platform platform)
     {
-        (this.machine, Ensemble, Options, Address, Log, Time) = (machine, ensemble, options, address, serverLog, time);
+        (this.machine, Ensemble, Options, Address, Log, Platform) = (machine, ensemble, options, address, serverLog, platform);
         AtomicBroadcast = machine;
         Memory = new ClientMemory(options, serverLog);
-        GroupCommit = new GroupCommit(options.GroupCommitMinWrites, options.GroupCommitMaxDelay, local.Gate, time);
+        GroupCommit = new GroupCommit(options.GroupCommitMinWrites, options.GroupCommitMaxDelay, local.Gate, Time);
         tracker = new SessionTracker(this, local, ensemble, machine);
         handshake = new Handshake(this, local);
         var report = new ServerReport(this, local);
@@ -50,7 +51,9 @@ internal sealed class ZooKeeperServer
 
     public Ensemble Ensemble { get; }
 
-    public TimeProvider Time { get; }
+    public Platform Platform { get; }
+
+    public TimeProvider Time => Platform.Time;
 
     public GroupCommit GroupCommit { get; }
 

@@ -1,3 +1,4 @@
+using Paxos.Actors.Platforms;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
 using Paxos.ZooKeeper.Records;
@@ -423,7 +424,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
         return stream =>
         {
             snapshot.Write(stream, nodes, importState, imported);
-            LastSnapshot = new SnapshotMark(state.Zxid, DateTimeOffset.UtcNow);
+            LastSnapshot = new SnapshotMark(state.Zxid, Platform.Real.Time.GetUtcNow());
         };
     }
 
@@ -457,7 +458,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
             {
                 throw new InvalidDataException($"The snapshot does not contain a valid tree: {e.Message}", e);
             }
-            LastSnapshot = new SnapshotMark(Zxid, DateTimeOffset.UtcNow);
+            LastSnapshot = new SnapshotMark(Zxid, Platform.Real.Time.GetUtcNow());
             local.OnRestored();
         }
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Event;
 using Paxos.Actors.Monitoring;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol;
@@ -28,7 +29,7 @@ public sealed class NewCopyTests
         new ZooKeeperOptions(),
         new IPEndPoint(IPAddress.Loopback, 2181),
         new ServerLog(NoLogger.Instance),
-        new VirtualTime(() => nowMs, (_, _) => { }));
+        new Platform { Time = new VirtualTime(() => nowMs, (_, _) => { }) });
 
     [Fact]
     public void The_clients_must_connect_again_because_the_server_has_missed_events()

@@ -1,5 +1,6 @@
 using Paxos.Actors.Backups;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
@@ -26,6 +27,7 @@ internal static class ClusterRecovery
     /// <param name="node">The name of the new cluster's first node. Null: the name of the old node.</param>
     /// <param name="cluster">The name of the new cluster. Null: the old name.</param>
     /// <param name="isPartial">True: go on without the parts that are damaged.</param>
+    /// <param name="platform">Null: the real one.</param>
     /// <exception cref="PaxosConfigurationException">The directory of the old node cannot be used.</exception>
     /// <exception cref="InvalidDataException">A part of the old node's data is damaged.</exception>
     /// <exception cref="IOException">A file cannot be read or written, or the new directory is not empty.</exception>
@@ -36,10 +38,12 @@ internal static class ClusterRecovery
         string? cluster = null,
         bool isPartial = false,
         RestoreOptions? options = null,
+        Platform? platform = null,
         CancellationToken ct = default)
     {
         if (IsInside(directory, survivor))
             throw new IOException($"{directory} is inside the directory of the old node, which must stay as it is. Choose another directory.");
+        platform ??= Platform.Real;
         OfflineNode? recovered = null;
         await NewDirectory.FillAsync(directory, async unfinished =>
         {
@@ -50,44 +54,45 @@ internal static class ClusterRecovery
                 throw new InvalidDataException(TextOfDamage(old));
             recovered = old;
             var (name, first) = (cluster ?? old.Identity.Cluster, node ?? old.Identity.Node);
-            var succession = (options ?? new RestoreOptions()).After(old.Succession);
-            await Task.Run(() => Write(old, unfinished, name, first, succession, ct), ct).ConfigureAwait(false);
+            var succession = (options ?? new RestoreOptions()).After(old.Succession, platform.Time);
+            await Task.Run(() => Write(platform, old, unfinished, name, first, succession, ct), ct).ConfigureAwait(false);
             Directory.Delete(scratch, recursive: true);
             var decisions = old.Decisions?.Values.Select(decision => (decision.Key, decision.Value)) ?? [];
             var start = new ClusterStart(name, first, ProtocolsOf(old)[GroupId.Default.ToString()], old.RegisterGroups, succession, old.Members);
-            await NewCluster.FormAsync(unfinished, start, decisions, ct).ConfigureAwait(false);
+            await NewCluster.FormAsync(platform, unfinished, start, decisions, ct).ConfigureAwait(false);
         }).ConfigureAwait(false);
         return recovered!;
     }
 
-    private static void Write(OfflineNode old, string directory, string cluster, NodeId node, Succession succession, CancellationToken ct)
+    private static void Write(
+        Platform platform, OfflineNode old, string directory, string cluster, NodeId node, Succession succession, CancellationToken ct)
     {
         Identity identity;
         string journal;
         using (var data = DataDirectory.Open(
-            directory, cluster, node, bootstrap: true, registerGroups: old.RegisterGroups, protocols: ProtocolsOf(old), isBeingFilled: true))
+            directory, cluster, node, bootstrap: true, registerGroups: old.RegisterGroups, protocols: ProtocolsOf(old), isBeingFilled: true, platform: platform))
         {
             (identity, journal) = (data.Identity, data.JournalFile);
         }
         SqliteFiles.Prepare(journal, mayCreate: true);
         SqliteFiles.MakeJournal(journal);
-        using var table = JournalTable.Open(SqliteFiles.ConnectionString(journal), mayInitialize: false);
+        using var table = JournalTable.Open(SqliteFiles.ConnectionString(journal), mayInitialize: false, platform);
         foreach (var log in old.Logs)
         {
             ct.ThrowIfCancellationRequested();
             if (log.Snapshot is { } snapshot)
-                Copy(snapshot, Path.Combine(directory, DataDirectory.Snapshots), cluster);
+                Copy(snapshot, Path.Combine(directory, DataDirectory.Snapshots), cluster, platform.Time);
             var first = new Configuration(Configuration.FirstEpoch, [identity.Member], []) { Succession = succession };
             var protocol = log.Protocol;
             var events = protocol.Begin(log.Snapshot?.Slot ?? 0, log.Snapshot?.State!.Ballot ?? Ballot.None, first, Entries(log, old.Members, first));
-            Write(table, PersistenceId.Of(cluster, log.Group.ToString(), identity.Member, RoleNames.OfLog(protocol.Storing)), events);
+            Write(table, PersistenceId.Of(cluster, log.Group.ToString(), identity.Member, RoleNames.OfLog(protocol.Storing)), events, platform.Time);
         }
     }
 
-    private static void Copy(OfflineSnapshot snapshot, string directory, string cluster)
+    private static void Copy(OfflineSnapshot snapshot, string directory, string cluster, TimeProvider time)
     {
         using var old = new SnapshotReader(SnapshotFiles.Open(snapshot.Path));
-        using var files = new SnapshotFiles(directory, cluster, snapshot.Group, SnapshotFiles.FromBackup, TimeProvider.System);
+        using var files = new SnapshotFiles(directory, cluster, snapshot.Group, SnapshotFiles.FromBackup, time);
         files.Write(snapshot.Slot, new RenewedSnapshot(old, at: null));
     }
 
@@ -105,9 +110,9 @@ internal static class ClusterRecovery
         yield return new StoredEntry(log.Through + 1, ballot, Entry.Of(first.After(members)));
     }
 
-    private static void Write(JournalTable table, string persistenceId, IEnumerable<Event> events)
+    private static void Write(JournalTable table, string persistenceId, IEnumerable<Event> events, TimeProvider time)
     {
-        var (number, now, write) = (0L, DateTime.UtcNow.Ticks, new PendingWrite());
+        var (number, now, write) = (0L, time.GetUtcNow().UtcTicks, new PendingWrite());
         foreach (var @event in events)
         {
             var stored = EventFormat.Encode(persistenceId, @event);

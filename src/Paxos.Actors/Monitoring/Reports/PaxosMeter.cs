@@ -26,6 +26,7 @@ internal sealed class PaxosMeter : IDisposable
     public PaxosMeter(PaxosSettings settings, StatusBoard board, Member self)
     {
         this.board = board;
+        Time = settings.Time;
         cluster = new(Attributes.Cluster, settings.Cluster);
         node = new(Attributes.Node, settings.Node.ToString());
         meter = new Meter(Name);
@@ -112,21 +113,23 @@ internal sealed class PaxosMeter : IDisposable
 
     public Count Received { get; } = new();
 
+    public TimeProvider Time { get; }
+
     /// <summary>Returns the attributes of a histogram in a group: those of every measurement, and one more.</summary>
     public TagList Tags(string group, string attribute, string value) =>
         [cluster, node, new(Attributes.Group, group), new(attribute, value)];
 
-    /// <param name="since">From <see cref="Stopwatch.GetTimestamp"/>.</param>
+    /// <param name="since">From <see cref="Time"/>.</param>
     public void Persisted(long since, in TagList role)
     {
         if (persist.Enabled)
-            persist.Record(Stopwatch.GetElapsedTime(since).TotalSeconds, role);
+            persist.Record(Time.GetElapsedTime(since).TotalSeconds, role);
     }
 
     public void Passed(long since, in TagList of)
     {
         if (stage.Enabled)
-            stage.Record(Stopwatch.GetElapsedTime(since).TotalSeconds, of);
+            stage.Record(Time.GetElapsedTime(since).TotalSeconds, of);
     }
 
     public void Dispose() => meter.Dispose();

@@ -26,7 +26,7 @@ internal sealed class StageTimes(PaxosMeter meter, GroupId group)
     {
         proposedAt ??= new (ulong, long)[Remembered];
         if (waitsSince == 0)
-            waitsSince = Stopwatch.GetTimestamp();
+            waitsSince = meter.Time.GetTimestamp();
     }
 
     /// <param name="proposed">The last slot that was proposed. 0: the node does not lead.</param>
@@ -60,7 +60,7 @@ internal sealed class StageTimes(PaxosMeter meter, GroupId group)
     private void Proposed(ulong slot)
     {
         if (proposedAt is not null)
-            proposedAt[slot % Remembered] = (slot, Stopwatch.GetTimestamp());
+            proposedAt[slot % Remembered] = (slot, meter.Time.GetTimestamp());
         if (waitsSince != 0)
             meter.Passed(waitsSince, queue);
         waitsSince = 0;

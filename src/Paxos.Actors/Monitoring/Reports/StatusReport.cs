@@ -23,7 +23,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             self.Incarnation,
             now.State,
             now.Reason,
-            Logs.All.Count == 0 ? [Read(GroupId.Default, new LogBoard(GroupId.Default, new CatchUp(0, 0)))] : [.. Logs.All.Select(OfGroup)],
+            Logs.All.Count == 0 ? [Read(GroupId.Default, new LogBoard(GroupId.Default, new CatchUp(0, 0), settings.Platform))] : [.. Logs.All.Select(OfGroup)],
             [.. Others().Select(Peer)])
         {
             HasSettled = HasSettled(),

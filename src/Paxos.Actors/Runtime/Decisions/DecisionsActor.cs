@@ -25,7 +25,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
     private long pendingBytes;
 
     // Random, so that a late answer from before a restart matches no new call.
-    private ulong lastCall = unchecked((ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue));
+    private ulong lastCall = unchecked((ulong)node.Platform.Random.NextInt64(long.MinValue, long.MaxValue));
     private uint turn;
 
     public ITimerScheduler Timers { get; set; } = null!;

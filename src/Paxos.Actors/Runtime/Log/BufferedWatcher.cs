@@ -17,7 +17,7 @@ internal abstract class BufferedWatcher<TEvent>(string topicOrPrefix, bool isPre
     private const int EventBytes = 128;
 
     private readonly SharedBuffer.Part? waiting = memory?.NewPart();
-    private readonly Channel<TEvent> events = Channel.CreateUnbounded<TEvent>();
+    private readonly Channel<TEvent> events = Channel.CreateUnbounded<TEvent>(new UnboundedChannelOptions { AllowSynchronousContinuations = true });
     private volatile bool isClosed;
 
     // The number of events that may wait in addition to the buffer.
@@ -38,7 +38,7 @@ internal abstract class BufferedWatcher<TEvent>(string topicOrPrefix, bool isPre
 
     public async IAsyncEnumerable<TEvent> ReadAsync([EnumeratorCancellation] CancellationToken ct)
     {
-        while (await events.Reader.WaitToReadAsync(ct).ConfigureAwait(false))
+        while (await WaitToReadAsync(ct).ConfigureAwait(false))
         {
             while (TryTake(out var next))
             {
@@ -69,6 +69,23 @@ internal abstract class BufferedWatcher<TEvent>(string topicOrPrefix, bool isPre
     }
 
     protected bool Add(TEvent next) => events.Reader.Count - allowance < buffer && waiting is not { IsFull: true } && TryWrite(next);
+
+    // The channel wakes the reader on the thread of the actor that writes, and the reader leaves that thread at once. The channel could do
+    // this itself, but only through the global queue of the thread pool, which a simulation cannot run.
+    private async ValueTask<bool> WaitToReadAsync(CancellationToken ct)
+    {
+        var arrived = events.Reader.WaitToReadAsync(ct);
+        var waits = !arrived.IsCompleted;
+        try
+        {
+            return await arrived.ConfigureAwait(false);
+        }
+        finally
+        {
+            if (waits)
+                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+    }
 
     // The write fails only after the end of the watch. Close then releases the bytes.
     private bool TryWrite(TEvent next)

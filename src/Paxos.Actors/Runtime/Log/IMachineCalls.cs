@@ -1,4 +1,5 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -30,5 +31,6 @@ internal interface IMachineCalls
 /// <param name="OperationTimeout">How long the opening may take.</param>
 /// <param name="MaxInFlight">How many results the log keeps for a session.</param>
 /// <param name="Clock">Measures when the session must be renewed. Timers do not depend on it.</param>
+/// <param name="Platform">For timers and random numbers.</param>
 /// <param name="Stopped">Canceled when the actor system ends.</param>
-internal sealed record SessionContext(TimeSpan OperationTimeout, int MaxInFlight, TimeProvider Clock, CancellationToken Stopped);
+internal sealed record SessionContext(TimeSpan OperationTimeout, int MaxInFlight, TimeProvider Clock, Platform Platform, CancellationToken Stopped);

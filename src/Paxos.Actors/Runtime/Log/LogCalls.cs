@@ -11,13 +11,13 @@ using Paxos.Protocol.Log;
 namespace Paxos.Actors.Log;
 
 /// <summary>Calls for a log of this node, from outside the actors.</summary>
-/// <param name="clock">The node's clock for sessions. Null: the system's clock.</param>
+/// <param name="clock">The node's clock for sessions. Null: the platform's.</param>
 internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvider? clock = null) : IMachineCalls
 {
     private const int MaxKeyBytes = 128;
 
     public SessionContext Sessions { get; } = new(
-        settings.OperationTimeout, settings.Log.Sessions.SessionMaxInFlight, clock ?? TimeProvider.System, group.Ended);
+        settings.OperationTimeout, settings.Log.Sessions.SessionMaxInFlight, clock ?? settings.Time, settings.Platform, group.Ended);
 
     private bool ContinuesInline { get; init; }
 
@@ -95,7 +95,7 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
         (await group.Client.WaitAsync(ct).ConfigureAwait(false)).Tell(new LogRead(asked, isLocal));
         try
         {
-            return await asked.Answered.WaitAsync(settings.OperationTimeout * 2, ct).ConfigureAwait(false);
+            return await asked.Answered.WaitAsync(settings.OperationTimeout * 2, settings.Time, ct).ConfigureAwait(false);
         }
         catch (TimeoutException) when (!asked.Answered.IsCompleted)
         {
@@ -139,7 +139,7 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
         try
         {
             // This timeout matters only if the actor system stops.
-            return await done.Task.WaitAsync(settings.OperationTimeout * 2, ct).ConfigureAwait(false);
+            return await done.Task.WaitAsync(settings.OperationTimeout * 2, settings.Time, ct).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

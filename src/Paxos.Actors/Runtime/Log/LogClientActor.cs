@@ -40,7 +40,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     {
         this.node = node;
         this.board = board;
-        client = new LogClient(Incarnations.Draw().Number, node.Settings.Log.Clients, node.Settings.Log.Sessions);
+        client = new LogClient(Incarnations.Draw(node.Platform).Number, node.Settings.Log.Clients, node.Settings.Log.Sessions);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -162,7 +162,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
             done.Fail(refusal);
             return false;
         }
-        commands.Add(Begin(), (done, Stopwatch.GetTimestamp()));
+        commands.Add(Begin(), (done, node.Platform.Time.GetTimestamp()));
         return true;
     }
 
@@ -178,7 +178,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         }
         else
         {
-            reads.Add(Begin(), (read, Stopwatch.GetTimestamp()));
+            reads.Add(Begin(), (read, node.Platform.Time.GetTimestamp()));
             client.Read(lastCall, now, effects);
         }
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Storage;
@@ -59,8 +58,9 @@ internal sealed class LogSession
     public static async Task<LogSession> OpenAsync(IMachineCalls calls, TimeSpan timeout, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
-        var open = new Command.Open(Incarnations.Draw().Number, (ulong)timeout.TotalMilliseconds);
-        for (var since = Stopwatch.GetTimestamp(); ;)
+        var platform = calls.Sessions.Platform;
+        var open = new Command.Open(Incarnations.Draw(platform).Number, (ulong)timeout.TotalMilliseconds);
+        for (var since = platform.Time.GetTimestamp(); ;)
         {
             var sentAt = calls.Sessions.Clock.GetTimestamp();
             var opening = calls.SendAsync(open, CancellationToken.None);
@@ -71,15 +71,15 @@ internal sealed class LogSession
                     return new LogSession(calls, timeout, number, sentAt);
                 // The answer is too late to rely on the session.
                 _ = CloseAsync(calls, number);
-                if (Stopwatch.GetElapsedTime(since) >= calls.Sessions.OperationTimeout)
+                if (platform.Time.GetElapsedTime(since) >= calls.Sessions.OperationTimeout)
                     throw new OutcomeUnknownException("The cluster answered so late that the session may have ended already. Use a longer timeout.");
-                open = open with { Token = Incarnations.Draw().Number };
+                open = open with { Token = Incarnations.Draw(platform).Number };
             }
             // A new cluster has sessions as soon as its leader has heard all members.
             catch (NotAppliedException e)
-                when (e.Reason == NotAppliedReason.Forming && Stopwatch.GetElapsedTime(since) < calls.Sessions.OperationTimeout)
+                when (e.Reason == NotAppliedReason.Forming && platform.Time.GetElapsedTime(since) < calls.Sessions.OperationTimeout)
             {
-                await Task.Delay(PauseBeforeRetry, ct).ConfigureAwait(false);
+                await Task.Delay(PauseBeforeRetry, platform.Time, ct).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
             {
@@ -188,7 +188,7 @@ internal sealed class LogSession
 
     private async Task KeepAliveAsync()
     {
-        using var timer = new PeriodicTimer(IntervalOf(timeout));
+        using var timer = new PeriodicTimer(IntervalOf(timeout), context.Platform.Time);
         await using var whenStopped = context.Stopped.UnsafeRegister(static session => ((LogSession)session!).End(), this)
             .ConfigureAwait(false);
         try

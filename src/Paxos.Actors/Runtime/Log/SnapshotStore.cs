@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Protocol;
@@ -49,12 +48,13 @@ internal sealed class SnapshotStore(LogContext log, IActorRef learner, ILoggingA
 
     public void Write(ulong slot, Func<ISnapshotView> freeze)
     {
-        var since = Stopwatch.GetTimestamp();
+        var platform = log.Group.Node.Platform;
+        var since = platform.Time.GetTimestamp();
         ISnapshotView view;
         try
         {
             view = freeze();
-            log.Board.Counts.SnapshotHeld(Stopwatch.GetElapsedTime(since));
+            log.Board.Counts.SnapshotHeld(platform.Time.GetElapsedTime(since));
         }
         catch (Exception e)
         {
@@ -63,7 +63,7 @@ internal sealed class SnapshotStore(LogContext log, IActorRef learner, ILoggingA
             return;
         }
         var files = log.Snapshots;
-        Task.Run(() => files.Write(slot, view)).PipeTo(
+        platform.WriteInBackground(() => files.Write(slot, view)).PipeTo(
             learner,
             success: bytes => new SnapshotWritten(slot, bytes, null),
             failure: mistake => new SnapshotWritten(slot, 0, mistake));

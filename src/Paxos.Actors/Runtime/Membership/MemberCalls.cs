@@ -47,7 +47,7 @@ internal sealed class MemberCalls(ActorSystem system, IActorRef endpoint, PaxosS
         try
         {
             // This timeout matters only if the actor system stops.
-            await done.WaitAsync(settings.OperationTimeout * 2, ct).ConfigureAwait(false);
+            await done.WaitAsync(settings.OperationTimeout * 2, settings.Time, ct).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -28,7 +28,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
     {
         this.node = node;
         this.logs = logs;
-        changes = new MemberChanges(node.Self.Id, new View(node, logs), RequestIds.FirstOfChanges((ulong)Random.Shared.NextInt64()));
+        changes = new MemberChanges(node.Self.Id, new View(node, logs), RequestIds.FirstOfChanges((ulong)node.Platform.Random.NextInt64()));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;

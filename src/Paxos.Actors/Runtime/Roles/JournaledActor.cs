@@ -56,7 +56,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     // Encodes the event first. Otherwise a serializer could reject it after the state has changed.
     protected void Write(Event @event)
     {
-        var since = Stopwatch.GetTimestamp();
+        var since = Node.Meter.Time.GetTimestamp();
         PersistAsync(EventFormat.Encode(PersistenceId, @event), _ =>
         {
             Node.Meter.Persisted(since, role);

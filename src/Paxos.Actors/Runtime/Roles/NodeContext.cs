@@ -1,5 +1,6 @@
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
@@ -16,7 +17,7 @@ internal sealed class NodeContext(
 
     public Member Self { get; } = self;
 
-    public ulong Process { get; } = (ulong)Random.Shared.NextInt64(1, long.MaxValue) | JournalNumber.ExactProcess;
+    public ulong Process { get; } = (ulong)settings.Platform.Random.NextInt64(1, long.MaxValue) | JournalNumber.ExactProcess;
 
     /// <summary>Set only while this node forms a cluster that begins with the data of another one.</summary>
     public Succession Succession { get; init; }
@@ -33,6 +34,9 @@ internal sealed class NodeContext(
 
     public PaxosMeter Meter { get; } = meter;
 
+    public Platform Platform => Settings.Platform;
+
+    /// <summary>The clock of the log's time. It is the platform's, unless a spec has set <see cref="PaxosSetup.Clock"/>.</summary>
     public TimeProvider Time { get; } = time;
 
     public ElectionPermits ElectionPermits { get; } = new(settings.Log.MaxStanding);
@@ -45,7 +49,7 @@ internal sealed class NodeContext(
     // A test may replace the clock. Akka's timers do not follow that clock, so actors check it at this interval.
     private static readonly TimeSpan LookAtClockEvery = TimeSpan.FromMilliseconds(20);
 
-    public TimeSpan UntilDue(TimeSpan due) => Time == TimeProvider.System || due < LookAtClockEvery ? due : LookAtClockEvery;
+    public TimeSpan UntilDue(TimeSpan due) => Time == Platform.Time || due < LookAtClockEvery ? due : LookAtClockEvery;
 
     public Now Now => new((ulong)Time.GetElapsedTime(0).TotalMilliseconds, (ulong)Time.GetUtcNow().ToUnixTimeMilliseconds());
 

@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
 using Paxos.Actors.Monitoring;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
 
 namespace Paxos.Actors.State;
 
 /// <summary>Publishes what the actors of one log know to the other threads of the node. It decides nothing.</summary>
-internal sealed class LogBoard(GroupId group, CatchUp catchUp)
+internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform)
 {
     private ulong chosen;
     private ulong applied;
@@ -64,14 +65,14 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp)
     public void OnChosen(ulong slot, bool isFromPeer)
     {
         lock (catchUp)
-            catchUp.OnChosen(slot, isFromPeer, Environment.TickCount64);
+            catchUp.OnChosen(slot, isFromPeer, platform.NowMs);
     }
 
     public void OnApplied(ulong slot)
     {
         Volatile.Write(ref applied, slot);
         lock (catchUp)
-            catchUp.OnApplied(slot, Environment.TickCount64);
+            catchUp.OnApplied(slot, platform.NowMs);
     }
 
     public void OnLearnerStopped()
@@ -83,7 +84,7 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp)
     public string? WhyNotReady(NodeId self)
     {
         lock (catchUp)
-            return Problem ?? State.WhyNotReady(self, catchUp, Environment.TickCount64);
+            return Problem ?? State.WhyNotReady(self, catchUp, platform.NowMs);
     }
 
     /// <summary>The state during one opening of the group. Only its supervisor sets it.</summary>

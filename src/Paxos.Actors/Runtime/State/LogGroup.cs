@@ -15,7 +15,7 @@ internal sealed class LogGroup : IDisposable
     {
         Group = group;
         NewMachine = newMachine;
-        Board = new LogBoard(group, new CatchUp((long)settings.OperationTimeout.TotalMilliseconds, settings.Log.Options.Window));
+        Board = new LogBoard(group, new CatchUp((long)settings.OperationTimeout.TotalMilliseconds, settings.Log.Options.Window), settings.Platform);
         Ended = ending.Token;
     }
 

@@ -21,7 +21,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
     private volatile Connectivity hearing = Connectivity.Nobody;
     private volatile Phase formed = new(NodeState.Recovering, null);
 
-    public CallTimes Calls { get; } = new();
+    public CallTimes Calls { get; } = new(time);
 
     public StateQuota Quota { get; } = new(settings.QuotaBytes);
 
@@ -87,7 +87,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
         heard[peer.Id] = new Heard(peer.Incarnation, time.GetTimestamp(), http, address, open);
 
     public IReadOnlyDictionary<NodeId, string> AddressesHeard =>
-        heard.Where(known => IsRecent(known.Value)).ToDictionary(known => known.Key, known => known.Value.Address);
+        heard.Where(known => IsRecent(known.Value)).OrderBy(known => known.Key).ToDictionary(known => known.Key, known => known.Value.Address);
 
     public void Miss(NodeId peer, string problem) => problems[peer] = problem;
 

@@ -34,7 +34,7 @@ internal static class RecoverCommand
             try
             {
                 console.Progress.Show($"recovering from {from}");
-                var old = await ClusterRecovery.RunAsync(from, to, node, parsed.GetValue(cluster), parsed.GetValue(partial), options, ct);
+                var old = await ClusterRecovery.RunAsync(from, to, node, parsed.GetValue(cluster), parsed.GetValue(partial), options, ct: ct);
                 foreach (var line in Statement(old, to).Append(SuccessionOptions.Describe(options)).Append(NextStep(node ?? old.Identity.Node)))
                     await console.Output.WriteLineAsync(line);
                 return ExitCode.Done;

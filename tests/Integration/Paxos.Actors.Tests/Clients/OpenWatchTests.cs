@@ -13,7 +13,7 @@ public sealed class OpenWatchTests : IDisposable
     private readonly TaskCompletionSource ended = new();
     private readonly OpenWatch watch;
 
-    public OpenWatchTests() => watch = new OpenWatch(AllAsync());
+    public OpenWatchTests() => watch = new OpenWatch(AllAsync(), TimeProvider.System);
 
     public void Dispose() => watch.Dispose();
 

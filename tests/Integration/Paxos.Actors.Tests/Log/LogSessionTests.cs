@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Time.Testing;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -129,7 +130,7 @@ public sealed class LogSessionTests
 
         public CancellationTokenSource Stopping { get; } = new();
 
-        public SessionContext Sessions => new(Eventually.Bound, MaxInFlight: 3, Clock, Stopping.Token);
+        public SessionContext Sessions => new(Eventually.Bound, MaxInFlight: 3, Clock, Platform.Real, Stopping.Token);
 
         /// <summary>Waits for the next command of this type. Earlier signs of life get no answer.</summary>
         public async Task<Sent> NextAsync<TCommand>()

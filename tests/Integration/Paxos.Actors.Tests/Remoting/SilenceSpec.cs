@@ -15,7 +15,7 @@ public sealed class SilenceSpec
     {
         // Akka.Remote itself would never give up.
         await using var party = new Party("akka.remote.handshake-timeout = 1h\nakka.remote.dot-netty.tcp.connection-timeout = 1h");
-        var links = new PeerLinks((ExtendedActorSystem)party.System, "paxos");
+        var links = new PeerLinks((ExtendedActorSystem)party.System, "paxos", Connections.Real);
         using var toOther = await AcceptAsync(_ => { });
         using var toMember = await AcceptAsync(address => links.To(address));
 

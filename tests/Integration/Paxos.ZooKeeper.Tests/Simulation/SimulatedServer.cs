@@ -2,6 +2,7 @@ using System.Net;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 using Paxos.TestKit.Protocols;
 using Paxos.TestKit.Simulation;
@@ -78,7 +79,7 @@ internal sealed class SimulatedServer(SimulatedNode node, LogSimulation world)
                 world.Marks.Hit(true, StormMarks.WriteWaited);
                 node.At(world.Schedule.NowUs + (long)delay.TotalMicroseconds, () => machine.Soon(fire));
             });
-            var server = new ZooKeeperServer(machine, new Ensemble(Status), Options, new IPEndPoint(IPAddress.Loopback, 2181), serverLog, time);
+            var server = new ZooKeeperServer(machine, new Ensemble(Status), Options, new IPEndPoint(IPAddress.Loopback, 2181), serverLog, new Platform { Time = time });
             (process, round) = ((server, machine), Task.CompletedTask);
         }
         if (round.IsCompleted)

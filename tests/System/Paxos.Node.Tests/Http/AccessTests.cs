@@ -75,7 +75,7 @@ public sealed class AccessTests : IAsyncLifetime
     private readonly Dictionary<string, string> tokens = [];
     private readonly UserDirectory directoryOfUsers = new(TimeSpan.FromHours(1), TimeProvider.System);
     private readonly StandInRegisters registers = new();
-    private readonly RecentActivity activity = new(new CallTimes(), TimeProvider.System);
+    private readonly RecentActivity activity = new(new CallTimes(TimeProvider.System), TimeProvider.System);
     private readonly List<string> audit = [];
     private readonly List<Exception> mistakes = [];
     private StandInUserLog log = null!;

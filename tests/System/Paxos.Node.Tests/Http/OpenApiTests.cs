@@ -25,7 +25,7 @@ public sealed partial class OpenApiTests : IAsyncLifetime, IDisposable
     private static readonly string[] ApiHeaders = ["ETag", "Retry-After", "WWW-Authenticate", "Allow", DecisionRoute.DecidedHeader, RegisterRoutes.TtlHeader];
 
     private readonly StandInDecisions decisions = new() { HasLeader = true };
-    private readonly RecentActivity activity = new(new CallTimes(), TimeProvider.System);
+    private readonly RecentActivity activity = new(new CallTimes(TimeProvider.System), TimeProvider.System);
     private readonly HttpClient http = new();
     private HttpServer server = null!;
 

@@ -6,7 +6,7 @@ namespace Paxos.Node.Tests.Http;
 public sealed class RecentActivityTests
 {
     private readonly SetTime time = new();
-    private readonly CallTimes calls = new();
+    private readonly CallTimes calls = new(TimeProvider.System);
     private readonly RecentActivity activity;
 
     public RecentActivityTests()

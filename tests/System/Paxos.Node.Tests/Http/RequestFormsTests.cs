@@ -214,7 +214,7 @@ public sealed class RequestFormsTests
                 Members = new MemberHttpTests.StandInMembers(),
                 ZooKeeper = new ZooKeeperAdmin(),
                 Users = hasUsers ? users : null,
-                Activity = new RecentActivity(new CallTimes(), TimeProvider.System),
+                Activity = new RecentActivity(new CallTimes(TimeProvider.System), TimeProvider.System),
             });
             return new Rig(server, registers, token);
         }
