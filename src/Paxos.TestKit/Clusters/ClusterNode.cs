@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Paxos.Actors;
 using Paxos.Actors.Transport;
 using Paxos.TestKit.Network;
+using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Clusters;
 
@@ -40,13 +41,5 @@ internal sealed class ClusterNode
         network.Kill(transport);
     }
 
-    public override string ToString()
-    {
-        var status = Paxos.Status;
-        var groups = status.Groups.Select(group =>
-            $"{group.Group} led by {(group.Leader is { } leader ? $"{leader}" : "nobody")} at {group.Ballot}, chosen {group.Chosen}, applied {group.Applied}"
-            + (group.QuorumConnected ? "" : ", hears no quorum") + (group.Reason is null ? "" : $", {group.Reason}"));
-        var peers = status.Peers.Select(peer => peer.HeardAgo is { } ago ? $"{peer.Id} heard {ago.TotalSeconds:0.0} s ago" : $"{peer.Id} never heard");
-        return $"{status.State}{(status.Reason is null ? "" : $" ({status.Reason})")}; {string.Join("; ", groups.Concat(peers))}";
-    }
+    public override string ToString() => StatusLine.Of(Paxos.Status);
 }

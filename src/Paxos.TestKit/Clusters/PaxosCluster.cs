@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
 using Paxos.TestKit.Histories;
@@ -33,14 +32,14 @@ public sealed class PaxosCluster : IAsyncDisposable
     private readonly string members;
     private readonly string settings;
     private readonly PaxosSetup setup;
-    private readonly TimeSpan patience;
+    private readonly ClusterWaits waits;
     private bool assertsAllFired;
 
     private PaxosCluster(int count, string settings, PaxosSetup? setup, TimeSpan patience)
     {
         this.settings = settings;
         this.setup = (setup ?? PaxosSetup.Empty).WithClock(Clock);
-        this.patience = patience;
+        waits = new ClusterWaits(this, node => this[node], TimeProvider.System, patience);
         for (var i = 0; i < count; i++)
             nodes.Add($"{(char)('a' + i)}", null);
         members = string.Join('\n', nodes.Keys.Select(node => $"paxos.members.{node}.address = \"{AddressOf(node)}\""));
@@ -185,44 +184,17 @@ public sealed class PaxosCluster : IAsyncDisposable
     public RecordedRegisters Record(string node) => History.Record(this[node].Registers, node);
 
     /// <summary>Waits until all nodes that are up, except <paramref name="except"/>, accept calls, vote and hear each other.</summary>
-    public Task ReadyAsync(string? except = null, TimeSpan? within = null)
-    {
-        var those = Those(except);
-        return UntilAsync(
-            () => those.All(node => this[node].Status is { IsReady: true } status && this[node].AnswersProposers && status.Peers.All(peer =>
-                !those.Contains(peer.Id.ToString()) || peer.HeardAgo < TimeSpan.FromSeconds(1))),
-            $"{string.Join(", ", those)} are ready", within);
-    }
+    public Task ReadyAsync(string? except = null, TimeSpan? within = null) => waits.ReadyAsync(Those(except), within);
 
     /// <summary>Waits until all nodes that are up agree on a leader among them, and returns the leader.</summary>
     /// <param name="except">A node to ignore. An old leader that was just cut off still considers itself the leader for a while.</param>
     /// <param name="group">The name of a state machine, or "default" for the registers.</param>
     /// <exception cref="ArgumentException">There is no such node or group.</exception>
-    public async Task<string> LeaderAsync(string? except = null, string group = "default", TimeSpan? within = null)
-    {
-        var leader = "";
-        var those = Those(except);
-        await UntilAsync(
-            () =>
-            {
-                var named = those.Select(node => Group(node, group).Leader?.ToString()).Distinct().ToArray();
-                leader = named is [{ } one] ? one : "";
-                return those.Contains(leader);
-            },
-            $"{string.Join(", ", those)} agree on one of them that leads {group}", within).ConfigureAwait(false);
-        return leader;
-    }
+    public async Task<string> LeaderAsync(string? except = null, string group = "default", TimeSpan? within = null) =>
+        await waits.LeaderAsync(Those(except), group, within).ConfigureAwait(false);
 
     /// <summary>Waits until all nodes that are up have applied all chosen slots of every group.</summary>
-    public Task AllAppliedAsync(string? except = null, TimeSpan? within = null)
-    {
-        var those = Those(except);
-        return UntilAsync(
-            () => those.SelectMany(node => this[node].Status.Groups)
-                .GroupBy(group => group.Group)
-                .All(of => of.Select(group => group.Applied).Distinct().Count() == 1 && of.All(group => group.Applied >= of.Max(other => other.Chosen))),
-            $"{string.Join(", ", those)} have applied the same", within);
-    }
+    public Task AllAppliedAsync(string? except = null, TimeSpan? within = null) => waits.AllAppliedAsync(Those(except), within);
 
     /// <summary>Waits until a condition is true. It is checked every 10 ms, and its exceptions end the wait.</summary>
     /// <param name="what">The expected state, for the error message.</param>
@@ -230,18 +202,7 @@ public sealed class PaxosCluster : IAsyncDisposable
         UntilAsync(() => Task.FromResult(condition()), what, within);
 
     /// <inheritdoc cref="UntilAsync(Func{bool}, string, TimeSpan?)"/>
-    public async Task UntilAsync(Func<Task<bool>> condition, string what, TimeSpan? within = null)
-    {
-        var bound = within ?? patience;
-        var start = TimeProvider.System.GetTimestamp();
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (!await condition().ConfigureAwait(false))
-        {
-            if (TimeProvider.System.GetElapsedTime(start) >= bound)
-                throw new TimeoutException($"This did not happen within {bound.TotalSeconds} s: {what}.\n{this}");
-            await timer.WaitForNextTickAsync().ConfigureAwait(false);
-        }
-    }
+    public Task UntilAsync(Func<Task<bool>> condition, string what, TimeSpan? within = null) => waits.UntilAsync(condition, what, within);
 
     public override string ToString() => string.Join('\n', nodes.Select(node => $"{node.Key}: {node.Value?.ToString() ?? "down"}"));
 
@@ -266,13 +227,6 @@ public sealed class PaxosCluster : IAsyncDisposable
         ?? throw new ArgumentException($"The node '{node}' is down. The nodes that are up: {string.Join(", ", Up)}.", nameof(node));
 
     private string[] Those(string? except) => [.. Up.Where(node => node != (except is null ? null : Known(except)))];
-
-    private GroupStatus Group(string node, string group)
-    {
-        var groups = this[node].Status.Groups;
-        return groups.FirstOrDefault(one => one.Group == group) ?? throw new ArgumentException(
-            $"There is no group '{group}' on {node}: its groups are {string.Join(", ", groups.Select(one => one.Group))}.", nameof(group));
-    }
 
     // Nothing listens at this address. The network finds nodes by their names.
     private static string AddressOf(string node) => $"{node}:1";

@@ -27,8 +27,17 @@ public sealed class RecordedHistory
     private readonly Lock gate = new();
     private readonly SortedDictionary<string, List<RegisterOperation>> byKey = new(StringComparer.Ordinal);
     private readonly SortedSet<string> notChecked = new(StringComparer.Ordinal);
-    private readonly long start = TimeProvider.System.GetTimestamp();
+    private readonly TimeProvider time;
+    private readonly long start;
     private int last;
+    private long lastUs;
+
+    public RecordedHistory()
+        : this(TimeProvider.System)
+    {
+    }
+
+    internal RecordedHistory(TimeProvider time) => (this.time, start) = (time, time.GetTimestamp());
 
     public int Count
     {
@@ -49,7 +58,8 @@ public sealed class RecordedHistory
         }
     }
 
-    private long NowUs => (long)TimeProvider.System.GetElapsedTime(start).TotalMicroseconds;
+    // In virtual time, many calls begin and end at one moment. Their order must not be lost.
+    private long NowUs => lastUs = Math.Max(lastUs + 1, (long)time.GetElapsedTime(start).TotalMicroseconds);
 
     /// <summary>Returns the same registers. Operations on the returned object are recorded.</summary>
     /// <param name="client">The client's name in error messages.</param>

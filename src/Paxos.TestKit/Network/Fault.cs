@@ -10,16 +10,18 @@ public sealed class Fault
 {
     private readonly Func<NodeEnvelope, bool> matches;
     private readonly string what;
+    private readonly TimeProvider time;
     private readonly List<(int Count, TaskCompletionSource Reached)> waiting = [];
     private readonly Lock gate = new();
     private int left;
     private int fired;
 
-    internal Fault(FaultKind kind, Func<NodeEnvelope, bool> matches, int times, string what)
+    internal Fault(FaultKind kind, Func<NodeEnvelope, bool> matches, int times, string what, TimeProvider time)
     {
         Kind = kind;
         this.matches = matches;
         this.what = what;
+        this.time = time;
         left = times;
         Times = times;
     }
@@ -56,7 +58,7 @@ public sealed class Fault
         var bound = within ?? TimeSpan.FromSeconds(60);
         try
         {
-            await reached.Task.WaitAsync(bound).ConfigureAwait(false);
+            await reached.Task.WaitAsync(bound, time).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -82,7 +84,7 @@ public sealed class Fault
         }
     }
 
-    internal static Fault Of<TMessage>(FaultKind kind, string? from, string? to, int times, string? group, TimeSpan by = default)
+    internal static Fault Of<TMessage>(TimeProvider time, FaultKind kind, string? from, string? to, int times, string? group, TimeSpan by = default)
         where TMessage : Message
     {
         NodeId? sender = from is null ? null : new NodeId(from);
@@ -98,7 +100,8 @@ public sealed class Fault
             // Decisions and the log have messages of the same name. The end of the namespace distinguishes them.
             $"{kind} {(times == int.MaxValue ? "every" : $"{times}")} {typeof(TMessage).Namespace!.Split('.')[^1]}.{typeof(TMessage).Name}"
                 + (by == default ? "" : $" by {by.TotalMilliseconds} ms")
-                + $" from {from ?? "any node"} to {to ?? "any node"}{(group is null ? "" : $" in group {group}")}")
+                + $" from {from ?? "any node"} to {to ?? "any node"}{(group is null ? "" : $" in group {group}")}",
+            time)
         {
             By = by,
         };

@@ -3,6 +3,7 @@ using Paxos.Actors;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Network;
 
@@ -33,6 +34,10 @@ public sealed class FaultyNetwork
     private readonly List<Fault> faults = [];
     private readonly List<(Fault Fault, NodeEnvelope Envelope)> held = [];
     private readonly Cuts cuts = new();
+    private readonly TimeProvider time = TimeProvider.System;
+
+    // Null: the network delivers the envelopes itself.
+    private readonly VirtualNetwork? carrier;
 
     // Null: any node may join.
     private readonly HashSet<string>? names;
@@ -42,6 +47,14 @@ public sealed class FaultyNetwork
     }
 
     internal FaultyNetwork(IEnumerable<string> names) => this.names = [.. names];
+
+    /// <summary>Makes the faults of a simulated network.</summary>
+    internal FaultyNetwork(IEnumerable<string> names, VirtualNetwork carrier, TimeProvider time)
+        : this(names)
+    {
+        (this.carrier, this.time) = (carrier, time);
+        carrier.Faults = new VirtualFaults(this);
+    }
 
     /// <summary>A transport for one more actor system. It replaces an older system of the same name.</summary>
     public ITransport Join() => new Link(this);
@@ -59,7 +72,7 @@ public sealed class FaultyNetwork
         where TMessage : Message => Add<TMessage>(FaultKind.Hold, from, to, times, group);
 
     /// <summary>Delays the next <paramref name="times"/> messages of this type. Later messages may overtake them.</summary>
-    /// <param name="by">The minimum delay, in real time.</param>
+    /// <param name="by">The minimum delay, in real time, or in virtual time in a simulated cluster.</param>
     /// <exception cref="ArgumentOutOfRangeException">The delay is not positive.</exception>
     public Fault Delay<TMessage>(TimeSpan by, string? from = null, string? to = null, int times = int.MaxValue, string? group = null)
         where TMessage : Message
@@ -73,10 +86,10 @@ public sealed class FaultyNetwork
         where TMessage : Message => Add<TMessage>(FaultKind.Watch, from, to, int.MaxValue, group);
 
     /// <summary>Loses all messages that match.</summary>
-    public Fault Lose(Func<NodeEnvelope, bool> matches) => Add(new Fault(FaultKind.Lose, matches, int.MaxValue, "Lose what matches"));
+    public Fault Lose(Func<NodeEnvelope, bool> matches) => Add(new Fault(FaultKind.Lose, matches, int.MaxValue, "Lose what matches", time));
 
     /// <summary>Counts the messages that match. They arrive unchanged.</summary>
-    public Fault Watch(Func<NodeEnvelope, bool> matches) => Add(new Fault(FaultKind.Watch, matches, int.MaxValue, "Watch what matches"));
+    public Fault Watch(Func<NodeEnvelope, bool> matches) => Add(new Fault(FaultKind.Watch, matches, int.MaxValue, "Watch what matches", time));
 
     /// <summary>Delivers the messages that this fault has held back, the newest first.</summary>
     public void Release(Fault fault)
@@ -191,7 +204,7 @@ public sealed class FaultyNetwork
             foreach (var node in (string?[])[from, to])
                 _ = node is null ? default : Id(node);
         }
-        return Add(Fault.Of<TMessage>(kind, from, to, times, group, by));
+        return Add(Fault.Of<TMessage>(time, kind, from, to, times, group, by));
     }
 
     private Fault Add(Fault fault)
@@ -201,14 +214,17 @@ public sealed class FaultyNetwork
         return fault;
     }
 
-    private void Send(Link link, NodeEnvelope envelope)
+    /// <param name="link">Null: the sender is alive.</param>
+    /// <returns>False: the envelope is lost.</returns>
+    private bool Send(Link? link, NodeEnvelope envelope)
     {
         var copies = 1;
         var delay = TimeSpan.Zero;
         lock (gate)
         {
-            if (link.IsDead || cuts.Stop(envelope.From.Id, envelope.To.Id))
-                return;
+            if (link is { IsDead: true } || cuts.Stop(envelope.From.Id, envelope.To.Id))
+                return false;
+
             foreach (var fault in faults)
             {
                 if (!fault.Meets(envelope))
@@ -216,10 +232,10 @@ public sealed class FaultyNetwork
                 switch (fault.Kind)
                 {
                     case FaultKind.Lose:
-                        return;
+                        return false;
                     case FaultKind.Hold:
                         held.Add((fault, envelope));
-                        return;
+                        return true;
                     case FaultKind.Duplicate:
                         copies++;
                         break;
@@ -229,6 +245,7 @@ public sealed class FaultyNetwork
                 }
             }
         }
+
         for (; copies > 0; copies--)
         {
             if (delay == TimeSpan.Zero)
@@ -236,20 +253,35 @@ public sealed class FaultyNetwork
             else
                 _ = DeliverAsync(envelope, delay);
         }
+
+        return true;
     }
 
     private async Task DeliverAsync(NodeEnvelope envelope, TimeSpan delay)
     {
-        await Task.Delay(delay).ConfigureAwait(false);
+        await Task.Delay(delay, time).ConfigureAwait(false);
         Deliver(envelope);
     }
 
     private void Deliver(NodeEnvelope envelope)
     {
+        if (carrier is not null)
+        {
+            carrier.Carry(envelope);
+            return;
+        }
+
         Link? link;
         lock (gate)
             links.TryGetValue(envelope.To.Id, out link);
         link?.Endpoint?.Tell(envelope, ActorRefs.NoSender);
+    }
+
+    private sealed class VirtualFaults(FaultyNetwork network) : INetworkFaults
+    {
+        public bool IsCut(string from, string to) => NodeId.IsValid(to) && network.cuts.Stop(new NodeId(from), new NodeId(to));
+
+        public bool Route(NodeEnvelope envelope) => network.Send(link: null, envelope);
     }
 
     private sealed class Link(FaultyNetwork network) : ITransport

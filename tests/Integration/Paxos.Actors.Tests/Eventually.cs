@@ -1,5 +1,6 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
@@ -15,11 +16,12 @@ internal static class Eventually
 
     public static async Task HoldsAsync(Func<Task<bool>> condition, Func<string> otherwise)
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        var start = TimeProvider.System.GetTimestamp();
+        var time = VirtualTime.IsRunning ? VirtualTime.Clock : TimeProvider.System;
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10), time);
+        var start = time.GetTimestamp();
         while (!await condition())
         {
-            Assert.True(TimeProvider.System.GetElapsedTime(start) < Bound, otherwise());
+            Assert.True(time.GetElapsedTime(start) < Bound, otherwise());
             await timer.WaitForNextTickAsync();
         }
     }

@@ -1,0 +1,276 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+using Paxos.Actors;
+using Paxos.Actors.Backups;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Offline;
+using Paxos.Actors.Settings;
+using Paxos.Protocol;
+using Paxos.TestKit.Histories;
+using Paxos.TestKit.Network;
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.Clusters;
+
+/// <summary>
+/// A cluster in <see cref="VirtualTime"/>. Each node is an actor system with the real actors, the real journal and the shipped timeouts.
+/// The simulation supplies the clocks, the network and the disks, and a spec can make each of them fail.
+/// </summary>
+/// <remarks>
+/// A wait that takes too long throws a <see cref="TimeoutException"/> with the status of every node. An unknown name throws an
+/// <see cref="ArgumentException"/>. A parameter <c>name</c> stands for a node or an app.
+/// </remarks>
+public sealed class SimulatedCluster : IAsyncDisposable
+{
+    private const string Joins = "paxos.bootstrap = off\npaxos.join = on";
+
+    private readonly VirtualRun run = VirtualTime.Run;
+    private readonly VirtualCluster cluster;
+    private readonly ClusterWaits waits;
+    private readonly string defaults;
+    private readonly string settings;
+    private readonly PaxosSetup setup;
+
+    // The nodes whose directories the spec may have changed.
+    private readonly HashSet<string> exposed = [];
+
+    private SimulatedCluster(int count, string settings, PaxosSetup setup, TimeSpan patience)
+    {
+        (this.settings, this.setup) = (settings, setup);
+        cluster = new VirtualCluster(run);
+        for (var i = 0; i < count; i++)
+            cluster.Add($"{(char)('a' + i)}", hasDisk: true);
+        defaults = $"""
+            paxos.bootstrap = on
+            paxos.protocol = {Environment.GetEnvironmentVariable("PAXOS_PROTOCOL") ?? ProtocolNames.Paxos}
+            {string.Join('\n', Names.Select(node => $"paxos.members.{node}.address = \"{VirtualCluster.AddressOf(node)}\""))}
+            """;
+        Network = new FaultyNetwork(Names, cluster.Network, VirtualTime.Clock);
+        History = new RecordedHistory(VirtualTime.Clock);
+        waits = new ClusterWaits(this, node => this[node], VirtualTime.Clock, patience);
+    }
+
+    /// <summary>The network, where a spec can make faults happen. Cuts also apply to apps, and to the messages of your own actors.</summary>
+    public FaultyNetwork Network { get; }
+
+    /// <inheritdoc cref="PaxosCluster.History"/>
+    public RecordedHistory History { get; }
+
+    /// <inheritdoc cref="PaxosCluster.Names"/>
+    public IReadOnlyList<string> Names => [.. cluster.Machines.Values.Where(machine => machine.Disk is not null).Select(machine => machine.Name)];
+
+    /// <summary>The names of the nodes that are up, including those that are paused.</summary>
+    public IReadOnlyList<string> Up => [.. Names.Where(node => cluster.Machines[node].Node is not null)];
+
+    /// <inheritdoc cref="PaxosCluster.this[string]"/>
+    public PaxosExtension this[string node] => Node(node).Node ?? throw Down(node);
+
+    /// <summary>
+    /// Starts the voters "a", "b", "c" and so on, and waits until they are ready. They have the shipped settings, and the journal
+    /// <c>paxos.sqlite-journal</c>. The environment variable PAXOS_PROTOCOL replaces the default of <c>paxos.protocol</c>.
+    /// </summary>
+    /// <param name="nodes">1 to <see cref="PaxosCluster.MaxNodes"/>.</param>
+    /// <param name="settings">HOCON for all nodes and apps.</param>
+    /// <param name="setup">State machines and other parts of the app. The cluster sets the transport.</param>
+    /// <param name="patience">The default timeout of all waits, in virtual time. Null: 60 seconds.</param>
+    /// <exception cref="InvalidOperationException">The caller does not run in <see cref="VirtualTime"/>.</exception>
+    /// <exception cref="PaxosConfigurationException">A setting is wrong.</exception>
+    /// <exception cref="TimeoutException">Some nodes did not become ready in time.</exception>
+    public static async Task<SimulatedCluster> StartAsync(int nodes = 3, string settings = "", PaxosSetup? setup = null, TimeSpan? patience = null)
+    {
+        var cluster = Create(nodes, settings, setup, patience);
+        foreach (var node in cluster.Names)
+            cluster.Start(node);
+        await cluster.ReadyAsync().ConfigureAwait(false);
+        return cluster;
+    }
+
+    /// <summary>Returns a cluster like <see cref="StartAsync"/>, but all its nodes are down until <see cref="Start"/>.</summary>
+    /// <inheritdoc cref="StartAsync" path="/param"/>
+    public static SimulatedCluster Create(int nodes = 3, string settings = "", PaxosSetup? setup = null, TimeSpan? patience = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(nodes, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(nodes, PaxosCluster.MaxNodes);
+        return new SimulatedCluster(nodes, settings, setup ?? PaxosSetup.Empty, patience ?? TimeSpan.FromSeconds(60));
+    }
+
+    /// <summary>
+    /// The actor system, for your own actors. A restart creates another one. Actors of other systems reach those of node a at
+    /// <c>akka.tcp://paxos@a:1</c>, and those of an app x at <c>akka.tcp://app@x:1</c>.
+    /// </summary>
+    public ActorSystem System(string name) => Running(name).System;
+
+    /// <summary>The clock of the running process, for your own code there. It drifts with the process, and its timers wait during a pause.</summary>
+    public TimeProvider ClockOf(string name) => Running(name).Process.Clock;
+
+    /// <summary>The last 10,000 entries that the node or app has logged, also before its restarts.</summary>
+    public IReadOnlyList<LogEvent> LogOf(string name) => [.. Known(name).Log];
+
+    /// <summary>The disk of a node, where a spec can make faults happen.</summary>
+    public NodeDisk DiskOf(string node) => new(Node(node).Disk!);
+
+    /// <summary>The data directory. A spec can change it while the node is down. At the next start, all its files count as synced.</summary>
+    public string DirectoryOf(string node)
+    {
+        exposed.Add(node);
+        return Node(node).Disk!.DataDirectory;
+    }
+
+    /// <inheritdoc cref="PaxosCluster.Start"/>
+    public PaxosExtension Start(string node, string more = "")
+    {
+        var machine = Stopped(Node(node));
+        if (exposed.Remove(node))
+            machine.Disk!.SyncAll();
+        var address = $"paxos.address = \"{VirtualCluster.AddressOf(node)}\"";
+        return cluster.StartNode(machine, Settings(more, defaults.Contains($".members.{node}.", StringComparison.Ordinal) ? "" : address), setup);
+    }
+
+    /// <inheritdoc cref="PaxosCluster.Join"/>
+    /// <param name="more">HOCON for this start. It overrides the settings of the cluster.</param>
+    public PaxosExtension Join(string node, string more = "")
+    {
+        Add(node, hasDisk: true);
+        return Start(node, $"{Joins}\n{more}");
+    }
+
+    /// <summary>Starts an app that is not a member, or starts it again. Its contacts are all nodes.</summary>
+    /// <param name="more">HOCON for this start. It overrides the settings of the cluster.</param>
+    /// <exception cref="ArgumentException">The app is up, or a node has this name.</exception>
+    public PaxosClient StartApp(string name = "app", string more = "")
+    {
+        var machine = cluster.Machines.GetValueOrDefault(name) is { Disk: null } known ? Stopped(known) : Add(name, hasDisk: false);
+        var contacts = $"paxos.client.contacts = [{string.Join(", ", Names.Select(node => $"\"{VirtualCluster.AddressOf(node)}\""))}]";
+        return cluster.StartApp(machine, Settings(more, contacts), setup);
+    }
+
+    /// <summary>
+    /// Ends a process at once, as kill -9 does. It sends and writes nothing after this method returns, but its actors still get PostStop. A
+    /// call in progress there fails or never ends.
+    /// </summary>
+    public Task CrashAsync(string name) => cluster.CrashAsync(Started(name));
+
+    /// <summary>Crashes a node if it is up, and drops what its disk has not synced. The seed decides which parts of that survive.</summary>
+    public Task LosePowerAsync(string node) => cluster.LosePowerAsync(Node(node));
+
+    /// <summary>Stops a process as an app does, with a coordinated shutdown.</summary>
+    public Task StopAsync(string name) => cluster.StopAsync(Started(name));
+
+    /// <inheritdoc cref="PaxosCluster.RestartAsync"/>
+    public async Task<PaxosExtension> RestartAsync(string node, bool withJournal = true, string more = "")
+    {
+        await (Node(node).Running is null ? Node(node).Ended : CrashAsync(node)).ConfigureAwait(false);
+        if (withJournal)
+            return Start(node, more);
+        Wipe(node);
+        return Start(node, $"{Joins}\n{more}");
+    }
+
+    /// <summary>Deletes the data directory of a node that is down.</summary>
+    public void Wipe(string node)
+    {
+        Stopped(Node(node));
+        if (Directory.Exists(DirectoryOf(node)))
+            Directory.Delete(DirectoryOf(node), recursive: true);
+    }
+
+    /// <summary>
+    /// Stops the actors and timers of a process until <see cref="Resume"/>, like a long garbage collection. Its clock goes on, and its
+    /// messages wait.
+    /// </summary>
+    public void Pause(string name)
+    {
+        Running(name).Process.Pause();
+        run.Events.Note(name, "pauses");
+    }
+
+    /// <summary>Ends the pause of a process.</summary>
+    public void Resume(string name)
+    {
+        Running(name).Process.Resume();
+        run.Events.Note(name, "resumes");
+    }
+
+    /// <summary>Lets the clocks of a machine run at another speed from now on, also after a restart.</summary>
+    /// <param name="rate">The seconds that its clocks count in one second: 0.01 to 100. 1 is exact.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The rate is out of range.</exception>
+    public void Drift(string name, double rate)
+    {
+        if (rate is not (>= 0.01 and <= 100))
+            throw new ArgumentOutOfRangeException(nameof(rate), rate, "The rate must be between 0.01 and 100.");
+        Known(name).Drift(rate);
+        run.Events.Note(name, FormattableString.Invariant($"has a clock at {rate} times the speed"));
+    }
+
+    /// <summary>Sets the wall clock of a machine forward or back. Its timers and its monotonic clock do not change.</summary>
+    public void ShiftWallClock(string name, TimeSpan by)
+    {
+        Known(name).ShiftClock(by);
+        run.Events.Note(name, $"has its wall clock set by {by}");
+    }
+
+    /// <summary>Restores a backup into the empty directory of a node that is down. See <see cref="PaxosBackup"/>.</summary>
+    public Task<BackupSummary> RestoreAsync(string file, string node, RestoreOptions? options = null, string? clusterName = null, string? protocol = null) =>
+        PaxosBackup.RestoreAsync(
+            cluster.CommandOn(Stopped(Node(node))), file, Node(node).Disk!.DataDirectory, options ?? new RestoreOptions(), new NodeId(node), clusterName, protocol, default);
+
+    /// <summary>Begins a new cluster in the empty directory of a node that is down, as <c>paxos recover</c> does.</summary>
+    /// <param name="survivor">The data directory of a node of the old cluster, which is down.</param>
+    public Task RecoverAsync(string survivor, string node, RestoreOptions? options = null) => ClusterRecovery.RunAsync(
+        survivor, Node(node).Disk!.DataDirectory, new NodeId(node), options: options, platform: cluster.CommandOn(Stopped(Node(node))));
+
+    /// <inheritdoc cref="PaxosCluster.Record"/>
+    public RecordedRegisters Record(string node) => History.Record(this[node].Registers, node);
+
+    /// <inheritdoc cref="PaxosCluster.ReadyAsync"/>
+    public Task ReadyAsync(string? except = null, TimeSpan? within = null) => waits.ReadyAsync(Those(except), within);
+
+    /// <inheritdoc cref="PaxosCluster.LeaderAsync"/>
+    public Task<string> LeaderAsync(string? except = null, string group = "default", TimeSpan? within = null) =>
+        waits.LeaderAsync(Those(except), group, within);
+
+    /// <inheritdoc cref="PaxosCluster.AllAppliedAsync"/>
+    public Task AllAppliedAsync(string? except = null, TimeSpan? within = null) => waits.AllAppliedAsync(Those(except), within);
+
+    /// <inheritdoc cref="PaxosCluster.UntilAsync(Func{bool}, string, TimeSpan?)"/>
+    public Task UntilAsync(Func<bool> condition, string what, TimeSpan? within = null) => waits.UntilAsync(condition, what, within);
+
+    /// <inheritdoc cref="PaxosCluster.UntilAsync(Func{bool}, string, TimeSpan?)"/>
+    public Task UntilAsync(Func<Task<bool>> condition, string what, TimeSpan? within = null) => waits.UntilAsync(condition, what, within);
+
+    public override string ToString() => cluster.Describe();
+
+    /// <summary>Ends all nodes and apps, and deletes their files. The end of the run does this too.</summary>
+    public ValueTask DisposeAsync() => new(cluster.EndAsync());
+
+    private Config Settings(string more, string own) => ConfigurationFactory.ParseString(more)
+        .WithFallback(ConfigurationFactory.ParseString(settings))
+        .WithFallback(ConfigurationFactory.ParseString($"{defaults}\n{own}"));
+
+    private Machine Add(string name, bool hasDisk)
+    {
+        _ = new NodeId(name);
+        if (cluster.Machines.ContainsKey(name))
+            throw new ArgumentException($"There is a node or an app '{name}' already.", nameof(name));
+        Network.Know(name);
+        return cluster.Add(name, hasDisk);
+    }
+
+    private Machine Known(string name) => cluster.Machines.GetValueOrDefault(name)
+        ?? throw new ArgumentException($"There is no node or app '{name}': the names are {string.Join(", ", cluster.Machines.Keys)}.", nameof(name));
+
+    private Machine Node(string node) =>
+        Known(node) is { Disk: not null } machine ? machine : throw new ArgumentException($"'{node}' is an app, and not a node.", nameof(node));
+
+    private Machine Started(string name) => Known(name) is { Running: not null } machine ? machine : throw Down(name);
+
+    private VirtualSystem Running(string name) => Started(name).Running!;
+
+    private static Machine Stopped(Machine machine) =>
+        machine.Running is null ? machine : throw new ArgumentException($"'{machine.Name}' is up. Crash it or stop it first.", nameof(machine));
+
+    private ArgumentException Down(string name) => new($"'{name}' is down. The nodes that are up: {string.Join(", ", Up)}.", nameof(name));
+
+    private string[] Those(string? except) => [.. Up.Where(node => node != (except is null ? null : Known(except).Name))];
+}

@@ -1,0 +1,158 @@
+using System.Net.Sockets;
+using Akka.Actor;
+using Akka.Remote;
+using Akka.Serialization;
+using Google.Protobuf;
+using Paxos.Actors.Transport;
+using Paxos.Actors.Wire;
+using Paxos.Protocol;
+
+namespace Paxos.TestKit.Runtime;
+
+/// <summary>Decides what happens to the messages in a <see cref="VirtualNetwork"/>.</summary>
+internal interface INetworkFaults
+{
+    bool IsCut(string from, string to);
+
+    /// <summary>Passes the envelope to <see cref="VirtualNetwork.Carry"/>, now or later, or returns false if it is lost.</summary>
+    bool Route(NodeEnvelope envelope);
+}
+
+/// <summary>
+/// Carries messages between simulated processes. Each one is serialized, takes 0.1 to 1 ms, and stays in order with the others between the
+/// same two processes.
+/// </summary>
+internal sealed class VirtualNetwork(VirtualRun run)
+{
+    private static readonly TimeSpan MinLatency = TimeSpan.FromMicroseconds(100);
+    private static readonly TimeSpan MaxLatency = TimeSpan.FromMilliseconds(1);
+
+    private readonly VirtualLoop loop = run.Loop;
+    private readonly SeededRandom random = run.Loop.Random.Fork();
+    private readonly Dictionary<string, VirtualSystem> listening = [];
+    private readonly Dictionary<(string From, string To), TimeSpan> lastArrival = [];
+
+    // The connections of Akka.Remote, in both directions.
+    private readonly HashSet<(VirtualSystem From, VirtualSystem To)> associations = [];
+
+    public INetworkFaults Faults { get; set; } = null!;
+
+    /// <summary>Returns the transport for the envelopes of a node.</summary>
+    public ITransport Listen(VirtualSystem system)
+    {
+        listening.Add(system.Name, system);
+        return new Transport(this, system);
+    }
+
+    /// <summary>Takes a process off the network, and closes its connections.</summary>
+    /// <param name="isNoticed">False: the machine is gone too, so nobody tells the peers.</param>
+    public void Leave(VirtualSystem system, bool isNoticed)
+    {
+        listening.Remove(system.Name);
+        foreach (var (_, peer) in associations.Where(each => each.From == system && isNoticed && !Faults.IsCut(system.Name, each.To.Name)))
+        {
+            var ended = new DisassociatedEvent(peer.System.Provider.DefaultAddress, system.System.Provider.DefaultAddress, inbound: false);
+            OnArrival(system.Name, peer.Name, () => peer.System.EventStream.Publish(ended));
+        }
+
+        associations.RemoveWhere(each => each.From == system || each.To == system);
+    }
+
+    /// <summary>Delivers an envelope that the faults have let through.</summary>
+    public void Carry(NodeEnvelope envelope)
+    {
+        var (from, to) = (envelope.From.Id.ToString(), envelope.To.Id.ToString());
+        if (from == to)
+        {
+            Deliver(envelope);
+            return;
+        }
+
+        var bytes = EnvelopeFormat.ToProto(envelope).ToByteArray();
+        loop.Trace.Add(bytes);
+        OnArrival(from, to, () => Deliver(EnvelopeFormat.FromProto(Paxos.Actors.Wire.Proto.Envelope.Parser.ParseFrom(bytes))));
+
+        void Deliver(NodeEnvelope arrived)
+        {
+            var endpoint = listening.GetValueOrDefault(to)?.Endpoint;
+            Record(from, to, arrived, isLost: endpoint is null);
+            endpoint?.Tell(arrived, ActorRefs.NoSender);
+        }
+    }
+
+    /// <summary>Sends a message to an actor of another process, as Akka.Remote does.</summary>
+    public void Send(VirtualSystem from, ActorPath to, object message, IActorRef? sender)
+    {
+        var selection = message as ActorSelectionMessage;
+        var content = selection?.Message ?? message;
+        var serializer = from.System.Serialization.FindSerializerFor(content);
+        var (bytes, manifest) = (from.System.Serialization.Serialize(content), Serialization.ManifestFor(serializer, content));
+        var replyTo = sender.IsNobody() ? null : sender!.Path.ToSerializationFormatWithAddress(from.System.Provider.DefaultAddress);
+        if (from.Process.IsDead || to.Address.Host is not { } host)
+            return;
+        // The bytes may contain the random numbers of actors, and paths of files.
+        loop.Trace.Add(manifest);
+        if (Faults.IsCut(from.Name, host) || listening.GetValueOrDefault(host) is not { } target || target.System.Provider.DefaultAddress != to.Address)
+        {
+            Record(from.Name, host, content, isLost: true);
+            return;
+        }
+
+        Associate(from, target);
+        Associate(target, from);
+        OnArrival(from.Name, host, () =>
+        {
+            Record(from.Name, host, content, target.Process.IsDead);
+            if (target.Process.IsDead)
+                return;
+            var provider = target.System.Provider;
+            ICanTell receiver = selection is null ? provider.ResolveActorRef(to) : new ActorSelection(provider.RootGuardian, selection.Elements);
+            receiver.Tell(target.System.Serialization.Deserialize(bytes, serializer.Identifier, manifest), replyTo is null ? null : provider.ResolveActorRef(replyTo));
+        });
+    }
+
+    /// <summary>Tests whether a process accepts connections.</summary>
+    public async Task<SocketError> TestAsync(VirtualSystem from, Address to, TimeSpan timeout)
+    {
+        var isCut = Faults.IsCut(from.Name, to.Host!) || Faults.IsCut(to.Host!, from.Name);
+        await Task.Delay(isCut ? timeout : MaxLatency, from.Process.Clock).ConfigureAwait(false);
+        return isCut ? SocketError.TimedOut : listening.ContainsKey(to.Host!) ? SocketError.Success : SocketError.ConnectionRefused;
+    }
+
+    private void Associate(VirtualSystem own, VirtualSystem peer)
+    {
+        if (associations.Add((own, peer)))
+            own.System.EventStream.Publish(new AssociatedEvent(own.System.Provider.DefaultAddress, peer.System.Provider.DefaultAddress, inbound: false));
+    }
+
+    private void OnArrival(string from, string to, Action arrive)
+    {
+        var at = loop.Now + random.Between(MinLatency, MaxLatency);
+        if (lastArrival.TryGetValue((from, to), out var last) && at <= last)
+            at = last + TimeSpan.FromTicks(1);
+        lastArrival[(from, to)] = at;
+        loop.Post(at - loop.Now, new Step(loop.Outside, arrive));
+    }
+
+    private void Record(string from, string to, object message, bool isLost)
+    {
+        if (message is not (NodeEnvelope { Message: Heartbeat or Ping or Pong } or Calls { Content.Items.Count: 0 } or Replies { Content.Items.Count: 0 }))
+            run.Events.OnMessage(from, to, message, isLost);
+    }
+
+    private sealed class Transport(VirtualNetwork network, VirtualSystem system) : ITransport
+    {
+        public void Start(NodeId self, IActorRef endpoint) => system.Endpoint = endpoint;
+
+        public void Reach(NodeId node, string address, bool isItsWord)
+        {
+            // This transport finds nodes by their names.
+        }
+
+        public void Send(NodeEnvelope envelope)
+        {
+            if (!system.Process.IsDead && !network.Faults.Route(envelope))
+                network.Record(system.Name, envelope.To.Id.ToString(), envelope, isLost: true);
+        }
+    }
+}

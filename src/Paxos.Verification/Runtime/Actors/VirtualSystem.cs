@@ -1,0 +1,83 @@
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+using Akka.Event;
+using Paxos.Actors.Platforms;
+using Paxos.Remoting;
+
+namespace Paxos.TestKit.Runtime;
+
+/// <summary>A simulated process with a real actor system. It ties the system to the loop, the network and a disk.</summary>
+internal sealed class VirtualSystem
+{
+    /// <summary>The port of every process. The network finds processes by their names, which are also their host names.</summary>
+    public const int Port = 1;
+
+    [ThreadStatic]
+    private static VirtualSystem? StartingHere;
+
+    private readonly Action<LogEvent> logged;
+
+    /// <param name="disk">Null: the process stores nothing.</param>
+    public VirtualSystem(VirtualProcess process, VirtualNetwork network, VirtualDisk? disk, Action<LogEvent> logged)
+    {
+        (Process, Network, Disk, this.logged) = (process, network, disk, logged);
+        Platform = new Platform
+        {
+            Time = process.Clock,
+            Random = process.Random,
+            FillUnique = process.Random.NextBytes,
+            ProcessName = process.Name,
+            Connections = new Connections(process.Clock, (address, timeout) => network.TestAsync(this, address, timeout)),
+            WriteInBackground = WriteInBackgroundAsync,
+            CreateSystem = Start,
+        };
+    }
+
+    /// <summary>The owner of the actor system that this thread is creating.</summary>
+    public static VirtualSystem Starting =>
+        StartingHere ?? throw new InvalidOperationException("Only a simulated cluster can start an actor system with its settings.");
+
+    public VirtualProcess Process { get; }
+
+    public string Name => Process.Name;
+
+    public VirtualNetwork Network { get; }
+
+    public VirtualDisk? Disk { get; }
+
+    public Platform Platform { get; }
+
+    /// <summary>Null until <see cref="Start"/>.</summary>
+    public ExtendedActorSystem System { get; private set; } = null!;
+
+    /// <summary>Gets the envelopes of other nodes. Null: the process is not a node, or is still starting.</summary>
+    public IActorRef? Endpoint { get; set; }
+
+    public ActorSystem Start(string name, Config settings, Setup setup)
+    {
+        StartingHere = this;
+        try
+        {
+            var bootstrap = BootstrapSetup.Create().WithConfig(VirtualSettings.Apply(settings));
+            return System = (ExtendedActorSystem)ActorSystem.Create(name, ActorSystemSetup.Create(bootstrap, setup, Platform));
+        }
+        finally
+        {
+            StartingHere = null;
+        }
+    }
+
+    public void OnLogged(LogEvent entry)
+    {
+        if (!Process.IsDead)
+            logged(entry);
+    }
+
+    private Task<long> WriteInBackgroundAsync(Func<long> write)
+    {
+        var task = new Task<long>(() => Process.IsDead ? throw new OperationCanceledException("The process has died.") : write());
+        Process.Loop.Post(Disk!.DrawLatency(), new Step(Process, () => task.RunSynchronously(TaskScheduler.Default)));
+        return task;
+    }
+}

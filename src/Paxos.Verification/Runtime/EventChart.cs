@@ -1,0 +1,60 @@
+using System.Globalization;
+using System.Text;
+using Paxos.Actors.Wire;
+using Paxos.Protocol;
+using Paxos.TestKit.Charts;
+
+namespace Paxos.TestKit.Runtime;
+
+/// <summary>Draws the events of a run for a terminal. Each process has a lane, time runs downwards, and the texts are on the right.</summary>
+internal static class EventChart
+{
+    private const int Spacing = 8;
+    private const int MaxNote = 300;
+
+    public static string Render(IReadOnlyList<RunEvent> events)
+    {
+        List<string> lanes = [.. events.SelectMany(each => (string[])[each.From, each.To ?? each.From]).Distinct().Order(StringComparer.Ordinal)];
+        var chart = new StringBuilder().Append("  time in s  ").Append(string.Concat(lanes.Select(Heading)).TrimEnd()).Append('\n');
+        foreach (var each in events)
+        {
+            var line = string.Concat(lanes.Select(_ => "│".PadRight(Spacing))).ToCharArray();
+            Draw(line, lanes.IndexOf(each.From) * Spacing, lanes.IndexOf(each.To ?? each.From) * Spacing, each);
+            chart.Append(TimeOf(each)).Append("  ").Append(line.AsSpan()[..^(Spacing - 3)]).Append(TextOf(each)).Append('\n');
+        }
+
+        return chart.ToString();
+    }
+
+    /// <summary>Returns the event as one line without lanes.</summary>
+    public static string Describe(RunEvent each) =>
+        $"{TimeOf(each)}  {each.From}{(each.To is null ? "" : $" {(each.IsLost ? '✗' : '→')} {each.To}")}: {TextOf(each)}";
+
+    private static string Heading(string lane) => lane[..Math.Min(lane.Length, Spacing - 1)].PadRight(Spacing);
+
+    private static string TimeOf(RunEvent each) => string.Create(CultureInfo.InvariantCulture, $"{each.At.TotalSeconds,11:0.0000}");
+
+    private static void Draw(char[] line, int from, int to, RunEvent each)
+    {
+        if (from == to)
+        {
+            line[from] = each.To is null ? '●' : each.IsLost ? '✗' : '↺';
+            return;
+        }
+
+        for (var x = Math.Min(from, to) + 1; x < Math.Max(from, to); x++)
+            line[x] = line[x] is ' ' ? (each.IsLost ? '╌' : '─') : '┼';
+        line[to + Math.Sign(from - to)] = each.IsLost ? '✗' : to < from ? '◀' : '▶';
+    }
+
+    private static string TextOf(RunEvent each) => each.What switch
+    {
+        string note when each.To is null =>
+            string.Concat(note.Take(MaxNote).Select(character => char.IsControl(character) ? ' ' : character)) + (note.Length > MaxNote ? "…" : ""),
+        NodeEnvelope { Name.Length: > 0 } envelope => $"{ChartWords.Say(envelope.Message)} for '{ChartWords.Cut(envelope.Name)}'",
+        NodeEnvelope envelope => ChartWords.Say(envelope.Message) + (envelope.Group == GroupId.Default ? "" : $" in {envelope.Group}"),
+        Calls calls => $"Calls({string.Join(", ", calls.Content.Items.Take(3).Select(call => call.CallCase))})",
+        Replies replies => $"Replies({string.Join(", ", replies.Content.Items.Take(3).Select(reply => reply.OutcomeCase))})",
+        var other => ChartWords.Cut(other.ToString() ?? ""),
+    };
+}

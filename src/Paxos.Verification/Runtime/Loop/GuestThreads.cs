@@ -1,0 +1,65 @@
+namespace Paxos.TestKit.Runtime;
+
+/// <summary>
+/// Deals with other threads that run code of a simulation. Normally that code has escaped, and the run fails. Without a
+/// <see cref="PoolQueue"/>, the thread pool runs the tasks, and its threads take turns with the loop.
+/// </summary>
+internal sealed class GuestThreads(bool areExpected, Action<string> onEscape)
+{
+    private readonly Thread own = Thread.CurrentThread;
+    private long visits;
+
+    /// <summary>Held by the thread that runs code of the simulation, or changes its queues.</summary>
+    public Lock Turn { get; } = new();
+
+    /// <summary>Returns false, and fails the run, if the calling thread must not use the simulation.</summary>
+    public bool Admit()
+    {
+        if (areExpected || Thread.CurrentThread == own)
+            return true;
+        onEscape($"The real thread '{Thread.CurrentThread.Name}' has used the simulation:\n{CallStack.Here()}");
+        return false;
+    }
+
+    public void OnEnter(Step origin)
+    {
+        if (Thread.CurrentThread == own)
+            return;
+        if (!areExpected)
+        {
+            onEscape(
+                $"Work that was started by {origin} runs on the real thread '{Thread.CurrentThread.Name}'. Task.Run stays in the simulation. "
+                + "New threads, ThreadPool.QueueUserWorkItem, Task.Yield, channels and asynchronous I/O do not.");
+            return;
+        }
+
+        Turn.Enter();
+        visits++;
+    }
+
+    public void OnLeave()
+    {
+        if (areExpected && Thread.CurrentThread != own)
+            Turn.Exit();
+    }
+
+    /// <summary>Waits until the thread pool has run what was queued for the simulation.</summary>
+    public void AwaitQuiet()
+    {
+        // Work in the queue of one pool thread can be overtaken once.
+        for (var quiet = 0; quiet < 2;)
+        {
+            var before = Visits();
+            using var passed = new ManualResetEventSlim();
+            ThreadPool.UnsafeQueueUserWorkItem(static passed => passed.Set(), passed, preferLocal: false);
+            passed.Wait();
+            quiet = Visits() == before ? quiet + 1 : 0;
+        }
+    }
+
+    private long Visits()
+    {
+        lock (Turn)
+            return visits;
+    }
+}

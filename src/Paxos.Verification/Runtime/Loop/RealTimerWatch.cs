@@ -1,0 +1,37 @@
+using System.Diagnostics;
+using System.Diagnostics.Tracing;
+using Microsoft.Data.Sqlite;
+
+namespace Paxos.TestKit.Runtime;
+
+/// <summary>Fails a run whose code starts a real timer. .NET reports each timer on the thread that starts it.</summary>
+internal sealed class RealTimerWatch : EventListener
+{
+    private const string Source = "System.Diagnostics.Eventing.FrameworkEventSource";
+    private const EventKeywords ThreadTransfer = (EventKeywords)0x10;
+    private const int TransferSent = 150;
+    private const int KindOfTimers = 1;
+
+    private static readonly Lazy<RealTimerWatch> Instance = new(() => new RealTimerWatch());
+
+    /// <summary>Watches until the process ends.</summary>
+    public static void Start() => _ = Instance.Value;
+
+    protected override void OnEventSourceCreated(EventSource eventSource)
+    {
+        if (eventSource.Name == Source)
+            EnableEvents(eventSource, EventLevel.Informational, ThreadTransfer);
+    }
+
+    protected override void OnEventWritten(EventWrittenEventArgs eventData)
+    {
+        if (eventData is not { EventId: TransferSent, Payload: [_, KindOfTimers, ..] } || Step.Current is not { } step)
+            return;
+        // The timer of a connection pool only closes idle connections.
+        if (new StackTrace().GetFrames().Any(frame => frame.GetMethod()?.DeclaringType?.Assembly == typeof(SqliteConnection).Assembly))
+            return;
+        step.Process.Loop.Fail(new SimulationException(
+            $"A real timer was started by {step}:\n{CallStack.Here()}\nPass VirtualTime.Clock or the node's clock to Task.Delay, WaitAsync "
+            + "and CancellationTokenSource, or use Akka's scheduler. Call Ask without a timeout."));
+    }
+}

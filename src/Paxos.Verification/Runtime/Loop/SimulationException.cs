@@ -1,0 +1,4 @@
+namespace Paxos.TestKit.Runtime;
+
+/// <summary>The simulation cannot go on, for example because code has escaped from it. The message says what to do.</summary>
+internal sealed class SimulationException(string message) : Exception(message);

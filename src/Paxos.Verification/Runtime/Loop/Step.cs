@@ -1,0 +1,27 @@
+using System.Globalization;
+
+namespace Paxos.TestKit.Runtime;
+
+/// <summary>One piece of work of a process. It takes no virtual time.</summary>
+/// <param name="Work">A mailbox, an item of the thread pool, or an <see cref="Action"/>.</param>
+/// <param name="Pauses">False: the step runs even while its process is paused.</param>
+internal sealed record Step(VirtualProcess Process, object Work, bool Pauses = true)
+{
+    private static readonly AsyncLocal<Step?> Flowing = new(OnChanged);
+
+    /// <summary>The step in which the running code began. It flows with the execution context, also to other threads.</summary>
+    public static Step? Current { get => Flowing.Value; set => Flowing.Value = value; }
+
+    public override string ToString() => ActorNames.PathOf(Work) is { } actor
+        ? string.Create(CultureInfo.InvariantCulture, $"the actor {actor.ToStringWithoutAddress()} of {Process.Name}")
+        : $"code of {Process.Name}";
+
+    private static void OnChanged(AsyncLocalValueChangedArgs<Step?> change)
+    {
+        var (left, entered) = (change.PreviousValue?.Process.Loop, change.CurrentValue?.Process.Loop);
+        if (left == entered)
+            return;
+        left?.Guests.OnLeave();
+        entered?.Guests.OnEnter(change.CurrentValue!);
+    }
+}

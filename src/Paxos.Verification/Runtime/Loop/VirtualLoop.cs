@@ -1,0 +1,163 @@
+namespace Paxos.TestKit.Runtime;
+
+/// <summary>
+/// Runs all work of a simulation on one thread. The seed chooses among the steps that are ready. If none is ready, the time jumps to the
+/// next timer.
+/// </summary>
+internal sealed class VirtualLoop
+{
+    // Far more than a cluster needs to start thousands of groups.
+    private const int MaxStepsAtOneTime = 20_000_000;
+
+    private readonly PoolQueue? pool;
+    private readonly SeededRandom choices;
+    private readonly List<Step> ready = [];
+    private readonly List<Step> posted = [];
+    private readonly PriorityQueue<Step, (long Due, long Number)> timers = new();
+    private readonly ExecutionContext outside = ExecutionContext.Capture()!;
+    private long now;
+    private long lastTimer;
+    private long steps;
+    private long stepsBeforeNow;
+    private Exception? failure;
+
+    /// <param name="pool">Null: the thread pool runs the tasks, so the seed does not repeat a run.</param>
+    public VirtualLoop(int seed, PoolQueue? pool)
+    {
+        this.pool = pool;
+        Random = new SeededRandom((ulong)seed);
+        choices = Random.Fork();
+        Guests = new GuestThreads(areExpected: pool is null, escape => Fail(new SimulationException(escape)));
+        Outside = new VirtualProcess(this, "the spec");
+    }
+
+    /// <summary>The loop of the calling code, or null in real time.</summary>
+    public static VirtualLoop? Current => Step.Current?.Process.Loop;
+
+    /// <summary>The source from which each part forks its own.</summary>
+    public SeededRandom Random { get; }
+
+    public GuestThreads Guests { get; }
+
+    /// <summary>The process of the spec and the network. It never pauses, and its clock is exact.</summary>
+    public VirtualProcess Outside { get; }
+
+    public TraceHash Trace { get; } = new();
+
+    public TimeSpan Now => new(Volatile.Read(ref now));
+
+    public long Steps => Volatile.Read(ref steps);
+
+    /// <summary>The step that runs, or ran last.</summary>
+    public Step? Running { get; private set; }
+
+    /// <summary>The first reason to end the run early, or null.</summary>
+    public Exception? Failure => Volatile.Read(ref failure);
+
+    /// <summary>Ends the run after the current step. Any thread may call it.</summary>
+    public void Fail(Exception reason) => Interlocked.CompareExchange(ref failure, reason, null);
+
+    public void Post(Step step)
+    {
+        if (!Guests.Admit())
+            return;
+        lock (Guests.Turn)
+            posted.Add(step);
+    }
+
+    public void Post(TimeSpan after, Step step)
+    {
+        if (!Guests.Admit())
+            return;
+        lock (Guests.Turn)
+            timers.Enqueue(step, (now + Math.Clamp(after.Ticks, 0, long.MaxValue / 2), ++lastTimer));
+    }
+
+    /// <summary>Returns false if the condition is still false at the deadline, or if nothing is left to do.</summary>
+    public bool RunUntil(Func<bool> condition, TimeSpan deadline)
+    {
+        while (!condition())
+        {
+            if (!TryStep() && !TryAdvance(deadline))
+                return condition();
+        }
+
+        return true;
+    }
+
+    /// <summary>Drops all work, so that the thread pool does not inherit it from this thread.</summary>
+    public void Abandon()
+    {
+        while (pool?.Pop() is not null)
+            steps++;
+    }
+
+    private bool TryStep()
+    {
+        lock (Guests.Turn)
+        {
+            AdmitPosted();
+            if (ready.Count == 0)
+                return false;
+            var chosen = choices.Next(ready.Count);
+            var step = ready[chosen];
+            ready[chosen] = ready[^1];
+            ready.RemoveAt(ready.Count - 1);
+            if (!step.Pauses || !step.Process.TryHold(step))
+                Run(step);
+            return true;
+        }
+    }
+
+    private void Run(Step step)
+    {
+        if (++steps - stepsBeforeNow == MaxStepsAtOneTime)
+            Fail(new SimulationException($"The time cannot advance, because some code never rests. The last step ran {step}."));
+        Trace.Add(now, step);
+        Step.Current = Running = step;
+        try
+        {
+            if (step.Work is Action action)
+                action();
+            else if (step.Work is Task task)
+                pool!.Run(task);
+            else
+                ((IThreadPoolWorkItem)step.Work).Execute();
+        }
+        catch (Exception e)
+        {
+            Fail(e);
+        }
+
+        ExecutionContext.Restore(outside);
+        SynchronizationContext.SetSynchronizationContext(null);
+        // A task may belong to the spec although a node's step has started it, so a pause does not hold tasks back.
+        while (pool?.Pop() is { } item)
+            ready.Add(new Step(step.Process, item, Pauses: false));
+    }
+
+    // Akka.NET stops children in the order of their names' hash codes, which differs between processes.
+    private void AdmitPosted()
+    {
+        ready.AddRange(posted.Count > 1 ? posted.OrderBy(step => ActorNames.PathOf(step.Work)?.Name, StringComparer.Ordinal) : posted);
+        posted.Clear();
+    }
+
+    private bool TryAdvance(TimeSpan deadline)
+    {
+        if (pool is null)
+            Guests.AwaitQuiet();
+        lock (Guests.Turn)
+        {
+            if (posted.Count > 0)
+                return true;
+            if (!timers.TryPeek(out _, out var next) || next.Due > deadline.Ticks)
+                return false;
+            if (next.Due > now)
+                (now, stepsBeforeNow) = (next.Due, steps);
+            while (timers.TryPeek(out _, out next) && next.Due <= now)
+                ready.Add(timers.Dequeue());
+            return true;
+        }
+    }
+}

@@ -1,0 +1,73 @@
+namespace Paxos.TestKit.Runtime;
+
+/// <summary>One run of a program in a simulation, with a clock of its own. It can be paused, and it can die.</summary>
+internal sealed class VirtualProcess
+{
+    private readonly Context context;
+    private List<Step>? held;
+
+    public VirtualProcess(VirtualLoop loop, string name)
+    {
+        (Loop, Name) = (loop, name);
+        Random = loop.Random.Fork();
+        Clock = new VirtualClock(this);
+        context = new Context(this);
+    }
+
+    public VirtualLoop Loop { get; }
+
+    public string Name { get; }
+
+    public SeededRandom Random { get; }
+
+    public VirtualClock Clock { get; }
+
+    public bool IsPaused => held is not null;
+
+    /// <summary>A dead process reaches neither the network nor its disk. Its actors still run until they have stopped.</summary>
+    public bool IsDead { get; private set; }
+
+    /// <summary>Stops actors, timers and <see cref="RunAsync"/> until <see cref="Resume"/>, as SIGSTOP does. The clock goes on.</summary>
+    public void Pause() => held ??= [];
+
+    public void Resume()
+    {
+        (var steps, held) = (held, null);
+        steps?.ForEach(Loop.Post);
+    }
+
+    public void Kill()
+    {
+        IsDead = true;
+        Resume();
+    }
+
+    /// <summary>Keeps the step until the pause ends. Returns false if the process is not paused.</summary>
+    public bool TryHold(Step step)
+    {
+        held?.Add(step);
+        return held is not null;
+    }
+
+    /// <summary>Runs asynchronous code in this process. If the process dies, the code stops at its next await, and the task never ends.</summary>
+    public Task RunAsync(Func<Task> code)
+    {
+        var started = new TaskCompletionSource<Task>();
+        context.Post(_ => started.SetResult(CallAsync()), null);
+        return started.Task.Unwrap();
+
+        async Task CallAsync() => await code();
+    }
+
+    private sealed class Context(VirtualProcess process) : SynchronizationContext
+    {
+        public override void Post(SendOrPostCallback d, object? state) => process.Loop.Post(new Step(process, () =>
+        {
+            SetSynchronizationContext(this);
+            if (!process.IsDead)
+                d(state);
+        }));
+
+        public override SynchronizationContext CreateCopy() => this;
+    }
+}

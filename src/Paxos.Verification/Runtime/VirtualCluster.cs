@@ -1,0 +1,169 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+using Paxos.Actors;
+using Paxos.Actors.Platforms;
+using Paxos.Actors.Storage;
+
+namespace Paxos.TestKit.Runtime;
+
+/// <summary>The machines of a simulation, with their disks and their network. It starts and ends their processes.</summary>
+internal sealed class VirtualCluster : IRunPart
+{
+    private const int MaxLogEntries = 10_000;
+
+    private readonly VirtualRun run;
+    private readonly string directory = NewDirectory.RealPath(Directory.CreateTempSubdirectory("paxos-virtual-").FullName);
+    private readonly SortedDictionary<string, Machine> machines = new(StringComparer.Ordinal);
+    private readonly List<VirtualDisk> disks = [];
+    private string? lastState;
+    private Task? ending;
+
+    public VirtualCluster(VirtualRun run)
+    {
+        this.run = run;
+        Network = new VirtualNetwork(run);
+        run.Add(this);
+    }
+
+    public VirtualNetwork Network { get; }
+
+    /// <summary>By name, in order.</summary>
+    public IReadOnlyDictionary<string, Machine> Machines => machines;
+
+    public static string AddressOf(string name) => $"{name}:{VirtualSystem.Port}";
+
+    public Machine Add(string name, bool hasDisk) => machines[name] = new Machine(name, hasDisk ? NewDisk() : null);
+
+    public VirtualDisk NewDisk()
+    {
+        disks.Add(new VirtualDisk(Path.Combine(directory, $"disk-{disks.Count}"), run.Loop.Random.Fork()));
+        return disks[^1];
+    }
+
+    /// <summary>Starts a node. Its settings need not name the node, its directory or its journal.</summary>
+    /// <exception cref="Paxos.Actors.Exceptions.PaxosConfigurationException">The node cannot start. The machine stays down.</exception>
+    public PaxosExtension StartNode(Machine machine, Config settings, PaxosSetup setup)
+    {
+        // The default quota depends on the memory of the real machine.
+        var own = ConfigurationFactory.ParseString($"""
+            paxos.node = {JournalSetup.Quoted(machine.Name)}
+            paxos.data-dir = {JournalSetup.Quoted(machine.Disk!.DataDirectory)}
+            paxos.journal-plugin = "paxos.sqlite-journal"
+            paxos.quota-bytes = 1073741824
+            """);
+        return machine.Node = Start(machine, "paxos", settings.WithFallback(own), setup, PaxosExtension.For);
+    }
+
+    /// <summary>Starts an app that is not a member.</summary>
+    /// <exception cref="Paxos.Actors.Exceptions.PaxosConfigurationException">A setting is wrong. The machine stays down.</exception>
+    public PaxosClient StartApp(Machine machine, Config settings, PaxosSetup setup) => Start(machine, "app", settings, setup, PaxosClient.For);
+
+    /// <summary>Returns the platform of a command, such as a restore, that fills the disk of a machine that is down.</summary>
+    public Platform CommandOn(Machine machine) => NewSystem(machine).Platform;
+
+    /// <summary>Ends the process at once, as kill -9 does. The task ends when another process can start.</summary>
+    public Task CrashAsync(Machine machine) => machine.Ended = KillAsync(machine, "crashes", isNoticed: true);
+
+    /// <summary>Ends the process and its machine. Returns the number of pages and files that the disk has lost.</summary>
+    public Task<int> LosePowerAsync(Machine machine)
+    {
+        var lost = LoseAsync(machine.Running is null ? machine.Ended : KillAsync(machine, "loses power", isNoticed: false), machine.Disk);
+        machine.Ended = lost;
+        return lost;
+
+        static async Task<int> LoseAsync(Task ended, VirtualDisk? disk)
+        {
+            await ended.ConfigureAwait(false);
+            return disk?.LosePower() ?? 0;
+        }
+    }
+
+    /// <summary>Ends the process with a coordinated shutdown.</summary>
+    public Task StopAsync(Machine machine)
+    {
+        var stopping = Take(machine, "stops");
+        return machine.Ended = StopAsync(stopping);
+    }
+
+    public string Describe() => lastState ?? string.Join('\n', machines.Values.Select(machine => $"{machine.Name}: {StateOf(machine)}"));
+
+    /// <summary>Ends all processes, and deletes their files.</summary>
+    public Task EndAsync() => ending ??= EndAllAsync();
+
+    private static string StateOf(Machine machine) => (machine.Running?.Process.IsPaused == true ? "paused; " : "")
+        + (machine.Node is { } node ? StatusLine.Of(node.Status) : machine.Running is null ? "down" : "up");
+
+    private VirtualSystem NewSystem(Machine machine)
+    {
+        if (machine.Running is not null || !machine.Ended.IsCompleted)
+            throw new InvalidOperationException($"The last process of '{machine.Name}' has not ended. Await its crash or stop first.");
+        var process = new VirtualProcess(run.Loop, machine.Name);
+        process.Clock.Rate = machine.ClockRate;
+        process.Clock.Shift(machine.ClockShift);
+        return new VirtualSystem(process, Network, machine.Disk, entry => OnLogged(machine, entry));
+    }
+
+    private T Start<T>(Machine machine, string name, Config settings, PaxosSetup setup, Func<ActorSystem, T> extension)
+    {
+        var system = machine.Running = NewSystem(machine);
+        run.Events.Note(machine.Name, "starts");
+        try
+        {
+            return extension(system.Start(name, settings, setup.WithTransport(Network.Listen(system))));
+        }
+        catch
+        {
+            // The process has let go of its directory, so the next one need not wait for its actors.
+            Take(machine, "cannot start").Process.Kill();
+            Network.Leave(system, isNoticed: false);
+            system.System?.Terminate();
+            throw;
+        }
+    }
+
+    private VirtualSystem Take(Machine machine, string what)
+    {
+        var taken = machine.Running!;
+        (machine.Running, machine.Node) = (null, null);
+        if (lastState is null)
+            run.Events.Note(machine.Name, what);
+        return taken;
+    }
+
+    private async Task KillAsync(Machine machine, string what, bool isNoticed)
+    {
+        var dying = Take(machine, what);
+        dying.Process.Kill();
+        Network.Leave(dying, isNoticed);
+        dying.Disk?.IsDetached = true;
+        await dying.System.Terminate().ConfigureAwait(false);
+        dying.Disk?.IsDetached = false;
+    }
+
+    private async Task StopAsync(VirtualSystem stopping)
+    {
+        stopping.Process.Resume();
+        await CoordinatedShutdown.Get(stopping.System).Run(CoordinatedShutdown.ActorSystemTerminateReason.Instance).ConfigureAwait(false);
+        await stopping.System.WhenTerminated.ConfigureAwait(false);
+        stopping.Process.Kill();
+        Network.Leave(stopping, isNoticed: true);
+    }
+
+    private void OnLogged(Machine machine, LogEvent entry)
+    {
+        if (machine.Log.Count == MaxLogEntries)
+            machine.Log.Dequeue();
+        machine.Log.Enqueue(entry);
+        if (entry.LogLevel() >= LogLevel.InfoLevel)
+            run.Events.Note(machine.Name, $"{entry.Message}{(entry.Cause is { } cause ? $" {cause.GetType().Name}: {cause.Message}" : "")}");
+    }
+
+    private async Task EndAllAsync()
+    {
+        lastState = Describe();
+        await Task.WhenAll(machines.Values.Select(machine => machine.Running is null ? machine.Ended : CrashAsync(machine))).ConfigureAwait(false);
+        disks.ForEach(disk => disk.Dispose());
+        Directory.Delete(directory, recursive: true);
+    }
+}

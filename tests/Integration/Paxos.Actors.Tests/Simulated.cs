@@ -1,0 +1,39 @@
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.Actors.Tests;
+
+/// <summary>Starts simulated clusters with the shipped timeouts, without leases, and in which no message may fall back to JSON.</summary>
+public static class Simulated
+{
+    /// <summary>Akka.Persistence.Sql, the default in apps.</summary>
+    public const string OnSqlJournal = "paxos.journal-plugin = \"paxos.journal\"";
+
+    public const string Joins = "paxos.bootstrap = off\npaxos.join = on\n";
+
+    private const string Common = """
+        akka.actor.serialize-messages = on
+        akka.actor.serialization-bindings { "System.Object" = refuse }
+        akka.actor.serializers { refuse = "Paxos.Actors.Tests.RefusingSerializer, Paxos.Actors.Tests" }
+        paxos.leases = off
+        """;
+
+    // Specs with this data must pass on both journals.
+    public static readonly TheoryData<string> Journals = ["", OnSqlJournal];
+
+    // Specs with this data must pass with both protocols. All others use the one in the environment variable PAXOS_PROTOCOL.
+    public static readonly TheoryData<string> Protocols = ["paxos.protocol = paxos", "paxos.protocol = raft"];
+
+    /// <summary>All nodes are down.</summary>
+    public static SimulatedCluster Create(string settings = "", int nodes = 3, PaxosSetup? setup = null) =>
+        SimulatedCluster.Create(nodes, $"{Common}\n{settings}", setup);
+
+    /// <summary>All nodes are ready, know that all hear each other, and agree on the leader of each group.</summary>
+    public static async Task<SimulatedCluster> StartAsync(string settings = "", int nodes = 3, PaxosSetup? setup = null)
+    {
+        var cluster = await SimulatedCluster.StartAsync(nodes, $"{Common}\n{settings}", setup);
+        await Eventually.AgreeOnLeadersAsync([.. cluster.Names.Select(node => cluster[node])]);
+        return cluster;
+    }
+
+    public static string[] Others(this SimulatedCluster cluster, string node) => [.. cluster.Names.Where(other => other != node)];
+}
