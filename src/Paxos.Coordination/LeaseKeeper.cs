@@ -157,7 +157,7 @@ internal sealed class LeaseKeeper
     {
         // A query may be newer than the notifications that follow it. Each token is the index of its grant.
         var (revision, lastToken) = (0UL, (ulong?)null);
-        await foreach (var @event in calls.WatchAsync(LeaseMachine.TopicOf(name), isPrefix: false, after: null, ct).ConfigureAwait(false))
+        await foreach (var @event in WatchAlwaysAsync(LeaseMachine.TopicOf(name), ct).ConfigureAwait(false))
         {
             if (@event.Kind == TopicEventKind.Progress || (@event.Kind == TopicEventKind.Notification && @event.Index <= revision))
                 continue;
@@ -172,6 +172,34 @@ internal sealed class LeaseKeeper
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // A watch fails while the node starts, or if an app finds no member for a while. The next one begins with a reset.
+    private async IAsyncEnumerable<TopicEvent> WatchAlwaysAsync(string topic, [EnumeratorCancellation] CancellationToken ct)
+    {
+        while (true)
+        {
+            var events = calls.WatchAsync(topic, isPrefix: false, after: null, ct).GetAsyncEnumerator(ct);
+            await using (events.ConfigureAwait(false))
+            {
+                while (await HasNextAsync(events).ConfigureAwait(false))
+                    yield return events.Current;
+            }
+
+            await Task.Delay(RetryAfter, clock.Time, ct).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask<bool> HasNextAsync(IAsyncEnumerator<TopicEvent> events)
+    {
+        try
+        {
+            return await events.MoveNextAsync().ConfigureAwait(false);
+        }
+        catch (PaxosException e) when (MayPass(e) && !calls.Sessions.Stopped.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
 
     // The request may have been applied, or may still be. Under its idempotency key, a repetition returns its ticket and adds no second one.
     // If the repetition is the first copy to be applied, it holds the lease until the release that follows.
