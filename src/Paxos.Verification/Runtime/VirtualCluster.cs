@@ -33,6 +33,9 @@ internal sealed class VirtualCluster : IRunPart
 
     public static string AddressOf(string name) => $"{name}:{VirtualSystem.Port}";
 
+    /// <summary>Returns the path for a file that is on no simulated disk, and is deleted with the cluster.</summary>
+    public string PathOf(string file) => Path.Combine(directory, file);
+
     public Machine Add(string name, bool hasDisk) => machines[name] = new Machine(name, hasDisk ? NewDisk() : null);
 
     public VirtualDisk NewDisk()

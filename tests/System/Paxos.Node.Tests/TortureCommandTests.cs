@@ -17,6 +17,17 @@ public sealed class TortureCommandTests
         Assert.DoesNotContain(Success, run.Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task One_run_of_whole_nodes_shows_its_events_and_need_not_have_the_rare_ones()
+    {
+        var run = await CommandLineRun.Of("torture", "--whole-nodes", "--seed", "2", "--events", "--steps", "5");
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Contains("0.0000  a: starts", run.Output, StringComparison.Ordinal);
+        Assert.EndsWith(Success, run.Output.TrimEnd(), StringComparison.Ordinal);
+        Assert.Contains("--steps", run.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(1, false, 0, Success)]
     [InlineData(0, false, 1, "Incomplete: the invariants held, but 1 of")]

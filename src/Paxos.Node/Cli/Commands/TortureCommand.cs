@@ -14,14 +14,22 @@ internal static class TortureCommand
         var steps = NumberOption.Create("--steps", "Number of steps in all simulations together", 10_000_000, 1, 2_000_000_000);
         var cores = NumberOption.Create("--cores", "Number of simulations that run at the same time", Environment.ProcessorCount, 1, 1_024);
         var output = new PathOption("--out") { Description = "Directory for the file of a simulation that breaks an invariant", HelpName = "DIR", DefaultValueFactory = _ => "." };
-        var protocol = ProtocolOption.Create(" [default: paxos]");
+        var protocol = ProtocolOption.Create(" [default: paxos, and both with --whole-nodes]");
         var replay = new PathOption("--replay") { Description = "Replay the simulation in this file step by step, and run no others", HelpName = "FILE" };
+        var whole = new WholeNodesTorture();
         var command = new Command("torture", "Check the invariants of the protocol in simulated clusters with random faults ('storms')")
         {
-            seed, steps, cores, protocol, output, replay,
+            seed, steps, cores, protocol, output, replay, whole.IsOn, whole.Runs, whole.Minutes, whole.Events,
         };
         command.SetAction((parsed, ct) =>
         {
+            if (parsed.GetValue(whole.IsOn))
+            {
+                ParseProblems.WarnUnused(parsed, "with --whole-nodes", steps, output, replay);
+                return whole.RunAsync(parsed, parsed.GetRequiredValue(seed), parsed.GetRequiredValue(cores), parsed.GetValue(protocol), ct);
+            }
+
+            ParseProblems.WarnUnused(parsed, "without --whole-nodes", whole.Runs, whole.Minutes, whole.Events);
             if (parsed.GetValue(replay) is { } file)
             {
                 ParseProblems.WarnUnused(parsed, "with --replay", seed, steps, cores, protocol, output);
@@ -119,11 +127,7 @@ internal static class TortureCommand
     private static string Describe(TortureResult result)
     {
         var text = new StringWriter(CultureInfo.InvariantCulture);
-        foreach (var (what, count) in result.Sometimes.OrderByDescending(each => each.Value))
-            text.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{count,12:N0}  {what}"));
-        var never = result.Never.ToList();
-        if (never.Count > 0)
-            text.WriteLine($"Never happened, and so was not tested: {string.Join("; ", never)}.");
+        text.Write(RareEventTable.Of(result.Sometimes));
         var rate = result.Steps / Math.Max(result.Elapsed.TotalSeconds, 0.001);
         text.WriteLine(string.Create(
             CultureInfo.InvariantCulture,

@@ -24,8 +24,9 @@ public sealed class OptionFormsTests
     private static readonly (string[] Forms, string Options)[] Rows =
     [
         (Flag, "--json,--local,get --version,--raw,--keys-only,--count,--if-absent,--bootstrap,--join,--users,--insecure,--partial,--dry-run,--wait-for-children"),
+        (Flag, "--whole-nodes,--events"),
         (Number, "--nodes,--days,--acceptors,--proposers,--readers,--learners,--rounds,--crashes,--cores"),
-        (LargeNumber, "--http-port,up --zookeeper,--limit,--max-states,--seed,--steps,--clients,--total,--rate,--keys,--groups,--watches"),
+        (LargeNumber, "--http-port,up --zookeeper,--limit,--max-states,--seed,--steps,--runs,--minutes,--clients,--total,--rate,--keys,--groups,--watches"),
         (Size, "--size"),
         (Duration, "--ttl,--wait"),
         (LongDuration, "--timeout,--grace"),

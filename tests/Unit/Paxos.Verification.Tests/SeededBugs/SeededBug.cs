@@ -29,6 +29,9 @@ internal sealed record SeededBug(
 
     public static IEnumerable<SeededBug> All => Directory.EnumerateFiles(Folder, "*.bug").Select(file => Read(Path.GetFileNameWithoutExtension(file)));
 
+    /// <summary>True: a random campaign of whole nodes finds the mistake.</summary>
+    public bool IsForCampaign { get; init; }
+
     /// <summary>The name without its number and its kind: 221-raft-commit-old-term is commit-old-term.</summary>
     public string Title => Name.Split('-', 3)[2];
 
@@ -63,7 +66,8 @@ internal sealed record SeededBug(
             : ((int First, int Last)?)null;
         var spec = Find(lines, "Spec");
         var scenario = Find(lines, "Scenario");
-        var options = (seeds, spec, scenario) is (null, null, null) ? Header(lines, "Options") : "";
+        var campaign = Find(lines, "Campaign");
+        var options = (seeds, spec, scenario, campaign) is (null, null, null, null) ? Header(lines, "Options") : "";
         return new SeededBug(
             name,
             Edit.ParseAll(lines),
@@ -75,7 +79,10 @@ internal sealed record SeededBug(
             spec,
             scenario,
             Find(lines, "Source") ?? "",
-            Find(lines, "Found") ?? "");
+            Find(lines, "Found") ?? "")
+        {
+            IsForCampaign = campaign is not null,
+        };
     }
 
     public static Dictionary<string, int> ParseOptions(string text) => text

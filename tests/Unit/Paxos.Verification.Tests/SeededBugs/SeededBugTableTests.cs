@@ -24,15 +24,17 @@ public sealed class SeededBugTableTests
     private static string Table()
     {
         var bugs = SeededBug.All.OrderBy(bug => int.Parse(Number(bug), CultureInfo.InvariantCulture)).ToList();
-        var core = bugs.Where(bug => bug.Spec is null && bug.Scenario is null)
+        var core = bugs.Where(bug => bug is { Spec: null, Scenario: null, IsForCampaign: false })
             .Select(bug => $"| {Number(bug)} | {bug.Mistake} | {bug.Source} | {bug.Breaks} | {FoundBy(bug)} | {bug.Found} |\n");
         var actors = bugs.Where(bug => bug.Spec is not null)
             .Select(bug => $"| {Number(bug)} | {bug.Mistake} | {bug.Source} | {bug.Breaks} | {bug.Spec!.Replace(".", ": ", StringComparison.Ordinal).Replace('_', ' ')}{(bug.Found.Length > 0 ? $" ({bug.Found})" : "")} |\n");
+        var whole = bugs.Where(bug => bug.IsForCampaign).Select(bug => $"| {Number(bug)} | {bug.Mistake} | {bug.Source} | {bug.Breaks} | {bug.Found} |\n");
         var recorded = bugs.Where(bug => bug.Scenario is not null)
             .Select(bug => $"| {Number(bug)} | `{bug.Title}` | {bug.Mistake} | {bug.Source} | {bug.Breaks} | {bug.Scenario!.Split('-')[0]} |\n");
         return $"| | Bug in the core | Made before by | Breaks | Found by | After |\n|---|---|---|---|---|---|\n{string.Concat(core)}\n"
             + $"| | `--mistake` | Bug in Raft | Made before by | Breaks | Found by scenario |\n|---|---|---|---|---|---|\n{string.Concat(recorded)}\n"
-            + $"| | Bug that a spec finds | Made before by | Breaks | Found by the spec |\n|---|---|---|---|---|\n{string.Concat(actors)}";
+            + $"| | Bug that a spec finds | Made before by | Breaks | Found by the spec |\n|---|---|---|---|---|\n{string.Concat(actors)}\n"
+            + $"| | Bug that a campaign of whole nodes finds | Made before by | Breaks | After |\n|---|---|---|---|---|\n{string.Concat(whole)}";
     }
 
     private static string Number(SeededBug bug) => bug.Name[..bug.Name.IndexOf('-', StringComparison.Ordinal)];

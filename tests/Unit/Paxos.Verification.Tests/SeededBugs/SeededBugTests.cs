@@ -18,7 +18,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
 
     public static TheoryData<string> EpochBugs => [.. Names("epoch")];
 
-    private static IEnumerable<SeededBug> All => SeededBug.All.Where(bug => bug.Spec is null && bug.Scenario is null);
+    private static IEnumerable<SeededBug> All => SeededBug.All.Where(bug => bug is { Spec: null, Scenario: null, IsForCampaign: false });
 
     private static IEnumerable<string> Names(string? kind) => All
         .Where(bug => bug.Seeds is null)

@@ -1,0 +1,81 @@
+using Paxos.Actors.Monitoring;
+using Paxos.TestKit.Protocols;
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.Campaign;
+
+/// <param name="Counts">How often each <see cref="Rare"/> event has happened.</param>
+internal sealed record CampaignRunResult(RunResult Run, RunPlan Plan, IReadOnlyDictionary<string, int> Counts);
+
+/// <summary>One seed of a campaign: whole nodes with clients, faults and an operator, and then a calm in which everything must recover.</summary>
+internal static class CampaignRun
+{
+    private const double MinFaultSeconds = 12;
+    private const double MaxFaultSeconds = 45;
+
+    // Each wait has a bound of its own. This one catches what they miss.
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(10);
+
+    /// <param name="protocol">Null: the seed chooses.</param>
+    public static async Task<CampaignRunResult> RunAsync(int seed, string? protocol = null, Action<RunEvent>? observer = null)
+    {
+        World? world = null;
+        var result = await VirtualRun.RunAsync(new RunOptions(seed, TimeLimit) { Observer = observer }, () =>
+        {
+            var run = VirtualRun.Current!;
+            return PlayAsync(run, world = new World(run, RunPlan.Draw(run.Loop.Random.Fork(), protocol)));
+        }).ConfigureAwait(false);
+        return new CampaignRunResult(result, world!.Plan, world.Counts);
+    }
+
+    private static async Task PlayAsync(VirtualRun run, World world)
+    {
+        var cluster = new VirtualCluster(run);
+        var network = new UnreliableNetwork(world, run, cluster.Network);
+        cluster.Network.Faults = network;
+        var workloads = new Workloads(world);
+        var site = new Site(world, cluster, workloads);
+        var founders = Site.MembersSetting(Site.NodeNames[..world.Plan.Founders].Select(name => $"{name}")) + "paxos.bootstrap = on\n";
+        for (var i = 0; i < world.Plan.Founders; i++)
+            await site.StartAsync(site.AddNode(founders));
+        site.StartApp("x");
+        world.Spawn(run.Loop.Outside, () => WatchMembersAsync(world, site));
+
+        var disasters = new Disasters(world, site, workloads, network);
+        var isMaintained = false;
+        world.Spawn(run.Loop.Outside, async () =>
+        {
+            await new Operator(world, site, disasters).RunAsync();
+            isMaintained = true;
+        });
+        await new Nemesis(world, site, network).RunAsync(() => world.Now.TotalSeconds > (isMaintained ? MinFaultSeconds : MaxFaultSeconds));
+
+        world.Note(Site.Operator, "sees no more faults");
+        await world.ProgressAsync(() => isMaintained, () => "the operator is not done", withinSeconds: 120);
+        await world.ProgressAsync(() => site.Members.All(IsServing), () => $"{site.Members.First(member => !IsServing(member)).Name} is not ready");
+        world.IsEnding = true;
+        await disasters.CheckAncestorsAsync();
+        await workloads.CheckAsync([.. site.Members.Select(member => member.Machine.Node!)]);
+        site.ReadLogs();
+    }
+
+    private static bool IsServing(Server member) =>
+        member.Machine.Node?.Status is { IsReady: true } status && status.Groups.All(group => group.Leader is not null);
+
+    // No fault of a campaign destroys what a sync has made durable, so no member has a reason to give up.
+    private static async Task WatchMembersAsync(World world, Site site)
+    {
+        while (!world.IsEnding)
+        {
+            foreach (var status in site.Members.Select(member => member.Machine.Node?.Status).OfType<NodeStatus>())
+            {
+                world.Require(
+                    status.State is not (NodeState.Refused or NodeState.Failed),
+                    status.State == NodeState.Failed ? LogInvariant.AcknowledgedIsDurable : LogInvariant.Progress,
+                    () => $"The member {status.Node} takes no part any more. {status.Reason}");
+            }
+
+            await world.DelayAsync(0.5, 0.5);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+using Paxos.Actors;
+using Paxos.TestKit.Protocols;
+
+namespace Paxos.TestKit.Campaign;
+
+/// <summary>Lets clients compete for the same decisions. All get one value, which some client has proposed and was not refused.</summary>
+internal sealed class Decisions(World world)
+{
+    // Each name is in use for this long.
+    private const int SecondsOfAName = 4;
+
+    private readonly SortedDictionary<string, (string Value, TimeSpan At)> decided = new(StringComparer.Ordinal);
+    private readonly HashSet<string> refused = [];
+    private int last;
+
+    public async Task CallAsync(Client client)
+    {
+        var name = $"decision/{Math.Max(0, (int)world.Now.TotalSeconds / SecondsOfAName - client.Random.Next(2))}";
+        var (value, wasDecided) = (client.Random.Chance(0.7) ? $"{name} by call {++last}" : null, decided.ContainsKey(name));
+        var (outcome, answer) = await client.CallAsync(async ct =>
+            value is null ? await client.Paxos.ReadDecisionAsync(name, ct) : await client.Paxos.DecideAsync(name, value, ct));
+        if (outcome == Outcome.Refused && value is not null)
+            refused.Add(value);
+        if (outcome != Outcome.Answered)
+            return;
+        world.Count(Rare.OtherValueDecided, value is not null && answer != value && !wasDecided);
+        OnAnswer(client.Name, name, answer, wasDecided);
+    }
+
+    /// <inheritdoc cref="Receipts.Forget"/>
+    public void Forget(TimeSpan since)
+    {
+        foreach (var name in decided.Where(each => each.Value.At >= since).Select(each => each.Key).ToList())
+            decided.Remove(name);
+    }
+
+    public async Task CheckAsync(PaxosExtension node)
+    {
+        foreach (var name in decided.Keys.ToList())
+            OnAnswer(node.Settings.Node.ToString(), name, await node.ReadDecisionAsync(name), wasDecided: true);
+    }
+
+    private void OnAnswer(string client, string name, string? answer, bool wasDecided)
+    {
+        world.Require(answer is not null || !wasDecided, LogInvariant.AcknowledgedIsDurable, () => $"{client} reads {name} as undecided.");
+        if (answer is null)
+            return;
+        decided.TryAdd(name, (answer, world.Now));
+        world.Require(answer == decided[name].Value, LogInvariant.Agreement, () => $"{client} got '{answer}', and another client '{decided[name].Value}'.");
+        world.Require(answer.StartsWith($"{name} ", StringComparison.Ordinal), LogInvariant.Validity, () => $"{client} got '{answer}' for {name}.");
+        world.Require(!refused.Contains(answer), LogInvariant.RefusedIsNotProposed, () => $"'{answer}' was reported as not applied, but is decided.");
+    }
+}

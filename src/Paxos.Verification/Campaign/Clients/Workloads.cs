@@ -1,0 +1,85 @@
+using Paxos.Actors;
+using Paxos.Actors.Exceptions;
+using Paxos.TestKit.Protocols;
+
+namespace Paxos.TestKit.Campaign;
+
+/// <summary>Runs all kinds of calls in each process, and checks at the end what the clients were told. It uses only the public API.</summary>
+internal sealed class Workloads
+{
+    private readonly World world;
+    private readonly UniqueWrites writes;
+    private readonly SharedRegisters registers;
+    private readonly Decisions decisions;
+    private readonly LedgerCalls ledger;
+    private readonly Locks locks;
+    private readonly ReadinessProbe readiness;
+
+    public Workloads(World world)
+    {
+        var holders = new Holders(world);
+        this.world = world;
+        writes = new UniqueWrites(world);
+        registers = new SharedRegisters(world);
+        decisions = new Decisions(world);
+        ledger = new LedgerCalls(world, holders);
+        locks = new Locks(world, holders);
+        readiness = new ReadinessProbe(world);
+    }
+
+    public void Start(Client client)
+    {
+        Repeat(client, 0.6, () => writes.CallAsync(client));
+        Repeat(client, 1.0, () => client.Random.Chance(0.2) ? decisions.CallAsync(client) : registers.CallAsync(client));
+        Repeat(client, 3, () => client.HasLeases && client.Random.Chance(0.3) ? locks.ObserveAsync(client) : registers.WatchAsync(client));
+        if (client.HasLedger)
+            Repeat(client, 1.0, () => client.Random.Chance(0.07) ? ledger.HoldAsync(client) : ledger.CallAsync(client));
+        if (client.HasLeases)
+            Repeat(client, 3, () => locks.HoldAsync(client));
+        if (client.Node is { } node)
+            Repeat(client, 1.5, () => readiness.ProbeAsync(client, node));
+    }
+
+    /// <summary>A new cluster has replaced the old one, and may lack what was acknowledged from these times on.</summary>
+    public void Forget(TimeSpan since, TimeSpan ledgerSince)
+    {
+        writes.Receipts.Forget(since);
+        decisions.Forget(since);
+        ledger.Receipts.Forget(ledgerSince);
+    }
+
+    /// <summary>Checks the state of a cluster whose faults have ended. Each member must serve every kind of call.</summary>
+    public async Task CheckAsync(IReadOnlyList<PaxosExtension> members)
+    {
+        try
+        {
+            foreach (var node in members)
+            {
+                await node.Registers.WriteAsync("last", new byte[1]);
+                await writes.CheckAsync(node);
+                await registers.ReadAllAsync(node);
+                await ledger.CheckAsync(node);
+            }
+
+            await decisions.CheckAsync(world.Random.Pick(members));
+            await locks.CheckAsync(world.Random.Pick(members));
+        }
+        catch (PaxosException e)
+        {
+            world.Require(false, LogInvariant.Progress, () => $"All members are ready and the faults have ended, but a call has failed: {e.Message}");
+        }
+
+        registers.Check();
+    }
+
+    private void Repeat(Client client, double maxPauseSeconds, Func<Task> call) => world.Spawn(client.Process, async () =>
+    {
+        while (true)
+        {
+            await client.DelayAsync(0.01, maxPauseSeconds);
+            if (world.IsEnding)
+                return;
+            await call();
+        }
+    });
+}

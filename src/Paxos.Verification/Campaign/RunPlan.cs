@@ -1,0 +1,56 @@
+using Paxos.Actors.Settings;
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.Campaign;
+
+internal enum Disaster
+{
+    None,
+    Restore,
+    Recover,
+}
+
+internal enum LateGroup
+{
+    None,
+    Ledger,
+    Leases,
+}
+
+/// <summary>What the seed decides before a run begins. Timeouts are the shipped ones. Limits are small, so that a short run reaches them.</summary>
+/// <param name="ForgetsKeys">True: the log keeps so few idempotency keys that a client must not repeat a call itself.</param>
+internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups, LateGroup Late, Disaster Disaster, bool ForgetsKeys, string Settings)
+{
+    /// <param name="protocol">Null: the seed chooses.</param>
+    public static RunPlan Draw(SeededRandom random, string? protocol)
+    {
+        var drawn = random.Pick([ProtocolNames.Paxos, ProtocolNames.Raft]);
+        var (groups, forgetsKeys, snapshotEvery) = (random.Pick([1, 1, 2]), random.Chance(0.4), random.Pick([6, 12, 30, 100]));
+        var settings = $"""
+            paxos.protocol = {protocol ?? drawn}
+            paxos.registers.groups = {groups}
+            paxos.election.spread-leaders = {random.Pick(["on", "off"])}
+            paxos.log.snapshot-every-slots = {snapshotEvery}
+            paxos.log.snapshot-soonest-slots = {snapshotEvery}
+            paxos.log.retain-slots = {random.Pick([1, 3, 10])}
+            paxos.log.retain-bytes = 1
+            paxos.log.snapshot-chunk-bytes = {random.Pick([400, 400, 262144])}
+            paxos.log.idempotency-max = {(forgetsKeys ? 3 : 100000)}
+            paxos.log.digest-interval = 10
+            paxos.log.watch-history-events = {random.Pick([5, 10000])}
+            paxos.log.watch-buffer = {random.Pick([2, 1000])}
+            paxos.decisions.idle-after = {random.Pick(["2s", "30s"])}
+            """;
+        return new RunPlan(
+            protocol ?? drawn,
+            random.Pick([1, 3, 3, 3, 3, 3, 3, 5]),
+            groups,
+            random.Pick([LateGroup.None, LateGroup.None, LateGroup.Ledger, LateGroup.Leases]),
+            random.Pick([Disaster.None, Disaster.None, Disaster.None, Disaster.None, Disaster.Restore, Disaster.Recover]),
+            forgetsKeys,
+            settings);
+    }
+
+    public override string ToString() =>
+        $"{Protocol}, {Founders} founders, {RegisterGroups} groups of registers, late group: {Late}, disaster: {Disaster}";
+}
