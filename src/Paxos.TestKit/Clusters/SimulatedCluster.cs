@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Paxos.Actors;
-using Paxos.Actors.Backups;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Settings;
@@ -136,13 +135,15 @@ public sealed class SimulatedCluster : IAsyncDisposable
     }
 
     /// <summary>Starts an app that is not a member, or starts it again. Its contacts are all nodes.</summary>
+    /// <param name="name">The name of its machine.</param>
     /// <param name="more">HOCON for this start. It overrides the settings of the cluster.</param>
+    /// <param name="setup">The app's own setup, such as one without the state machines of the nodes. Null: that of the cluster.</param>
     /// <exception cref="ArgumentException">The app is up, or a node has this name.</exception>
-    public PaxosClient StartApp(string name = "app", string more = "")
+    public PaxosClient StartApp(string name = "app", string more = "", PaxosSetup? setup = null)
     {
         var machine = cluster.Machines.GetValueOrDefault(name) is { Disk: null } known ? Stopped(known) : Add(name, hasDisk: false);
         var contacts = $"paxos.client.contacts = [{string.Join(", ", Names.Select(node => $"\"{VirtualCluster.AddressOf(node)}\""))}]";
-        return cluster.StartApp(machine, Settings(more, contacts), setup);
+        return cluster.StartApp(machine, Settings(more, contacts), setup ?? this.setup);
     }
 
     /// <summary>
