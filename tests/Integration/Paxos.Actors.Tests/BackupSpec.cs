@@ -1,11 +1,11 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Protocol;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
 public sealed class BackupSpec : IDisposable
 {
-    private const string Joins = "paxos.bootstrap = off\npaxos.join = on\n";
     private static readonly NodeId A = new("a");
 
     private readonly string file = Path.Combine(Path.GetTempPath(), $"paxos-{Guid.NewGuid():n}.backup");
@@ -13,12 +13,11 @@ public sealed class BackupSpec : IDisposable
     public void Dispose() => File.Delete(file);
 
     [Theory]
-    [MemberData(nameof(Cluster.Protocols), MemberType = typeof(Cluster))]
-    [Trait("Journal", "file")]
-    public async Task A_new_cluster_begins_with_the_registers_and_decisions_of_a_backup(string protocol)
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    public Task A_new_cluster_begins_with_the_registers_and_decisions_of_a_backup(string protocol) => VirtualTime.RunAsync(async () =>
     {
         ulong newest;
-        await using (var old = await Cluster.LedAsync(protocol))
+        await using (var old = await Simulated.StartAsync(protocol))
         {
             // The log of the new cluster must go on after all these slots.
             for (var i = 0; i < 30; i++)
@@ -31,8 +30,8 @@ public sealed class BackupSpec : IDisposable
             await old["a"].DecideAsync("size", "large");
         }
 
-        await using var restored = new Cluster(protocol);
-        var summary = await PaxosBackup.RestoreAsync(file, restored.DataOf("a"), A);
+        await using var restored = Simulated.Create(protocol);
+        var summary = await restored.RestoreAsync(file, "a");
         Assert.Equal(2, summary.Decisions);
         restored.Start("a");
         await restored["a"].ReadyAsync();
@@ -47,34 +46,35 @@ public sealed class BackupSpec : IDisposable
 
         foreach (var node in (string[])["b", "c"])
         {
-            restored.Start(node, Joins);
+            restored.Start(node, Simulated.Joins);
             await AddAsync(restored, node);
         }
         await Eventually.HoldsAsync(
             () => restored.Up.All(node => restored[node].Status.Groups[0].Voters.Count == 3), () => restored["c"].Status.ToString());
         // The new voters must have taken over the decisions before the first node stops.
-        await restored.RunningAsync();
-        await restored.StopAsync("a");
+        await restored.ReadyAsync();
+        await restored.CrashAsync("a");
         await Eventually.HoldsAsync(() => restored["b"].Status.IsReady, () => restored["b"].Status.ToString());
         Assert.Equal(29, (await restored["b"].Register<int>("number/29").ReadAsync())!.Value);
         Assert.Equal("green", (await restored["b"].Register<string>("color").ReadAsync())!.Value);
         Assert.Equal("square", await restored["c"].DecideAsync("shape", "round"));
-    }
+    });
 
     [Fact]
-    public async Task A_damaged_backup_is_refused_and_the_directory_stays_as_it_is()
+    public Task A_damaged_backup_is_refused_and_the_directory_stays_as_it_is() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync("", "a");
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
         await cluster["a"].Register<string>("color").WriteAsync("blue");
         await cluster["a"].DecideAsync("shape", "square");
         await BackUpAsync(cluster["a"]);
         var whole = await File.ReadAllBytesAsync(file);
         var summary = PaxosBackup.Check(file);
+        var unused = $"{cluster.DirectoryOf("a")}-new";
 
         foreach (var length in (int[])[0, 1, whole.Length / 2, whole.Length - 1])
         {
             await File.WriteAllBytesAsync(file, whole[..length]);
-            await Assert.ThrowsAsync<InvalidDataException>(() => PaxosBackup.RestoreAsync(file, cluster.DataOf("new"), A));
+            await Assert.ThrowsAsync<InvalidDataException>(() => PaxosBackup.RestoreAsync(file, unused, A));
         }
         for (var position = 0; position < whole.Length; position += 7)
         {
@@ -90,12 +90,12 @@ public sealed class BackupSpec : IDisposable
             {
             }
         }
-        Assert.False(Directory.Exists(cluster.DataOf("new")));
+        Assert.False(Directory.Exists(unused));
 
         await File.WriteAllBytesAsync(file, whole);
-        var refused = await Assert.ThrowsAsync<IOException>(() => PaxosBackup.RestoreAsync(file, cluster.DataOf("a"), A));
+        var refused = await Assert.ThrowsAsync<IOException>(() => PaxosBackup.RestoreAsync(file, cluster.DirectoryOf("a"), A));
         Assert.Contains("is not empty", refused.Message, StringComparison.Ordinal);
-    }
+    });
 
     private async Task BackUpAsync(PaxosExtension node)
     {
@@ -104,7 +104,7 @@ public sealed class BackupSpec : IDisposable
     }
 
     // The first node must have heard of the new one.
-    private static Task AddAsync(Cluster cluster, string node) => Eventually.HoldsAsync(
+    private static Task AddAsync(SimulatedCluster cluster, string node) => Eventually.HoldsAsync(
         async () =>
         {
             try

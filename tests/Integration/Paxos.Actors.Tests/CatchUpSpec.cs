@@ -1,18 +1,20 @@
 using Paxos.Protocol.Log;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
 public sealed class CatchUpSpec
 {
     [Theory]
-    [MemberData(nameof(Cluster.Protocols), MemberType = typeof(Cluster))]
-    public async Task A_node_is_not_ready_while_its_snapshot_travels_and_the_log_after_that_snapshot_stays(string protocol)
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    public Task A_node_is_not_ready_while_its_snapshot_travels_and_the_log_after_that_snapshot_stays(string protocol) =>
+        VirtualTime.RunAsync(async () =>
     {
         const string Settings = "paxos.log { snapshot-every-slots = 10, retain-slots = 2, retry-max = 30s }";
-        await using var cluster = await Cluster.LedAsync($"{protocol}\n{Settings}\n{Cluster.OnSqliteJournal}");
-        var leader = cluster.Leader;
+        await using var cluster = await Simulated.StartAsync($"{protocol}\n{Settings}");
+        var leader = await cluster.LeaderAsync();
         var slow = cluster.Others(leader)[0];
-        await cluster.StopAsync(slow);
+        await cluster.CrashAsync(slow);
         await WriteAsync(40);
         var travelling = cluster.Network.Hold<SnapshotChunk>(from: leader, to: slow);
         cluster.Start(slow);
@@ -34,5 +36,5 @@ public sealed class CatchUpSpec
             for (var i = 0; i < count; i++)
                 await cluster[leader].Register<int>("n").WriteAsync(i);
         }
-    }
+    });
 }

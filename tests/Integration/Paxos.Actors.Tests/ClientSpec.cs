@@ -4,7 +4,9 @@ using Akka.Configuration;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
+using Paxos.Actors.Tests.Storage;
 using Paxos.Protocol.Log;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
@@ -15,18 +17,18 @@ public sealed class ClientSpec
     private static readonly byte[] Red = "red"u8.ToArray();
 
     [Fact]
-    public async Task An_app_writes_reads_and_decides()
+    public Task An_app_writes_reads_and_decides() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await LedAsync();
-        var client = cluster.Client;
+        await using var cluster = await Simulated.StartAsync();
+        var client = cluster.StartApp();
 
         var written = await client.Registers.WriteAsync("lamp", Blue);
         Assert.True(written is { Happened: true, Created: true });
         var read = await client.Registers.ReadAsync("lamp");
         Assert.Equal((written.Version, "blue"), (read!.Version, Text(read.Value)));
         Assert.Null(await client.Registers.ReadAsync("nothing"));
-        await Eventually.HoldsAsync(
-            async () => await client.Registers.ReadAsync("lamp", Consistency.Local) is { } local && local.Version == written.Version, () => "no node has it");
+        await cluster.AllAppliedAsync();
+        Assert.Equal(written.Version, (await client.Registers.ReadAsync("lamp", Consistency.Local))!.Version);
 
         var lost = await client.Registers.WriteAsync("lamp", Red, Condition.Absent);
         Assert.True(lost is { Happened: false } && lost.Version == written.Version);
@@ -51,13 +53,13 @@ public sealed class ClientSpec
         Assert.Equal("blue", await client.DecideAsync("color", "blue"));
         Assert.Equal("blue", await client.DecideAsync("color", "red"));
         Assert.Equal("blue", await client.ReadDecisionAsync("color"));
-    }
+    });
 
     [Fact]
-    public async Task An_app_calls_a_state_machine_of_the_members()
+    public Task An_app_calls_a_state_machine_of_the_members() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await LedAsync();
-        var paxos = cluster.Client;
+        await using var cluster = await Simulated.StartAsync(setup: PaxosSetup.Empty.WithMachine("sum", () => new Sum()));
+        var paxos = cluster.StartApp(setup: PaxosSetup.Empty);
         var sum = SumOf(paxos);
         await using var events = sum.WatchAsync("", isPrefix: true).GetAsyncEnumerator();
         Assert.True(await events.MoveNextAsync());
@@ -78,48 +80,50 @@ public sealed class ClientSpec
         await Assert.ThrowsAsync<ArgumentException>(() => paxos.StateMachine<string, int>("sum").ApplyAsync("three"));
         await Assert.ThrowsAsync<ArgumentException>(() => paxos.StateMachine<int, int>("product").ApplyAsync(3));
         Assert.Throws<ArgumentException>(() => paxos.StateMachine<int, int>("no name"));
-        Assert.Equal(8, await SumOf(PaxosExtension.For(cluster.System("a"))).QueryAsync(1));
-    }
+        Assert.Equal(8, await SumOf(cluster["a"]).QueryAsync(1));
+    });
 
     private static IStateMachineClient<int, int> SumOf(IPaxos paxos) => paxos.StateMachine<int, int>("sum");
 
     [Fact]
-    public async Task A_read_reports_the_remaining_time_to_live()
+    public Task A_read_reports_the_remaining_time_to_live() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await LedAsync();
-        var registers = cluster.Client.Registers;
+        await using var cluster = await Simulated.StartAsync();
+        var registers = cluster.StartApp().Registers;
         var ttl = TimeSpan.FromHours(1);
         await registers.WriteAsync("lease", Blue, ttl: ttl);
         await registers.WriteAsync("permanent", Blue);
 
         var first = (await registers.ReadAsync("lease"))!.Ttl!.Value;
-        Assert.InRange(first, TimeSpan.FromMilliseconds(1), ttl);
-        await Eventually.HoldsAsync(async () => (await registers.ReadAsync("lease"))!.Ttl < first, () => "the time to live does not fall");
+        Assert.InRange(first, ttl - TimeSpan.FromSeconds(1), ttl);
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(10));
+        Assert.Equal(10, (first - (await registers.ReadAsync("lease"))!.Ttl!.Value).TotalSeconds, precision: 1);
         Assert.Null((await registers.ReadAsync("permanent"))!.Ttl);
         Assert.Equal([true, false], (await registers.RangeAsync("")).Items.Select(item => item.Ttl is not null));
-    }
+    });
 
     [Fact]
-    public async Task What_is_no_call_is_an_argument_exception()
+    public Task What_is_no_call_is_an_argument_exception() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await LedAsync();
-        var registers = cluster.Client.Registers;
+        await using var cluster = await Simulated.StartAsync();
+        var client = cluster.StartApp();
+        var registers = client.Registers;
         await Assert.ThrowsAsync<ArgumentException>(() => registers.ReadAsync("a//b"));
         await Assert.ThrowsAsync<ArgumentException>(() => registers.WriteAsync("", Blue));
         await Assert.ThrowsAsync<ArgumentException>(() => registers.WriteAsync("big", new byte[IRegisterStore.MaxValueBytes + 1]));
         await Assert.ThrowsAsync<ArgumentException>(() => registers.WriteAsync("lamp", Blue, ttl: TimeSpan.Zero));
         await Assert.ThrowsAsync<ArgumentException>(() => registers.WriteAsync("lamp", Blue, idempotencyKey: new string('k', 129)));
         await Assert.ThrowsAsync<ArgumentException>(() => registers.RangeAsync("", limit: 0));
-        await Assert.ThrowsAsync<ArgumentException>(() => cluster.Client.DecideAsync("", "blue"));
-        await Assert.ThrowsAsync<ArgumentException>(() => cluster.Client.DecideAsync("color", ""));
-        await Assert.ThrowsAsync<ArgumentException>(() => cluster.Client.ReadDecisionAsync("a/../b"));
-    }
+        await Assert.ThrowsAsync<ArgumentException>(() => client.DecideAsync("", "blue"));
+        await Assert.ThrowsAsync<ArgumentException>(() => client.DecideAsync("color", ""));
+        await Assert.ThrowsAsync<ArgumentException>(() => client.ReadDecisionAsync("a/../b"));
+    });
 
     [Fact]
     public async Task The_largest_values_and_pages_fit_into_a_frame()
     {
-        await using var cluster = await LedAsync();
-        var registers = cluster.Client.Registers;
+        await using var cluster = new OnSockets();
+        var registers = (await cluster.StartAsync("a")).Registers;
         await using var changes = registers.WatchAsync("", isPrefix: true, after: 0).GetAsyncEnumerator();
         var large = new byte[IRegisterStore.MaxValueBytes];
         await registers.WriteAsync("small", Blue);
@@ -143,42 +147,40 @@ public sealed class ClientSpec
     }
 
     [Fact]
-    public async Task Calls_go_to_the_leader_and_the_end_of_a_follower_costs_none()
+    public Task Calls_go_to_the_leader_and_the_end_of_a_follower_costs_none() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await LedAsync();
-        var registers = cluster.Client.Registers;
+        await using var cluster = await Simulated.StartAsync(SpyingSerializer.Settings);
+        var registers = cluster.StartApp().Registers;
+        var leader = await cluster.LeaderAsync();
+        var others = cluster.Others(leader);
         await Eventually.HoldsAsync(
             async () =>
             {
-                var leader = cluster.Leader;
                 var before = Got(cluster, leader);
                 await registers.WriteAsync("lamp", Blue);
                 return Got(cluster, leader) > before;
             },
             () => "the leader got no call");
-        var (first, others) = (cluster.Leader, cluster.Up.Where(id => id != cluster.Leader).ToArray());
-        var (atLeader, elsewhere) = (Got(cluster, first), others.Sum(id => Got(cluster, id)));
+        var (atLeader, elsewhere) = (Got(cluster, leader), others.Sum(id => Got(cluster, id)));
         for (var i = 0; i < 20; i++)
             await registers.WriteAsync("lamp", Blue);
-        // On a busy machine, another node may lead by now.
-        if (cluster.Leader == first)
-            Assert.Equal((atLeader + 20, elsewhere), (Got(cluster, first), others.Sum(id => Got(cluster, id))));
+        Assert.Equal((atLeader + 20, elsewhere), (Got(cluster, leader), others.Sum(id => Got(cluster, id))));
 
-        var stopped = cluster.Up.First(id => id != cluster.Leader);
-        var ending = cluster.StopAsync(stopped);
+        var ending = cluster.CrashAsync(others[0]);
         for (var i = 0; i < 50; i++)
             Assert.True((await registers.WriteAsync("lamp", Red)).Happened);
         await ending;
         Assert.True((await registers.WriteAsync("lamp", Blue)).Happened);
-    }
+    });
 
     [Fact]
     public async Task When_the_leaders_process_ends_what_may_be_asked_twice_succeeds()
     {
-        await using var cluster = await LedAsync();
-        var registers = cluster.Client.Registers;
+        await using var cluster = new OnSockets();
+        var client = await cluster.StartAsync("a", "b", "c");
+        var registers = client.Registers;
         await registers.WriteAsync("first", Blue);
-        var before = cluster.Leader;
+        var before = await cluster.LeaderAsync();
         // Some of these calls are answered before the leader's process ends, and some are not.
         var reads = Enumerable.Range(0, 50).Select(_ => registers.ReadAsync("first")).ToList();
         var keyed = Enumerable.Range(0, 50).Select(i => registers.WriteAsync($"keyed/{i:00}", Blue, Condition.Absent, idempotencyKey: $"key{i}")).ToList();
@@ -203,18 +205,18 @@ public sealed class ClientSpec
                     break;
             }
         }
-        Assert.Equal("blue", await cluster.Client.DecideAsync("color", "blue"));
+        Assert.Equal("blue", await client.DecideAsync("color", "blue"));
         Assert.True((await registers.WriteAsync("later", Blue)).Happened);
-        await Eventually.HoldsAsync(() => cluster.Leader != before, () => "nobody else leads");
+        Assert.NotEqual(before, await cluster.LeaderAsync());
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_watch_goes_on_without_a_gap_when_the_leaders_process_ends(bool isPrefix)
+    public Task A_watch_goes_on_without_a_gap_when_the_leaders_process_ends(bool isPrefix) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await LedAsync();
-        var registers = cluster.Client.Registers;
+        await using var cluster = await Simulated.StartAsync();
+        var registers = cluster.StartApp().Registers;
         await using var changes = registers.WatchAsync(isPrefix ? "lamp" : "lamp/1", isPrefix).GetAsyncEnumerator();
         Assert.True(await changes.MoveNextAsync());
         Assert.Equal((RegisterEventKind.Reset, null), (changes.Current.Kind, changes.Current.Value));
@@ -225,8 +227,8 @@ public sealed class ClientSpec
         for (var i = 0; i < 30; i++)
             versions.Add((await registers.WriteAsync(Key(i), Blue, idempotencyKey: $"a{i}")).Version);
         Assert.Equal(versions[..10], (await TakeAsync(changes, 10)).Select(change => change.Revision));
-        var leader = cluster.Leader;
-        var ending = cluster.StopAsync(leader);
+        var leader = await cluster.LeaderAsync();
+        var ending = cluster.CrashAsync(leader);
         for (var i = 0; i < 30; i++)
             versions.Add((await registers.WriteAsync(Key(i), Red, idempotencyKey: $"b{i}")).Version);
         await ending;
@@ -234,24 +236,24 @@ public sealed class ClientSpec
         Assert.Equal(versions[10..], (await TakeAsync(changes, versions.Count - 10)).Select(change => change.Revision));
 
         string Key(int i) => isPrefix ? $"lamp/{i % 3}" : "lamp/1";
-    }
+    });
 
     [Fact]
-    public async Task Calls_that_wait_together_share_a_message()
+    public Task Calls_that_wait_together_share_a_message() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await LedAsync();
-        await Task.WhenAll(Enumerable.Range(0, 1000).Select(i => cluster.Client.Registers.WriteAsync($"key/{i}", Blue)));
-        var messages = SpyingSerializer.Of(cluster.App).Sent.ToArray();
-        // If the leader changes, some calls are sent again.
-        Assert.True(messages.Sum() >= 1000);
+        await using var cluster = await Simulated.StartAsync(SpyingSerializer.Settings);
+        var registers = cluster.StartApp().Registers;
+        await Task.WhenAll(Enumerable.Range(0, 1000).Select(i => registers.WriteAsync($"key/{i}", Blue)));
+        var messages = SpyingSerializer.Of(cluster.System("app")).Sent.ToArray();
+        Assert.Equal(1000, messages.Sum());
         Assert.InRange(messages.Length, 1, 250);
-    }
+    });
 
     [Fact]
-    public async Task Keys_that_are_spread_over_groups_are_called_as_one_store()
+    public Task Keys_that_are_spread_over_groups_are_called_as_one_store() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await LedAsync("paxos.registers.groups = 3");
-        var registers = cluster.Client.Registers;
+        await using var cluster = await Simulated.StartAsync("paxos.registers.groups = 3");
+        var registers = cluster.StartApp().Registers;
         var keys = Enumerable.Range(0, 30).Select(i => $"key/{i:00}").ToList();
         var written = await Task.WhenAll(keys.Select(key => registers.WriteAsync(key, Blue)));
         Assert.All(written, one => Assert.True(one.Happened));
@@ -264,13 +266,13 @@ public sealed class ClientSpec
         await using var all = registers.WatchAsync("key/", isPrefix: true).GetAsyncEnumerator();
         var refused = await Assert.ThrowsAsync<ArgumentException>(async () => await all.MoveNextAsync());
         Assert.Contains("paxos.registers.groups", refused.Message, StringComparison.Ordinal);
-    }
+    });
 
     [Fact]
     public async Task Where_no_member_is_up_nothing_was_applied()
     {
         var ports = FreePorts.Take(2);
-        var app = ActorSystem.Create("app", Nodes.AppSettings(ports, "paxos.client.operation-timeout = 1s"));
+        var app = ActorSystem.Create("app", AppSettings(ports, "paxos.client.operation-timeout = 1s"));
         try
         {
             var client = PaxosClient.For(app);
@@ -301,7 +303,7 @@ public sealed class ClientSpec
     [InlineData("paxos.client.silent-after = 100ms", "paxos.client.silent-after")]
     public async Task A_wrong_setting_is_named(string setting, string named)
     {
-        var app = ActorSystem.Create("app", ConfigurationFactory.ParseString(setting).WithFallback(Nodes.AppSettings([1])));
+        var app = ActorSystem.Create("app", ConfigurationFactory.ParseString(setting).WithFallback(AppSettings(FreePorts.Take(1))));
         try
         {
             var refused = Assert.Throws<PaxosConfigurationException>(() => PaxosClient.For(app));
@@ -314,10 +316,10 @@ public sealed class ClientSpec
     }
 
     [Fact]
-    public async Task A_watch_tells_what_is_gone_from_what_is_empty()
+    public Task A_watch_tells_what_is_gone_from_what_is_empty() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await LedAsync();
-        var lamp = cluster.Client.Register<string>("lamp");
+        await using var cluster = await Simulated.StartAsync();
+        var lamp = cluster.StartApp().Register<string>("lamp");
         var empty = await lamp.WriteAsync("");
         await using var changes = lamp.WatchAsync(empty.Version - 1).GetAsyncEnumerator();
         await lamp.DeleteAsync();
@@ -325,14 +327,28 @@ public sealed class ClientSpec
         Assert.Equal("", changes.Current.Value?.Value);
         Assert.True(await changes.MoveNextAsync());
         Assert.Null(changes.Current.Value);
-    }
+    });
 
-    private static Task<Nodes> LedAsync(string settings = "") =>
-        Nodes.LedAsync(PaxosSetup.Empty.WithMachine("sum", () => new Sum()), settings);
+    private static Config AppSettings(int[] ports, string more = "") => ConfigurationFactory.ParseString($"""
+        {more}
+        {Remoting(0)}
+        paxos.client.contacts = [{string.Join(", ", ports.Select(port => $"\"127.0.0.1:{port}\""))}]
+        """);
+
+    private static string Remoting(int port) => $"""
+        akka.loglevel = WARNING
+        akka.stdout-loglevel = WARNING
+        akka.log-dead-letters = off
+        akka.actor.provider = remote
+        akka.remote.dot-netty.tcp.hostname = "127.0.0.1"
+        akka.remote.dot-netty.tcp.port = {port}
+        akka.remote.retry-gate-closed-for = 200ms
+        akka.remote.dot-netty.tcp.maximum-frame-size = {IRegisterStore.MaxValueBytes + 8 * 1024}b
+        """;
 
     private static string Text(ReadOnlyMemory<byte> value) => Encoding.UTF8.GetString(value.Span);
 
-    private static int Got(Nodes cluster, string id) => SpyingSerializer.Of(cluster.System(id)).Got.Sum();
+    private static int Got(SimulatedCluster cluster, string id) => SpyingSerializer.Of(cluster.System(id)).Got.Sum();
 
     private static async Task<PaxosException?> TryWriteAsync(IRegisterStore registers, string key)
     {
@@ -356,6 +372,57 @@ public sealed class ClientSpec
                 taken.Add(changes.Current);
         }
         return taken;
+    }
+
+    /// <summary>Members and an app on Akka.Remote's sockets. They run in real time, so their timeouts allow for a busy machine.</summary>
+    private sealed class OnSockets : IAsyncDisposable
+    {
+        private readonly TemporaryDirectory directory = new();
+        private readonly Dictionary<string, ActorSystem> members = [];
+        private ActorSystem? app;
+
+        public async Task<PaxosClient> StartAsync(params string[] ids)
+        {
+            var ports = FreePorts.Take(ids.Length);
+            foreach (var (id, port) in ids.Zip(ports))
+            {
+                members[id] = ActorSystem.Create("paxos", $"""
+                    {Remoting(port)}
+                    paxos.protocol = {Environment.GetEnvironmentVariable("PAXOS_PROTOCOL") ?? "paxos"}
+                    paxos.node = {id}
+                    paxos.bootstrap = on
+                    paxos.operation-timeout = 20s
+                    paxos.data-dir = "{HoconPath.Of(directory[id])}"
+                    {string.Join('\n', ids.Zip(ports, (member, at) => $"paxos.members.{member}.address = \"127.0.0.1:{at}\""))}
+                    """);
+            }
+            PaxosExtension[] nodes = [.. members.Values.Select(PaxosExtension.For)];
+            await Eventually.HoldsAsync(() => nodes.All(node => node.Status.IsReady), () => "the members are not ready");
+            await Eventually.AgreeOnLeadersAsync(nodes);
+            app = ActorSystem.Create("app", AppSettings(ports, "paxos.client.operation-timeout = 30s"));
+            return PaxosClient.For(app);
+        }
+
+        public async Task<string> LeaderAsync()
+        {
+            string? leader = null;
+            await Eventually.HoldsAsync(() => (leader = members.Keys.FirstOrDefault(Leads)) is not null, () => "nobody leads");
+            return leader!;
+
+            bool Leads(string id) => PaxosExtension.For(members[id]).Status.Groups[0].Leader?.ToString() == id;
+        }
+
+        public Task StopAsync(string id)
+        {
+            members.Remove(id, out var system);
+            return system!.Terminate();
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await Task.WhenAll(members.Values.Append(app).OfType<ActorSystem>().Select(system => system.Terminate()));
+            directory.Dispose();
+        }
     }
 
     /// <summary>Adds numbers, and tells the sum.</summary>

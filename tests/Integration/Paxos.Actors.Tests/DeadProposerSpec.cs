@@ -1,5 +1,6 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Protocol.SingleDecree;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
@@ -7,78 +8,68 @@ namespace Paxos.Actors.Tests;
 public sealed class DeadProposerSpec
 {
     [Fact]
-    public async Task One_that_dies_after_Prepare_leaves_the_second_free_to_choose()
+    public Task One_that_dies_after_Prepare_leaves_the_second_free_to_choose() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync();
+        await using var cluster = await Simulated.StartAsync();
         var promised = cluster.Network.Lose<Promise>(to: "a");
         var accept = cluster.Network.Watch<Accept>(from: "a");
         var abandoned = cluster["a"].DecideAsync("color", "blue");
         await promised.FiredAsync(3);
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         Assert.Equal("red", await cluster["b"].DecideAsync("color", "red"));
         Assert.Equal(0, accept.Fired);
         Assert.False(abandoned.IsCompletedSuccessfully);
-    }
+    });
 
     [Fact]
-    public async Task One_that_dies_during_Accept_has_its_value_adopted_by_the_second()
+    public Task One_that_dies_during_Accept_has_its_value_adopted_by_the_second() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync();
+        await using var cluster = await Simulated.StartAsync();
         var accepted = await AcceptOnlyAtC(cluster);
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         accepted.Stop();
         var told = cluster.Network.Watch<Promise>(from: "c", to: "b");
         Assert.Equal("blue", await cluster["b"].DecideAsync("color", "red"));
         Assert.True(told.Fired > 0, "c did not tell b");
-    }
+    });
 
     [Fact]
-    public async Task A_read_finishes_what_a_dead_proposer_began()
+    public Task A_read_finishes_what_a_dead_proposer_began() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync();
+        await using var cluster = await Simulated.StartAsync();
         var accepted = await AcceptOnlyAtC(cluster);
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         accepted.Stop();
         var finished = cluster.Network.Watch<Accept>(from: "b");
         Assert.Equal("blue", await cluster["b"].ReadDecisionAsync("color"));
         Assert.True(finished.Fired > 0, "b answered without finishing");
-    }
+    });
 
     [Fact]
-    public async Task What_was_accepted_is_adopted_after_a_restart_of_all_too()
+    public Task What_was_accepted_is_adopted_after_a_restart_of_all_too() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync();
+        await using var cluster = await Simulated.StartAsync();
         var accepted = await AcceptOnlyAtC(cluster);
-        await Task.WhenAll(cluster.StopAsync("a"), cluster.StopAsync("b"), cluster.StopAsync("c"));
+        await Task.WhenAll(cluster.CrashAsync("a"), cluster.CrashAsync("b"), cluster.CrashAsync("c"));
         accepted.Stop();
         cluster.Start("b");
         cluster.Start("c");
-        await cluster.RunningAsync();
+        await cluster.ReadyAsync();
         Assert.Equal("blue", await cluster["b"].DecideAsync("color", "red"));
-    }
+    });
 
     [Fact]
-    public async Task Who_did_not_hear_may_ask_again_and_gets_the_answer()
+    public Task Who_did_not_hear_may_ask_again_and_gets_the_answer() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync("paxos.operation-timeout = 500ms");
+        await using var cluster = await Simulated.StartAsync();
         var unheard = cluster.Network.Lose<Accepted>(to: "a");
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                var proposed = cluster.Network.Watch<Accept>(from: "a");
-                var failed = await Assert.ThrowsAnyAsync<PaxosException>(() => cluster["a"].DecideAsync("color", "blue"));
-                // On a busy machine, a may give up before it has proposed anything.
-                if (proposed.Fired == 0)
-                    return false;
-                Assert.IsType<OutcomeUnknownException>(failed);
-                return unheard.Fired > 0;
-            },
-            () => "a proposed nothing");
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => cluster["a"].DecideAsync("color", "blue"));
+        Assert.True(unheard.Fired > 0, "a proposed nothing");
         unheard.Stop();
-        Assert.Equal("blue", await Eventually.SucceedsAsync(() => cluster["a"].DecideAsync("color", "red")));
-    }
+        Assert.Equal("blue", await cluster["a"].DecideAsync("color", "red"));
+    });
 
-    private static async Task<TestKit.Network.Fault> AcceptOnlyAtC(Cluster cluster)
+    private static async Task<TestKit.Network.Fault> AcceptOnlyAtC(SimulatedCluster cluster)
     {
         var toA = cluster.Network.Lose<Accept>(from: "a", to: "a");
         var toB = cluster.Network.Lose<Accept>(from: "a", to: "b");

@@ -1,6 +1,6 @@
-using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Protocol.SingleDecree;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
@@ -9,9 +9,9 @@ public sealed class DecisionBytesSpec
     private static readonly string Large = new('v', 60_000);
 
     [Fact]
-    public async Task Calls_are_refused_while_too_many_bytes_are_in_progress()
+    public Task Calls_are_refused_while_too_many_bytes_are_in_progress() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync("paxos.decisions.max-in-flight-bytes = 100000", "a");
+        await using var cluster = await Simulated.StartAsync("paxos.decisions.max-in-flight-bytes = 100000", nodes: 1);
         var held = cluster.Network.Hold<Promise>(to: "a");
         var first = cluster["a"].DecideAsync("one", Large);
         await held.FiredAsync();
@@ -24,13 +24,12 @@ public sealed class DecisionBytesSpec
         cluster.Network.Release(held);
         Assert.Equal(Large, await first);
         Assert.Equal(Large, await cluster["a"].DecideAsync("two", Large));
-    }
+    });
 
     [Fact]
-    public async Task Instances_with_large_values_leave_the_memory_and_keep_their_values()
+    public Task Instances_with_large_values_leave_the_memory_and_keep_their_values() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync("paxos.decisions { max-loaded-bytes = 100000, idle-after = 1h }", "a");
-        var roles = (ActorRefWithCell)await cluster.System("a").ActorSelection("/user/paxos/roles").ResolveOne(Eventually.Bound);
+        await using var cluster = await Simulated.StartAsync("paxos.decisions { max-loaded-bytes = 100000, idle-after = 1h }", nodes: 1);
         string[] names = ["one", "two", "three"];
         foreach (var name in names)
             await cluster["a"].DecideAsync(name, name + Large);
@@ -41,6 +40,6 @@ public sealed class DecisionBytesSpec
             Assert.Equal(name + Large, await cluster["a"].ReadDecisionAsync(name));
         await Eventually.HoldsAsync(() => Loaded() == 1, () => $"{Loaded()} are in memory");
 
-        int Loaded() => roles.Children.Count(child => child.Path.Name.StartsWith("acceptor-", StringComparison.Ordinal));
-    }
+        int Loaded() => UserActors.CountRole(cluster.System("a"), "acceptor");
+    });
 }

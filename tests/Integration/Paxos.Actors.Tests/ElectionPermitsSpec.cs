@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.MultiPaxos;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
-[Trait("Tier", "ci")]
 public sealed class ElectionTurnsSpec() : Akka.TestKit.Xunit2.TestKit(Eventually.OfProbes)
 {
     private const int Many = 12;
@@ -57,10 +58,10 @@ public sealed class ElectionTurnsSpec() : Akka.TestKit.Xunit2.TestKit(Eventually
 
     [Fact]
     [Trait("Protocol", "paxos")]
-    public async Task A_node_stands_in_no_more_groups_at_once_than_it_may_and_all_get_their_leader()
+    public Task A_node_stands_in_no_more_groups_at_once_than_it_may_and_all_get_their_leader() => VirtualTime.RunAsync(async () =>
     {
         // No candidate succeeds, and none gives up, until the spec allows it.
-        await using var cluster = new Cluster(
+        await using var cluster = Simulated.Create(
             $"paxos.registers.groups = {Many}\npaxos.election.max-standing = 2\npaxos.election.turn = 1h\npaxos.log.retry-base = 2s\npaxos.log.retry-max = 2s");
         var standing = Nodes.ToDictionary(node => node, _ => new ConcurrentDictionary<GroupId, bool>());
         var lost = cluster.Network.Lose(envelope =>
@@ -72,42 +73,44 @@ public sealed class ElectionTurnsSpec() : Akka.TestKit.Xunit2.TestKit(Eventually
         });
         foreach (var node in Nodes)
             cluster.Start(node);
-        await cluster.RunningAsync();
         await Eventually.HoldsAsync(() => standing.Values.All(groups => groups.Count == 2), () => Told(standing));
         await cluster.Network.Watch<Ping>(from: "a", to: "b").FiredAsync(10);
         Assert.All(standing.Values, groups => Assert.Equal(2, groups.Count));
         lost.Stop();
         await AllLedAsync(cluster, cluster["a"].Status.Groups.Select(group => group.Group));
-    }
+    });
 
     [Fact]
-    public async Task A_group_that_gets_nowhere_keeps_no_other_from_its_leader()
+    public Task A_group_that_gets_nowhere_keeps_no_other_from_its_leader() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = new Cluster($"paxos.registers.groups = {Many}\npaxos.election.max-standing = 1\npaxos.election.turn = 200ms");
+        await using var cluster = Simulated.Create($"paxos.registers.groups = {Many}\npaxos.election.max-standing = 1");
         var lost = cluster.Network.Lose(envelope => envelope.Group.ToString() is "registers-1" or "registers-2" or "registers-3");
         foreach (var node in Nodes)
             cluster.Start(node);
-        await cluster.RunningAsync();
+        await Eventually.HoldsAsync(() => cluster["a"].Status.Groups.Count == Many, () => cluster["a"].Status.ToString());
         await AllLedAsync(cluster, cluster["a"].Status.Groups.Select(group => group.Group).Where(group => group is not ("registers-1" or "registers-2" or "registers-3")));
         Assert.True(lost.Fired > 0);
         lost.Stop();
         await AllLedAsync(cluster, ["registers-1", "registers-2", "registers-3"]);
-    }
+    });
 
     [Fact]
-    public async Task The_groups_of_a_node_that_is_gone_take_turns_too()
+    public Task The_groups_of_a_node_that_is_gone_take_turns_too() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync($"paxos.registers.groups = {Many}\npaxos.election.max-standing = 1");
+        await using var cluster = await Simulated.StartAsync($"paxos.registers.groups = {Many}\npaxos.election.max-standing = 1");
         var all = cluster["a"].Status.Groups.Select(group => group.Group).ToList();
         await AllLedAsync(cluster, all);
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("c");
         await AllLedAsync(cluster, all);
-        await cluster.RestartAsync();
+        await Task.WhenAll(cluster.Up.Select(cluster.CrashAsync));
+        foreach (var node in Nodes)
+            cluster.Start(node);
+        await cluster.ReadyAsync();
         await AllLedAsync(cluster, all);
-    }
+    });
 
-    private static Task AllLedAsync(Cluster cluster, IEnumerable<string> groups) => Eventually.HoldsAsync(
-        () => cluster.Up.All(node => cluster[node].Status.Groups
+    private static Task AllLedAsync(SimulatedCluster cluster, IEnumerable<string> groups) => Eventually.HoldsAsync(
+        () => cluster.Up.All(node => cluster[node].Status is { State: NodeState.Running } status && status.Groups
             .Where(group => groups.Contains(group.Group))
             .All(group => group.Leader is { } leader && cluster.Up.Contains(leader.ToString()))),
         () => string.Join("; ", cluster.Up.Select(node => $"{node}: {string.Join(", ", cluster[node].Status.Groups.Select(group => $"{group.Group} {group.Leader}"))}")));

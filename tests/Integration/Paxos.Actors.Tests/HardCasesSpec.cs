@@ -1,13 +1,12 @@
 using Akka.Actor;
-using Microsoft.Data.Sqlite;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Wire;
 using Paxos.Protocol.SingleDecree;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
-[Trait("Tier", "ci")]
 public sealed class HardCasesSpec
 {
     private const string LearnerD = """
@@ -18,54 +17,39 @@ public sealed class HardCasesSpec
         """;
 
     [Fact]
-    public async Task Who_is_told_not_applied_does_not_find_its_value_chosen_later()
+    public Task Who_is_told_not_applied_does_not_find_its_value_chosen_later() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = new Cluster(LearnerD, "a", "b", "c", "d");
-        cluster.Start("a", "paxos.operation-timeout = 1s");
-        cluster.Start("b");
-        cluster.Start("c");
-        cluster.Start("d");
-        await cluster.RunningAsync();
-        // On a busy machine, the first call may end before the second one arrives.
-        var names = 0;
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                var name = $"color/{names++}";
-                var lost = cluster.Network.Lose<Promise>(to: "a");
-                var first = cluster["a"].DecideAsync(name, "blue");
-                await lost.FiredAsync();
-                var second = cluster["d"].DecideAsync(name, "red");
-                var gaveUp = await Assert.ThrowsAnyAsync<PaxosException>(() => first);
-                lost.Stop();
-                if (await second == "red")
-                    return false;
-                Assert.IsType<OutcomeUnknownException>(gaveUp);
-                return true;
-            },
-            () => "no value was chosen after its caller had given up");
-    }
+        await using var cluster = await Simulated.StartAsync(LearnerD, nodes: 4);
+        var lost = cluster.Network.Lose<Promise>(to: "a");
+        var first = cluster["a"].DecideAsync("color", "blue");
+        // The second caller still waits when the first one gives up.
+        await VirtualTime.DelayAsync(cluster["a"].Settings.OperationTimeout / 2);
+        var second = cluster["d"].DecideAsync("color", "red");
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => first);
+        lost.Stop();
+        Assert.Equal("blue", await second);
+    });
 
     [Fact]
-    public async Task An_answer_from_before_a_restart_is_not_taken_for_that_of_another_name()
+    public Task An_answer_from_before_a_restart_is_not_taken_for_that_of_another_name() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync(LearnerD, "a", "b", "c", "d");
+        await using var cluster = await Simulated.StartAsync(LearnerD, nodes: 4);
         var held = cluster.Network.Hold<Answer>(to: "d");
         _ = cluster["d"].DecideAsync("color", "blue");
         await held.FiredAsync();
-        await cluster.StopAsync("d");
+        await cluster.CrashAsync("d");
         cluster.Start("d");
-        await cluster.RunningAsync();
+        await cluster.ReadyAsync();
         held.Stop();
         var asked = cluster.Network.Lose<Forward>(from: "d", times: 1);
         var size = cluster["d"].DecideAsync("size", "large");
         await asked.FiredAsync();
         cluster.Network.Release(held);
         Assert.Equal("large", await size);
-    }
+    });
 
     [Fact]
-    public async Task A_call_that_was_handed_to_two_proposers_is_not_called_not_applied_by_one()
+    public Task A_call_that_was_handed_to_two_proposers_is_not_called_not_applied_by_one() => VirtualTime.RunAsync(async () =>
     {
         const string twoProposers = """
             paxos.members.a.roles = ["proposer", "acceptor"]
@@ -73,124 +57,96 @@ public sealed class HardCasesSpec
             paxos.members.c.roles = ["acceptor"]
             paxos.members.d.roles = ["learner"]
             """;
-        await using var cluster = new Cluster(twoProposers, "a", "b", "c", "d");
-        cluster.Start("a");
-        cluster.Start("b");
-        cluster.Start("c");
-        cluster.Start("d", "paxos.operation-timeout = 1s");
-        await cluster.RunningAsync();
+        await using var cluster = await Simulated.StartAsync(twoProposers, nodes: 4);
         cluster.Network.Lose<Promise>(to: "a");
         cluster.Network.Lose<Chosen>(to: "a");
         cluster.Network.Lose<Answer>(from: "b");
         cluster.Network.Lose<Chosen>(to: "d");
-        // On a busy machine, a call can time out before d has asked both nodes.
-        var names = 0;
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                var name = $"color/{names++}";
-                var (askedOfA, askedOfB) = (cluster.Network.Watch<Forward>(to: "a"), cluster.Network.Watch<Forward>(to: "b"));
-                var call = cluster["d"].DecideAsync(name, "blue");
-                await Task.WhenAny(askedOfA.FiredAsync(), call);
-                var noMore = cluster.Network.Lose<Forward>(to: "a");
-                var failed = await Assert.ThrowsAnyAsync<PaxosException>(() => call);
-                noMore.Stop();
-                if (askedOfA.Fired == 0 || askedOfB.Fired == 0)
-                    return false;
-                Assert.IsType<OutcomeUnknownException>(failed);
-                return await cluster["b"].ReadDecisionAsync(name) == "blue";
-            },
-            () => "b decided nothing");
-    }
+        var (askedOfA, askedOfB) = (cluster.Network.Watch<Forward>(to: "a"), cluster.Network.Watch<Forward>(to: "b"));
+        var call = cluster["d"].DecideAsync("color", "blue");
+        await askedOfA.FiredAsync();
+        cluster.Network.Lose<Forward>(to: "a");
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => call);
+        Assert.True(askedOfB.Fired > 0, "b was not asked");
+        Assert.Equal("blue", await cluster["b"].ReadDecisionAsync("color"));
+    });
 
     [Fact]
-    [Trait("Journal", "file")]
-    public async Task Nodes_that_do_not_know_each_other_do_not_answer_each_other_for_ever()
+    public Task Nodes_that_do_not_know_each_other_do_not_answer_each_other_for_ever() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync();
-        await Task.WhenAll(cluster.StopAsync("a"), cluster.StopAsync("b"), cluster.StopAsync("c"));
-        SqliteConnection.ClearAllPools();
+        await using var cluster = await Simulated.StartAsync();
+        await Task.WhenAll(cluster.CrashAsync("a"), cluster.CrashAsync("b"), cluster.CrashAsync("c"));
         // The cluster is formed anew on empty disks, and then the old disk of a comes back.
-        Directory.Move(cluster.DataOf("a"), cluster.DataOf("a-old"));
+        var old = $"{cluster.DirectoryOf("a")}-old";
+        Directory.Move(cluster.DirectoryOf("a"), old);
         cluster.Wipe("b");
         cluster.Wipe("c");
         cluster.Start("a");
         cluster.Start("b");
         cluster.Start("c");
-        await cluster.RunningAsync();
-        await Task.WhenAll(cluster.StopAsync("a"), cluster.StopAsync("b"), cluster.StopAsync("c"));
-        SqliteConnection.ClearAllPools();
+        await cluster.ReadyAsync();
+        await Task.WhenAll(cluster.CrashAsync("a"), cluster.CrashAsync("b"), cluster.CrashAsync("c"));
         cluster.Wipe("a");
-        Directory.Move(cluster.DataOf("a-old"), cluster.DataOf("a"));
+        Directory.Move(old, cluster.DirectoryOf("a"));
         var hellos = cluster.Network.Watch<Heartbeat>(from: "a", to: "b");
         cluster.Start("a");
         cluster.Start("b");
-        // Ten Hellos a second would be 30 in 3 s.
-        var storm = hellos.FiredAsync(1000, TimeSpan.FromSeconds(3));
-        await Assert.ThrowsAsync<TimeoutException>(() => storm);
-    }
+        await VirtualTime.DelayAsync(cluster["a"].Settings.HeartbeatInterval * 10);
+        // One heartbeat in each interval, and at most one answer to each heartbeat of b.
+        Assert.InRange(hellos.Fired, 10, 22);
+    });
 
     [Fact]
-    public async Task A_call_ends_when_its_actor_system_does()
+    public Task A_call_ends_when_its_actor_system_does() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync("paxos.operation-timeout = 500ms");
+        await using var cluster = await Simulated.StartAsync();
         var lost = cluster.Network.Lose<Promise>(to: "a");
-        var paxos = cluster["a"];
-        var call = paxos.DecideAsync("color", "blue");
-        await Eventually.HoldsAsync(
-            () =>
-            {
-                // On a busy machine, the call may end before a has asked another node.
-                if (call.IsCompleted)
-                    call = paxos.DecideAsync("color", "blue");
-                return lost.Fired > 0;
-            },
-            () => "a asked nobody");
-        await cluster.StopAsync("a");
-        await Assert.ThrowsAnyAsync<PaxosException>(() => call.WaitAsync(Eventually.Bound));
-    }
+        var call = cluster["a"].DecideAsync("color", "blue");
+        await lost.FiredAsync();
+        await cluster.CrashAsync("a");
+        await Assert.ThrowsAnyAsync<PaxosException>(() => call.WaitAsync(Eventually.Bound, VirtualTime.Clock));
+    });
 
     [Fact]
-    public async Task A_call_to_an_actor_system_that_has_ended_ends()
+    public Task A_call_to_an_actor_system_that_has_ended_ends() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync("paxos.operation-timeout = 500ms");
+        await using var cluster = await Simulated.StartAsync();
         var paxos = cluster["a"];
-        await cluster.StopAsync("a");
-        await Assert.ThrowsAnyAsync<PaxosException>(() => paxos.DecideAsync("color", "blue").WaitAsync(Eventually.Bound));
-    }
+        await cluster.CrashAsync("a");
+        await Assert.ThrowsAnyAsync<PaxosException>(() => paxos.DecideAsync("color", "blue").WaitAsync(Eventually.Bound, VirtualTime.Clock));
+    });
 
     [Fact]
-    public async Task A_node_with_a_journal_of_its_own_choice_starts_again()
+    public Task A_node_with_a_journal_of_its_own_choice_starts_again() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = new Cluster("", "a");
-        var elsewhere = $"paxos.journal.connection-string = \"Data Source={cluster.DataOf("elsewhere.db")}\"";
+        await using var cluster = Simulated.Create(Simulated.OnSqlJournal, nodes: 1);
+        var elsewhere = $"paxos.journal.connection-string = \"Data Source={HoconPath.Of(cluster.DirectoryOf("a"))}-elsewhere.db\"";
         cluster.Start("a", elsewhere);
-        await cluster.RunningAsync();
+        await cluster.ReadyAsync();
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         cluster.Start("a", elsewhere);
-        await cluster.RunningAsync();
+        await cluster.ReadyAsync();
         Assert.Equal("blue", await cluster["a"].ReadDecisionAsync("color"));
-    }
+    });
 
     [Fact]
-    [Trait("Journal", "file")]
-    public async Task A_node_with_a_table_of_its_own_choice_is_not_taken_for_a_restored_copy()
+    public Task A_node_with_a_table_of_its_own_choice_is_not_taken_for_a_restored_copy() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync("paxos.journal.default.journal.table-name = events");
+        await using var cluster = await Simulated.StartAsync($"{Simulated.OnSqlJournal}\npaxos.journal.default.journal.table-name = events");
         for (var i = 0; i < 5; i++)
             Assert.Equal("blue", await cluster["a"].DecideAsync($"color/{i}", "blue"));
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         cluster.Start("a");
-        await cluster.RunningAsync();
-    }
+        await cluster.ReadyAsync();
+    });
 
     [Fact]
-    public async Task A_null_name_does_not_end_the_service_of_the_node()
+    public Task A_null_name_does_not_end_the_service_of_the_node() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync("akka.actor.serialize-messages = off");
+        await using var cluster = await Simulated.StartAsync("akka.actor.serialize-messages = off");
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
         cluster["a"].Decisions.Tell(new Decision.Read(null!), ActorRefs.NoSender);
         Assert.Equal("large", await cluster["a"].DecideAsync("size", "large"));
-    }
+    });
 }

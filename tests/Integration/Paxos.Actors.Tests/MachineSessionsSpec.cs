@@ -1,10 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Log;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
@@ -18,7 +16,7 @@ public sealed class MachineSessionsSpec
     private static readonly PaxosSetup Setup = PaxosSetup.Empty.WithMachine("locks", () => new Locks());
 
     [Fact]
-    public async Task A_lock_is_free_when_the_session_of_its_owner_ends()
+    public Task A_lock_is_free_when_the_session_of_its_owner_ends() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartedAsync();
         await using var alice = await LocksOn(cluster, "a").OpenSessionAsync(TimeSpan.FromMinutes(5));
@@ -43,64 +41,54 @@ public sealed class MachineSessionsSpec
             Assert.Equal((false, "door", alice.Number), (later.IsReset, later.Topic, later.Notification!.Session));
             break;
         }
-    }
+    });
 
     [Fact]
-    public async Task Each_session_has_a_timeout_of_its_own()
+    public Task Each_session_has_a_timeout_of_its_own() => VirtualTime.RunAsync(async () =>
     {
-        var clock = new ClusterClock();
-        await using var cluster = await StartedAsync(setup: Setup.WithClock(clock));
-        var timeout = TimeSpan.FromMinutes(10);
+        await using var cluster = await StartedAsync();
+        var timeout = TimeSpan.FromSeconds(30);
         var isShort = await LocksOn(cluster, "a").OpenSessionAsync(timeout);
         var isLong = await LocksOn(cluster, "a").OpenSessionAsync(TimeSpan.FromHours(12));
         await isShort.ApplyAsync(new Acquire("short"));
         await isLong.ApplyAsync(new Acquire("long"));
-        // Together, these steps take longer than the timeout, so the node must keep the session alive.
-        for (var i = 0; i < 3; i++)
-        {
-            clock.Advance(timeout * 0.4);
-            await Eventually.HoldsAsync(() => SilenceOf(isShort) < timeout * 0.4, () => "the node sends no sign of life");
-        }
+        // The node must keep the session alive.
+        await VirtualTime.DelayAsync(timeout * 2);
         Assert.Equal(isShort.Number, (await isShort.ApplyAsync(new Acquire("short"))).Session);
 
         cluster.Network.Isolate("a");
-        clock.Advance(timeout);
         // The owner must know before another session can get the lock.
-        await Eventually.HoldsAsync(() => isShort.Ended.IsCancellationRequested, () => "the node does not notice that its session may end");
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                // The time before the election of a new leader does not count.
-                clock.Advance(timeout / 60);
-                return (await Eventually.SucceedsAsync(() => LocksOn(cluster, "b").QueryAsync(new Acquire("short")))).Equals(Nobody);
-            },
-            () => "the session of a lost node goes on");
+        await cluster.UntilAsync(() => isShort.Ended.IsCancellationRequested, "the node notices that its session may end", within: timeout);
+        Assert.Equal(isShort.Number, (await LocksOn(cluster, "b").QueryAsync(new Acquire("short"))).Session);
+        // The time before the election of a new leader does not count.
+        await cluster.UntilAsync(
+            async () => await LocksOn(cluster, "b").QueryAsync(new Acquire("short")) == Nobody, "the session ends", within: timeout);
         Assert.Equal(isLong.Number, (await LocksOn(cluster, "b").QueryAsync(new Acquire("long"))).Session);
         cluster.Network.Heal();
         await Assert.ThrowsAsync<SessionExpiredException>(() => isShort.ApplyAsync(new Acquire("short")));
-        Assert.Equal(isLong.Number, (await Eventually.SucceedsAsync(() => isLong.ApplyAsync(new Acquire("long")))).Session);
-    }
+        Assert.Equal(isLong.Number, (await isLong.ApplyAsync(new Acquire("long"))).Session);
+    });
 
     [Fact]
-    public async Task A_session_outlives_a_snapshot_and_restarts_of_the_other_nodes()
+    public Task A_session_outlives_a_snapshot_and_restarts_of_the_other_nodes() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartedAsync("paxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2");
         await using var session = await LocksOn(cluster, "a").OpenSessionAsync(TimeSpan.FromMinutes(5));
         for (var i = 0; i < 20; i++)
             await session.ApplyAsync(new Acquire($"door {i}"));
-        await cluster.StopAsync("b");
+        await cluster.CrashAsync("b");
         cluster.Start("b");
         await cluster["b"].ReadyAsync();
         Assert.Equal(new Owner(session.Number, "5 min"), await LocksOn(cluster, "b").QueryAsync(new Acquire("door 7")));
         Assert.False(session.Ended.IsCancellationRequested);
-    }
+    });
 
     [Fact]
     public async Task A_listener_serves_the_machine_with_a_session_for_each_connection()
     {
         var port = FreePorts.Take(1)[0];
         var setup = Setup.WithListener((paxos, ct) => LockServer.StartAsync(port, paxos.StateMachine<Acquire, Owner>("locks")));
-        await using (var cluster = await Cluster.StartedAsync(setup, "akka.coordinated-shutdown.run-by-actor-system-terminate = on", "a"))
+        await using (var cluster = await PaxosCluster.StartAsync(nodes: 1, setup: setup))
         {
             await cluster["a"].ReadyAsync();
             using var second = new TcpClient("127.0.0.1", port);
@@ -111,6 +99,7 @@ public sealed class MachineSessionsSpec
                 Assert.Equal(owner, await AskAsync(second));
             }
             await Eventually.HoldsAsync(async () => await AskAsync(second) != owner, () => "the lock stays with a connection that is closed");
+            await cluster.StopAsync("a");
         }
         Assert.Throws<SocketException>(() => new TcpClient("127.0.0.1", port));
 
@@ -122,15 +111,15 @@ public sealed class MachineSessionsSpec
     }
 
     [Fact]
-    public async Task A_listener_that_can_not_start_is_reported_by_the_wait_for_the_node()
+    public Task A_listener_that_can_not_start_is_reported_by_the_wait_for_the_node() => VirtualTime.RunAsync(async () =>
     {
         var setup = PaxosSetup.Empty.WithListener((_, _) => throw new SocketException((int)SocketError.AddressAlreadyInUse));
-        await using var cluster = await Cluster.StartedAsync(setup, "", "a");
-        await Assert.ThrowsAsync<SocketException>(() => cluster["a"].ReadyAsync());
-    }
+        await using var cluster = Simulated.Create(nodes: 1, setup: setup);
+        await Assert.ThrowsAsync<SocketException>(() => cluster.Start("a").ReadyAsync());
+    });
 
     [Fact]
-    public async Task Bad_arguments_are_refused()
+    public Task Bad_arguments_are_refused() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartedAsync();
         var locks = LocksOn(cluster, "a");
@@ -140,24 +129,14 @@ public sealed class MachineSessionsSpec
         await Assert.ThrowsAsync<ArgumentException>(() => session.ApplyAsync(new Acquire("")));
         var failed = await Assert.ThrowsAsync<CommandFailedException>(() => locks.QueryAsync(new Acquire("what?")));
         Assert.Equal("No such question.", failed.Message);
-    }
+    });
 
     private static Owner Nobody => new(0, "");
 
-    private static IReplicatedMachine<Acquire, Owner> LocksOn(Cluster cluster, string node) => cluster[node].StateMachine<Acquire, Owner>("locks");
+    private static IReplicatedMachine<Acquire, Owner> LocksOn(SimulatedCluster cluster, string node) =>
+        cluster[node].StateMachine<Acquire, Owner>("locks");
 
-    // The public session does not tell when it was renewed. It keeps the LogSession in a private field.
-    private static TimeSpan SilenceOf(IMachineSession<Acquire, Owner> session) => session.GetType()
-        .GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
-        .Select(one => one.GetValue(session)).OfType<LogSession>().Single().Silence;
-
-    private static async Task<Cluster> StartedAsync(string settings = "", PaxosSetup? setup = null)
-    {
-        var cluster = await Cluster.StartedAsync(setup ?? Setup, settings);
-        foreach (var node in cluster.Up)
-            await cluster[node].ReadyAsync();
-        return cluster;
-    }
+    private static Task<SimulatedCluster> StartedAsync(string settings = "") => Simulated.StartAsync(settings, setup: Setup);
 
     /// <summary>Each line is the name of a lock. The answer is the number of the session that has it.</summary>
     private sealed class LockServer(TcpListener listener) : IAsyncDisposable

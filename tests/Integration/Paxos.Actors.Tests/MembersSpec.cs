@@ -4,75 +4,75 @@ using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
 [Trait("Tier", "ci")]
 public sealed class MembersSpec
 {
-    private const string Joins = "paxos.bootstrap = off\npaxos.join = on\n";
-    private const string AddressOfD = "paxos.address = \"d:4\"\n";
-
     private static readonly NodeId C = new("c");
     private static readonly NodeId D = new("d");
 
     [Theory]
-    [MemberData(nameof(Cluster.Protocols), MemberType = typeof(Cluster))]
-    public async Task A_node_that_joins_takes_no_part_until_it_is_added_and_votes_when_it_has_caught_up(string protocol)
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    public Task A_node_that_joins_takes_no_part_until_it_is_added_and_votes_when_it_has_caught_up(string protocol) =>
+        VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync($"{protocol}\npaxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2");
+        await using var cluster = await Simulated.StartAsync($"{protocol}\npaxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2");
         for (var i = 0; i < 20; i++)
             await cluster["a"].Register<int>($"key/{i}").WriteAsync(i);
-        cluster.Start("d", Joins + AddressOfD);
+        cluster.Join("d");
         await Eventually.HoldsAsync(
             () => cluster["d"].Status is { State: NodeState.Forming, Reason: { } reason } && reason.Contains("members add d", StringComparison.Ordinal),
             () => cluster["d"].Status.ToString());
-        await AddAsync(cluster, "b", "d:4");
+        await AddAsync(cluster, "b", "d:1");
         await VotersAsync(cluster, "a, b, c, d");
-        await cluster.RunningAsync();
+        await cluster.ReadyAsync();
         Assert.Equal(19, (await cluster["d"].Register<int>("key/19").ReadAsync())!.Value);
 
         // Without d, a and b would not be a quorum of four.
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("c");
         await cluster["a"].Register<string>("color").WriteAsync("blue");
         await LeadsAsync(cluster, "d");
         Assert.Equal("blue", (await cluster["d"].Register<string>("color").ReadAsync())!.Value);
         Assert.Equal(0, RefusingSerializer.Refused);
-    }
+    });
 
     [Fact]
-    public async Task A_node_that_wants_to_join_and_hears_nobody_says_whom_it_asks()
+    public Task A_node_that_wants_to_join_and_hears_nobody_says_whom_it_asks() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync();
+        await using var cluster = await Simulated.StartAsync();
+        cluster.Join("d");
         cluster.Network.Isolate("d");
-        cluster.Start("d", Joins + AddressOfD);
         await Eventually.HoldsAsync(
-            () => cluster["d"].Status is { State: NodeState.Forming, Reason: { } reason } && reason.Contains("Nobody answers: a at a:1: no answer, b at b:2: no answer, c at c:3: no answer.", StringComparison.Ordinal),
+            () => cluster["d"].Status is { State: NodeState.Forming, Reason: { } reason }
+                && reason.Contains("Nobody answers: a at a:1: no answer, b at b:1: no answer, c at c:1: no answer.", StringComparison.Ordinal),
             () => cluster["d"].Status.ToString());
         cluster.Network.Heal();
         await Eventually.HoldsAsync(
             () => cluster["d"].Status.Reason?.Contains("members add d", StringComparison.Ordinal) == true, () => cluster["d"].Status.ToString());
-    }
+    });
 
     [Fact]
-    public async Task A_node_that_joined_starts_again_without_being_told_to_join()
+    public Task A_node_that_joined_starts_again_without_being_told_to_join() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync();
-        cluster.Start("d", Joins + AddressOfD);
+        await using var cluster = await Simulated.StartAsync();
+        cluster.Join("d");
         await AddAsync(cluster, "a");
         await VotersAsync(cluster, "a, b, c, d");
-        await cluster.StopAsync("d");
+        await cluster.CrashAsync("d");
         await cluster["a"].Register<string>("color").WriteAsync("blue");
-        cluster.Start("d", "paxos.bootstrap = off\n" + AddressOfD);
-        await cluster.RunningAsync();
+        cluster.Start("d", "paxos.bootstrap = off");
+        await cluster.ReadyAsync();
         Assert.Equal("blue", (await cluster["d"].Register<string>("color").ReadAsync())!.Value);
         Assert.Equal("a, b, c, d", Voters(cluster, "d"));
-    }
+    });
 
     [Fact]
-    public async Task A_node_that_was_removed_is_told_and_does_not_disturb()
+    public Task A_node_that_was_removed_is_told_and_does_not_disturb() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync();
+        await using var cluster = await Simulated.StartAsync();
         await LeadsAsync(cluster, "a");
         var before = cluster["a"].Status.Groups[0].Ballot;
         var now = await cluster["b"].Members.RemoveAsync(C);
@@ -86,32 +86,32 @@ public sealed class MembersSpec
         var failed = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["c"].Register<string>("color").ReadAsync());
         Assert.Equal(NotAppliedReason.NotMember, failed.Reason);
 
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("c");
         cluster.Start("c");
         await Eventually.HoldsAsync(() => cluster["c"].Status.State == NodeState.Refused, () => cluster["c"].Status.ToString());
         Assert.Equal(before, cluster["a"].Status.Groups[0].Ballot);
-    }
+    });
 
     [Theory]
-    [MemberData(nameof(Cluster.Protocols), MemberType = typeof(Cluster))]
-    public async Task The_leader_removes_itself_and_another_one_leads(string protocol)
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    public Task The_leader_removes_itself_and_another_one_leads(string protocol) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync(protocol);
+        await using var cluster = await Simulated.StartAsync(protocol);
         await LeadsAsync(cluster, "c");
         Assert.Equal(2, (await cluster["c"].Members.RemoveAsync(C)).Voters.Count);
         await cluster["a"].Register<string>("color").WriteAsync("blue");
         Assert.Equal("blue", (await cluster["b"].Register<string>("color").ReadAsync())!.Value);
         await Eventually.HoldsAsync(() => cluster["c"].Status.State == NodeState.Refused, () => cluster["c"].Status.ToString());
-    }
+    });
 
     [Fact]
-    public async Task If_a_majority_of_the_disks_is_lost_replace_says_that_it_cannot_help()
+    public Task If_a_majority_of_the_disks_is_lost_replace_says_that_it_cannot_help() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync();
+        await using var cluster = await Simulated.StartAsync();
         // A leader does not notice at once that its majority is gone.
         await LeadsAsync(cluster, "a");
-        await cluster.StopAsync("b");
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("b");
+        await cluster.CrashAsync("c");
         await Eventually.HoldsAsync(
             () => cluster["a"].Status.Groups[0] is { QuorumConnected: false, Leader: null }, () => cluster["a"].Status.ToString());
 
@@ -119,45 +119,46 @@ public sealed class MembersSpec
 
         Assert.Contains("needs a majority of the voters, and b and c cannot be heard", failed.Message, StringComparison.Ordinal);
         Assert.Contains("If the disks of a majority are lost, the cluster cannot be repaired", failed.Message, StringComparison.Ordinal);
-    }
+    });
 
     [Fact]
     [Trait("Protocol", "paxos")]
-    public async Task A_wiped_node_does_not_vote_until_it_is_put_in_its_own_place_and_has_caught_up()
+    public Task A_wiped_node_does_not_vote_until_it_is_put_in_its_own_place_and_has_caught_up() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync();
+        await using var cluster = await Simulated.StartAsync();
         await LeadsAsync(cluster, "a");
         await cluster["a"].Register<string>("color").WriteAsync("blue");
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("c");
         cluster.Wipe("c");
         var votes = cluster.Network.Watch<Accepted>(from: "c");
-        cluster.Start("c", Joins);
+        cluster.Start("c", Simulated.Joins);
         await Eventually.HoldsAsync(() => cluster["c"].Status.Reason?.Contains("replace c", StringComparison.Ordinal) == true, () => cluster["c"].Status.ToString());
         await cluster["a"].Register<string>("size").WriteAsync("large");
         Assert.Equal(0, votes.Fired);
 
         await Eventually.HoldsAsync(() => TriedAsync(() => cluster["b"].Members.ReplaceAsync(C)), () => "c was not replaced");
         await VotersAsync(cluster, "a, b, c");
-        await cluster.RunningAsync();
+        await cluster.ReadyAsync();
         Assert.Equal("large", (await cluster["c"].Register<string>("size").ReadAsync())!.Value);
         // b is down, so every quorum needs c.
-        await cluster.StopAsync("b");
+        await cluster.CrashAsync("b");
         await LeadsAsync(cluster, "a");
         await cluster["c"].Register<string>("size").WriteAsync("small");
         Assert.True(votes.Fired > 0);
         Assert.Equal("blue", (await cluster["a"].Register<string>("color").ReadAsync())!.Value);
-    }
+    });
 
     [Fact]
     [Trait("Protocol", "paxos")]
-    public async Task An_empty_node_in_the_place_of_a_voter_does_not_pass_for_it_where_the_change_has_not_come_to_yet()
+    public Task An_empty_node_in_the_place_of_a_voter_does_not_pass_for_it_where_the_change_has_not_come_to_yet() =>
+        VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync();
+        await using var cluster = await Simulated.StartAsync();
         await LeadsAsync(cluster, "b");
         await cluster["b"].Register<string>("color").WriteAsync("blue");
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("c");
         cluster.Wipe("c");
-        cluster.Start("c", Joins);
+        cluster.Start("c", Simulated.Joins);
         await Eventually.HoldsAsync(() => cluster["c"].Status.Reason?.Contains("replace c", StringComparison.Ordinal) == true, () => cluster["c"].Status.ToString());
 
         // c hears nothing of the log. a accepts the change, but never hears that it was chosen. Until then a must answer, because b waits
@@ -181,7 +182,7 @@ public sealed class MembersSpec
 
         var promises = cluster.Network.Watch<Promise>(from: "c", to: "a");
         var accepts = cluster.Network.Watch<Accept>(from: "a");
-        await cluster.StopAsync("b");
+        await cluster.CrashAsync("b");
         // Only b knows that the change is in force, so it is not done.
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => change!);
         unheard.Stop();
@@ -189,16 +190,15 @@ public sealed class MembersSpec
         await Eventually.HoldsAsync(() => promises.Fired >= 3 || accepts.Fired > 0, () => $"c was asked {promises.Fired} times");
         Assert.Equal(0, accepts.Fired);
         cluster.Start("b");
-        await cluster.RunningAsync();
+        await cluster.ReadyAsync();
         await VotersAsync(cluster, "a, b, c");
         Assert.Equal("blue", (await cluster["a"].Register<string>("color").ReadAsync())!.Value);
-    }
+    });
 
     [Fact]
-    public async Task What_would_cost_the_quorum_or_makes_no_sense_is_refused()
+    public Task What_would_cost_the_quorum_or_makes_no_sense_is_refused() => VirtualTime.RunAsync(async () =>
     {
-        // The leader misses c long before c counts as silent, which the spec waits for.
-        await using var cluster = await Cluster.LedAsync("paxos.hearing.patience = 5");
+        await using var cluster = await Simulated.StartAsync();
         var members = cluster["a"].Members;
         await RefusedAsync(() => members.AddAsync(D), "has not heard from node d. Start it with an empty data directory");
         await RefusedAsync(() => members.AddAsync(C), "is a member already");
@@ -207,31 +207,32 @@ public sealed class MembersSpec
         await RefusedAsync(() => members.ReplaceAsync(C), "No other node of the name c");
         await RefusedAsync(() => members.TransferLeadershipAsync(D), "has no vote");
         await Assert.ThrowsAsync<ArgumentException>(() => members.AddAsync(D, "nowhere"));
-        cluster.Start("d", Joins + AddressOfD);
+        cluster.Join("d");
         await Eventually.HoldsAsync(
-            async () => (await Assert.ThrowsAsync<MembershipRefusedException>(() => members.AddAsync(D, "e:5"))).Message.Contains("its address is d:4", StringComparison.Ordinal),
+            async () => (await Assert.ThrowsAsync<MembershipRefusedException>(() => members.AddAsync(D, "e:5")))
+                .Message.Contains("its address is d:1", StringComparison.Ordinal),
             () => "d was not heard");
         await LeadsAsync(cluster, "a");
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("c");
         await Eventually.HoldsAsync(
             () => cluster["a"].Status.Peers.Single(peer => peer.Id == C).HeardAgo > cluster["a"].Settings.SilentAfter, () => "a still hears c");
         await RefusedAsync(() => members.RemoveAsync(new NodeId("b")), "hears no quorum");
         Assert.Equal("a, b, c", Voters(cluster, "a"));
         await cluster["b"].Register<string>("color").WriteAsync("blue");
-    }
+    });
 
     [Fact]
-    public async Task The_last_voter_is_not_removed()
+    public Task The_last_voter_is_not_removed() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync("", "a");
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
         await RefusedAsync(() => cluster["a"].Members.RemoveAsync(new NodeId("a")), "the last voter");
-    }
+    });
 
     [Fact]
     [Trait("Protocol", "paxos")]
-    public async Task While_a_change_is_under_way_another_one_is_refused()
+    public Task While_a_change_is_under_way_another_one_is_refused() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync();
+        await using var cluster = await Simulated.StartAsync();
         await LeadsAsync(cluster, "a");
         var proposed = cluster.Network.Watch(envelope => envelope.Message is Accept { Entry.Kind: EntryKind.Configuration });
         var held = cluster.Network.Hold<Accepted>(to: "a");
@@ -242,45 +243,45 @@ public sealed class MembersSpec
         cluster.Network.Release(held);
         Assert.Equal(2, (await first).Voters.Count);
         Assert.Equal("a, b", Voters(cluster, "b"));
-    }
+    });
 
     [Fact]
-    public async Task A_lost_request_is_made_again_and_changes_once()
+    public Task A_lost_request_is_made_again_and_changes_once() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync();
+        await using var cluster = await Simulated.StartAsync();
         await LeadsAsync(cluster, "a");
         var lost = cluster.Network.Lose<Reconfigure>(from: "b", times: 1);
         Assert.Equal(2u, (await cluster["b"].Members.RemoveAsync(C)).Epoch);
         Assert.Equal(1, lost.Fired);
         await cluster["b"].Register<string>("color").WriteAsync("blue");
         Assert.Equal(2u, cluster["b"].Status.Groups[0].Epoch);
-    }
+    });
 
     [Theory]
-    [MemberData(nameof(Cluster.Protocols), MemberType = typeof(Cluster))]
-    public async Task Another_voter_leads_when_it_is_told_to(string protocol)
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    public Task Another_voter_leads_when_it_is_told_to(string protocol) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync(protocol);
+        await using var cluster = await Simulated.StartAsync(protocol);
         foreach (var node in (string[])["a", "b", "c", "a"])
         {
             await LeadsAsync(cluster, node);
             await cluster["b"].Register<string>("color").WriteAsync(node);
         }
         Assert.Equal("a", (await cluster["c"].Register<string>("color").ReadAsync())!.Value);
-    }
+    });
 
     // Makes the node the leader, and waits until all nodes agree. Also waits for their progress reports, because a change of the members
     // may need them.
-    private static Task LeadsAsync(Cluster cluster, string node) => Eventually.HoldsAsync(
+    private static Task LeadsAsync(SimulatedCluster cluster, string node) => Eventually.HoldsAsync(
         async () =>
         {
             try
             {
                 await cluster["a"].Members.TransferLeadershipAsync(new NodeId(node));
             }
-            catch (PaxosException)
+            catch (MembershipRefusedException)
             {
-                // The leader does not hear the node yet, or the spec's timeout was too short for a busy machine.
+                // The leader does not hear the node yet.
                 return false;
             }
             var lags = cluster[node].Status.Groups[0].Lags;
@@ -291,7 +292,7 @@ public sealed class MembersSpec
         () => $"{node} does not lead");
 
     // The members may not have heard d yet.
-    private static Task AddAsync(Cluster cluster, string at, string? address = null) =>
+    private static Task AddAsync(SimulatedCluster cluster, string at, string? address = null) =>
         Eventually.HoldsAsync(() => TriedAsync(() => cluster[at].Members.AddAsync(D, address)), () => $"d was not added: {cluster["d"].Status}");
 
     private static async Task<bool> TriedAsync(Func<Task<ConfigurationStatus>> change)
@@ -313,10 +314,10 @@ public sealed class MembersSpec
 
     // The node joins as a learner in configuration 2, and votes in number 3. A replacement does not change the names, so the number is
     // checked too.
-    private static Task VotersAsync(Cluster cluster, string voters) => Eventually.HoldsAsync(
+    private static Task VotersAsync(SimulatedCluster cluster, string voters) => Eventually.HoldsAsync(
         () => cluster.Up.All(node => cluster[node].Status.Groups[0].Epoch == 3 && Voters(cluster, node) == voters),
         () => string.Join("; ", cluster.Up.Select(node => $"{node}: {Voters(cluster, node)}")) + $", not {voters}");
 
-    private static string Voters(Cluster cluster, string node) =>
+    private static string Voters(SimulatedCluster cluster, string node) =>
         string.Join(", ", cluster[node].Status.Groups[0].Voters.Select(voter => voter.Id));
 }

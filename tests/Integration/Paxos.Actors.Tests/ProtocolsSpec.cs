@@ -1,4 +1,5 @@
 using Paxos.Actors.Exceptions;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
@@ -9,71 +10,68 @@ public sealed class ProtocolsSpec
     private const string Paxos = "paxos.protocol = paxos";
 
     [Fact]
-    public async Task Each_group_has_its_own_protocol()
+    public Task Each_group_has_its_own_protocol() => VirtualTime.RunAsync(async () =>
     {
         var setup = PaxosSetup.Empty.WithMachine("sum", () => new Sum());
-        await using var cluster = await Cluster.StartedAsync(setup, $"{Paxos}\npaxos.protocols.sum = raft");
+        await using var cluster = await Simulated.StartAsync($"{Paxos}\npaxos.protocols.sum = raft", setup: setup);
 
-        foreach (var node in cluster.Up)
-            await cluster[node].ReadyAsync();
         await cluster["a"].Register<string>("color").WriteAsync("blue");
         await cluster["b"].StateMachine<int, int>("sum").ApplyAsync(2);
 
         Assert.Equal(5, await cluster["c"].StateMachine<int, int>("sum").ApplyAsync(3));
         Assert.Equal(["default paxos", "sum raft"], cluster["a"].Status.Groups.Select(group => $"{group.Group} {group.Protocol}"));
         Assert.Equal(0, RefusingSerializer.Refused);
-    }
+    });
 
     [Fact]
-    public async Task A_start_with_another_protocol_is_refused()
+    public Task A_start_with_another_protocol_is_refused() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync(Raft);
+        await using var cluster = await Simulated.StartAsync(Raft);
         await cluster["a"].Register<string>("color").WriteAsync("blue");
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("c");
         var refused = Assert.Throws<PaxosConfigurationException>(() => cluster.Start("c", Paxos));
         Assert.Contains("made with raft", refused.Message, StringComparison.Ordinal);
-        await cluster.StopAsync("c");
         cluster.Start("c");
-        await cluster.RunningAsync();
+        await cluster.ReadyAsync();
         Assert.Equal("blue", (await cluster["c"].Register<string>("color").ReadAsync())?.Value);
-    }
+    });
 
     [Theory]
     [InlineData("paxos.protocol = rafft", "paxos.protocol is 'rafft'", "Use paxos or raft")]
     [InlineData("paxos.protocols.default = zab", "paxos.protocols.default is 'zab'", "Use paxos or raft")]
     [InlineData("paxos.protocols.bnak = raft", "paxos.protocols.bnak names a group that this node does not have", "Its groups are default")]
-    public async Task A_wrong_name_is_refused_with_the_right_ones(string settings, params string[] words)
+    public Task A_wrong_name_is_refused_with_the_right_ones(string settings, params string[] words) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = new Cluster(settings);
+        await using var cluster = Simulated.Create(settings);
         var refused = Assert.Throws<PaxosConfigurationException>(() => cluster.Start("a"));
         Assert.All(words, word => Assert.Contains(word, refused.Message, StringComparison.Ordinal));
-    }
+    });
 
     [Fact]
-    public async Task Nodes_with_different_protocols_do_not_find_each_other()
+    public Task Nodes_with_different_protocols_do_not_find_each_other() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = new Cluster();
+        await using var cluster = Simulated.Create();
         cluster.Start("a", Raft);
         cluster.Start("b", Raft);
         cluster.Start("c", Paxos);
         await SaysAsync(cluster, "a", "Node c uses paxos for the log of group 'default', and this node uses raft");
         await SaysAsync(cluster, "c", "Node a uses raft for the log of group 'default', and this node uses paxos");
-    }
+    });
 
     [Fact]
-    public async Task A_running_node_that_the_others_ignore_says_why()
+    public Task A_running_node_that_the_others_ignore_says_why() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync();
-        await Task.WhenAll(cluster.StopAsync("a"), cluster.StopAsync("b"), cluster.StopAsync("c"));
+        await using var cluster = await Simulated.StartAsync();
+        await Task.WhenAll(cluster.CrashAsync("a"), cluster.CrashAsync("b"), cluster.CrashAsync("c"));
         // The group of the leases is new, so each node could choose its protocol.
         cluster.Start("a", "paxos.leases = on\npaxos.protocols.paxos-leases = paxos");
         cluster.Start("b", "paxos.leases = on\npaxos.protocols.paxos-leases = paxos");
         cluster.Start("c", "paxos.leases = on\npaxos.protocols.paxos-leases = raft");
         await SaysAsync(cluster, "c", "Node a uses paxos for the log of group 'paxos-leases', and this node uses raft");
-        await Eventually.SucceedsAsync(() => cluster["a"].Register<string>("color").WriteAsync("blue"));
-    }
+        await cluster["a"].Register<string>("color").WriteAsync("blue");
+    });
 
-    private static Task SaysAsync(Cluster cluster, string node, string words) => Eventually.HoldsAsync(
+    private static Task SaysAsync(SimulatedCluster cluster, string node, string words) => Eventually.HoldsAsync(
         () => cluster[node].Status.Missing?.Contains(words, StringComparison.Ordinal) == true,
         () => $"{node}: {cluster[node].Status.State} {cluster[node].Status.Missing}");
 }

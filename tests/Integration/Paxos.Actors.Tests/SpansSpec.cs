@@ -1,26 +1,25 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
 /// <summary>The spans of a command on all nodes, as a listener of the activity source gets them.</summary>
 public sealed class SpansSpec
 {
-    private const string Calm = "paxos.hearing.patience = 50";
-
     private static readonly byte[] Blue = "blue"u8.ToArray();
 
     [Fact]
     [Trait("Protocol", "paxos")]
-    public async Task One_trace_leads_over_remoting_from_the_caller_through_the_leader_and_the_voters_to_the_result()
+    public Task One_trace_leads_over_remoting_from_the_caller_through_the_leader_and_the_voters_to_the_result() =>
+        VirtualTime.RunAsync(async () =>
     {
-        var clock = new StoppableClock();
-        await using var cluster = await Nodes.LedAsync(PaxosSetup.Empty.WithClock(clock), Calm);
-        var leader = cluster.Leader;
+        await using var cluster = await Simulated.StartAsync();
+        var leader = await cluster.LeaderAsync();
         var other = cluster.Up.First(id => id != leader);
-        var registers = PaxosExtension.For(cluster.System(other)).Registers;
+        var registers = cluster[other].Registers;
         await registers.WriteAsync("lamp", Blue);
-        clock.Stop();
+        await cluster.AllAppliedAsync();
         using var trace = new Trace();
 
         await registers.WriteAsync("lamp", Blue);
@@ -40,19 +39,19 @@ public sealed class SpansSpec
         Assert.Equal(["a", "b", "c"], accepted.Select(NodeOf).Order());
         Assert.Equal(trace.Root.SpanId, trace.Single("paxos.read").ParentSpanId);
         Assert.All(trace.All(), span => Assert.Equal(ActivityStatusCode.Unset, span.Status));
-    }
+    });
 
     [Fact]
     [Trait("Protocol", "paxos")]
-    public async Task The_trace_of_an_app_that_is_no_member_goes_on_at_the_member()
+    public Task The_trace_of_an_app_that_is_no_member_goes_on_at_the_member() => VirtualTime.RunAsync(async () =>
     {
-        var clock = new StoppableClock();
-        await using var cluster = await Nodes.LedAsync(PaxosSetup.Empty.WithClock(clock), Calm);
-        await cluster.Client.Registers.WriteAsync("lamp", Blue);
-        clock.Stop();
+        await using var cluster = await Simulated.StartAsync();
+        var registers = cluster.StartApp().Registers;
+        await registers.WriteAsync("lamp", Blue);
+        await cluster.AllAppliedAsync();
         using var trace = new Trace();
 
-        await cluster.Client.Registers.WriteAsync("lamp", Blue);
+        await registers.WriteAsync("lamp", Blue);
 
         await trace.EndedAsync("paxos.propose", 1);
         await trace.EndedAsync("paxos.accept", 3);
@@ -61,13 +60,13 @@ public sealed class SpansSpec
         var proposal = trace.Single("paxos.propose");
         Assert.Equal(["a", "b", "c"], trace.All("paxos.accept").Select(NodeOf).Order());
         Assert.Equal((trace.Root.SpanId, call.SpanId, served.SpanId), (call.ParentSpanId, served.ParentSpanId, proposal.ParentSpanId));
-    }
+    });
 
     [Fact]
-    public async Task Commands_that_share_a_message_or_a_slot_have_a_link_to_the_span_that_shows_the_rest()
+    public Task Commands_that_share_a_message_or_a_slot_have_a_link_to_the_span_that_shows_the_rest() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync(Calm);
-        var registers = cluster[cluster.Others(cluster.Leader)[0]].Registers;
+        await using var cluster = await Simulated.StartAsync();
+        var registers = cluster[cluster.Others(await cluster.LeaderAsync())[0]].Registers;
         await registers.WriteAsync("lamp", Blue);
         using var trace = new Trace();
 
@@ -87,13 +86,13 @@ public sealed class SpansSpec
                     .Where(span => !shown.Contains(span.SpanId) && !span.Links.Any(link => shown.Contains(link.Context.SpanId))),
             ];
         }
-    }
+    });
 
     [Fact]
-    public async Task Without_a_listener_nothing_is_created_or_sent()
+    public Task Without_a_listener_nothing_is_created_or_sent() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync(Calm);
-        var registers = cluster[cluster.Others(cluster.Leader)[0]].Registers;
+        await using var cluster = await Simulated.StartAsync();
+        var registers = cluster[cluster.Others(await cluster.LeaderAsync())[0]].Registers;
         var traced = cluster.Network.Watch(envelope => envelope.TraceParent is not null);
         // The app has a trace of its own.
         using var root = new Activity("app") { ActivityTraceFlags = ActivityTraceFlags.Recorded }.Start();
@@ -105,13 +104,13 @@ public sealed class SpansSpec
         using var trace = new Trace();
         await registers.WriteAsync("lamp", Blue);
         Assert.NotEqual(0, traced.Fired);
-    }
+    });
 
     [Fact]
-    public async Task A_call_that_fails_says_why()
+    public Task A_call_that_fails_says_why() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync("paxos.operation-timeout = 1s");
-        var caller = cluster.Others(cluster.Leader)[0];
+        await using var cluster = await Simulated.StartAsync();
+        var caller = cluster.Others(await cluster.LeaderAsync())[0];
         cluster.Network.Isolate(caller);
         using var trace = new Trace();
 
@@ -120,22 +119,9 @@ public sealed class SpansSpec
         var call = trace.Single("paxos.apply");
         Assert.Equal((ActivityStatusCode.Error, failed.Message), (call.Status, call.StatusDescription));
         Assert.Equal(failed.GetType().FullName, call.GetTagItem("error.type"));
-    }
+    });
 
     private static string? NodeOf(Activity span) => span.GetTagItem("paxos.node")?.ToString();
-
-    /// <summary>
-    /// A node repeats a message when its clock says that the answer is late, and each copy has a span. While the clock stands still, no
-    /// message is repeated, however busy the machine is.
-    /// </summary>
-    private sealed class StoppableClock : TimeProvider
-    {
-        private long stoppedAt;
-
-        public void Stop() => Volatile.Write(ref stoppedAt, base.GetTimestamp());
-
-        public override long GetTimestamp() => Volatile.Read(ref stoppedAt) is > 0 and var stopped ? stopped : base.GetTimestamp();
-    }
 
     /// <summary>A trace of an app, and the spans of Paxos in it that have ended. Spans of other tests are not created.</summary>
     private sealed class Trace : IDisposable

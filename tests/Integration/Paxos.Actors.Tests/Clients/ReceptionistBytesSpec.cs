@@ -8,6 +8,7 @@ using Paxos.Actors.Tests.Remoting;
 using Paxos.Actors.Users;
 using Paxos.Actors.Wire;
 using Paxos.Remoting;
+using Paxos.TestKit.Clusters;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Tests.Clients;
@@ -43,21 +44,19 @@ public sealed class ReceptionistBytesSpec
     }
 
     [Fact]
-    public async Task Calls_of_unknown_users_are_refused_while_too_many_bytes_wait()
+    public Task Calls_of_unknown_users_are_refused_while_too_many_bytes_wait() => VirtualTime.RunAsync(async () =>
     {
-        var time = new HeldTime();
-        var users = new UserDirectory(TimeSpan.FromHours(1), time);
-        await using var cluster = await Cluster.LedAsync(
-            PaxosSetup.Empty.WithUsers(users), "paxos.limits.nodes.max-unchecked-bytes = 50000", "a");
-        var receptionist = await cluster.System("a").ActorSelection($"/user/{ReceptionistActor.Name}").ResolveOne(Eventually.Bound);
+        var users = new UserDirectory(TimeSpan.FromHours(1), VirtualTime.Clock);
+        await using var cluster = await Simulated.StartAsync(
+            "paxos.limits.nodes.max-unchecked-bytes = 50000", nodes: 1, PaxosSetup.Empty.WithUsers(users));
+        var receptionist = UserActors.Find(cluster.System("a"), ReceptionistActor.Name);
         using var inbox = Inbox.Create(cluster.System("a"));
-        // The next read of the users waits for a timer.
+        // The next read of the users waits for UserDirectory.ReadInterval.
         await users.ReadAsync(CancellationToken.None);
 
         Send();
         Send();
         Assert.Equal(NotAppliedReason.Overloaded, await ReceiveAsync());
-        await time.ReleaseAsync();
         Assert.Equal(NotAppliedReason.Forbidden, await ReceiveAsync());
         Send();
         Assert.Equal(NotAppliedReason.Forbidden, await ReceiveAsync());
@@ -70,7 +69,7 @@ public sealed class ReceptionistBytesSpec
 
         async Task<NotAppliedReason> ReceiveAsync() =>
             ReasonOf(Assert.Single(((Replies)await inbox.ReceiveAsync(Eventually.Bound)).Content.Items));
-    }
+    });
 
     private static Proto.Reply Result(int bytes) => new() { Id = 1, Result = ByteString.CopyFrom(new byte[bytes]) };
 
@@ -85,21 +84,4 @@ public sealed class ReceptionistBytesSpec
     }
 
     private Task<Proto.Reply> NextAsync() => replies.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Bound);
-
-    /// <summary>A clock that stands still. Its first timer fires when the test releases it, and later ones fire at once.</summary>
-    private sealed class HeldTime : TimeProvider
-    {
-        private readonly TaskCompletionSource<ITimer> first = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public override long GetTimestamp() => 0;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            var timer = base.CreateTimer(callback, state, first.Task.IsCompleted ? TimeSpan.Zero : Timeout.InfiniteTimeSpan, period);
-            first.TrySetResult(timer);
-            return timer;
-        }
-
-        public async Task ReleaseAsync() => (await first.Task.WaitAsync(Eventually.Bound)).Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
-    }
 }

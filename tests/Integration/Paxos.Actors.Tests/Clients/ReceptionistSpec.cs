@@ -6,6 +6,7 @@ using Paxos.Actors.Registers;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
+using Paxos.TestKit.Clusters;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Tests.Clients;
@@ -18,9 +19,9 @@ public sealed class ReceptionistSpec
     private static readonly Value Blue = Value.FromUtf8("blue");
 
     [Fact]
-    public async Task Each_malformed_call_is_answered_as_invalid_and_the_next_one_is_served()
+    public Task Each_malformed_call_is_answered_as_invalid_and_the_next_one_is_served() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync("", "a");
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
         Proto.Call[] malformed =
         [
             new(),
@@ -58,21 +59,21 @@ public sealed class ReceptionistSpec
             Assert.Equal(Invalid, replies[call.Id].Failed.Failure);
         Assert.True(RegisterResult.Decode(new Value(replies[good.Id].Result.Memory)).Happened);
         Assert.Equal(["lamp"], (await cluster["a"].Registers.RangeAsync("")).Items.Select(item => item.Key));
-    }
+    });
 
     [Fact]
-    public async Task An_unknown_kind_of_call_is_answered_as_invalid()
+    public Task An_unknown_kind_of_call_is_answered_as_invalid() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync("", "a");
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
         // Field 99 with two bytes follows the id, as in a later version.
         var later = Proto.Call.Parser.ParseFrom([0x08, 0x05, 0x9a, 0x06, 0x02, 0x01, 0x02]);
         Assert.Equal(Invalid, (await AskAsync(cluster, later))[5].Failed.Failure);
-    }
+    });
 
     [Fact]
-    public async Task Two_calls_with_one_id_are_two_calls()
+    public Task Two_calls_with_one_id_are_two_calls() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync("", "a");
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
         using var inbox = Inbox.Create(cluster.System("a"));
         var call = new Proto.Call { Id = 1, Read = new Proto.Read { Name = "color" } };
         inbox.Send(Receptionist(cluster), new Calls(new Proto.Calls { Caller = 7, Items = { call, call } }));
@@ -80,12 +81,12 @@ public sealed class ReceptionistSpec
         while (replies.Count < 2)
             replies.AddRange(((Replies)await inbox.ReceiveAsync(TimeSpan.FromSeconds(30))).Content.Items);
         Assert.All(replies, reply => Assert.Equal(Proto.Reply.OutcomeOneofCase.Undecided, reply.OutcomeCase));
-    }
+    });
 
     [Fact]
-    public async Task It_says_what_has_come_at_once_where_it_is_asked_to_and_else_with_what_it_says_anyway()
+    public Task It_says_what_has_come_at_once_where_it_is_asked_to_and_else_with_what_it_says_anyway() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync("", "a");
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
         using var inbox = Inbox.Create(cluster.System("a"));
         var call = new Proto.Call { Id = 1, Read = new Proto.Read { Name = "color" } };
         inbox.Send(Receptionist(cluster), new Calls(new Proto.Calls { Caller = 7, Number = 5, WantsReceipt = true, Items = { call } }));
@@ -107,12 +108,12 @@ public sealed class ReceptionistSpec
             var replies = ((Replies)await inbox.ReceiveAsync(TimeSpan.FromSeconds(30))).Content;
             return (replies.Taken, replies.Items.Count);
         }
-    }
+    });
 
     [Fact]
-    public async Task A_watch_that_is_not_open_is_lost_and_none_is_taken_over_from_another_caller()
+    public Task A_watch_that_is_not_open_is_lost_and_none_is_taken_over_from_another_caller() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync("", "a");
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
         await cluster["a"].Registers.WriteAsync("lamp", Blue.Bytes);
         const uint lost = 6;
         var next = new Proto.WatchNext { Id = 3, Key = "lamp" };
@@ -123,12 +124,12 @@ public sealed class ReceptionistSpec
         await cluster["a"].Registers.WriteAsync("lamp", Blue.Bytes);
         Assert.Single((await AskAsync(cluster, new Proto.Call { Id = 3, Watch = next }))[3].Events.Items);
         Assert.Equal(lost, (await AskAsync(cluster, new Proto.Call { Id = 4, Watch = next }))[4].Failed.Failure);
-    }
+    });
 
     [Fact]
-    public async Task A_node_that_takes_no_part_yet_says_so_and_applies_nothing()
+    public Task A_node_that_takes_no_part_yet_says_so_and_applies_nothing() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = new Cluster();
+        await using var cluster = Simulated.Create();
         cluster.Start("a");
         using var inbox = Inbox.Create(cluster.System("a"));
         inbox.Send(Receptionist(cluster), new Calls(new Proto.Calls { Caller = 7 }));
@@ -143,16 +144,16 @@ public sealed class ReceptionistSpec
             new Proto.Call { Id = 4, Watch = new Proto.WatchNext { Id = 3, Key = "lamp" } });
         Assert.All(replies.Values, reply => Assert.Equal(
             NotAppliedReason.Forming, Assert.IsType<NotAppliedException>(CallFailure.FromProto(reply.Failed)).Reason));
-    }
+    });
 
     [Fact]
-    public async Task One_that_hears_no_quorum_names_no_leader()
+    public Task One_that_hears_no_quorum_names_no_leader() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync("paxos.silent-after = 500ms");
+        await using var cluster = await Simulated.StartAsync();
         using var inbox = Inbox.Create(cluster.System("a"));
-        await Eventually.HoldsAsync(async () => await LeaderAsync() != "", () => "nobody is named");
-        await cluster.StopAsync("b");
-        await cluster.StopAsync("c");
+        Assert.NotEqual("", await LeaderAsync());
+        await cluster.CrashAsync("b");
+        await cluster.CrashAsync("c");
         await Eventually.HoldsAsync(async () => await LeaderAsync() == "", () => "a leader is named");
 
         async Task<string> LeaderAsync()
@@ -160,7 +161,7 @@ public sealed class ReceptionistSpec
             inbox.Send(Receptionist(cluster), new Calls(new Proto.Calls { Caller = 7 }));
             return ((Replies)await inbox.ReceiveAsync(TimeSpan.FromSeconds(30))).Content.Leader;
         }
-    }
+    });
 
     private static Proto.Call Command(byte[] bytes) => new() { Command = ByteString.CopyFrom(bytes) };
 
@@ -172,11 +173,13 @@ public sealed class ReceptionistSpec
 
     private static ByteString Bytes(Value value) => ByteString.CopyFrom(value.Bytes.Span);
 
-    private static IActorRef Receptionist(Cluster cluster) => cluster.System("a").ActorSelection("/user/" + ReceptionistActor.Name).ResolveOne(TimeSpan.FromSeconds(30)).Result;
+    private static ActorRefWithCell Receptionist(SimulatedCluster cluster) =>
+        UserActors.Find(cluster.System("a"), ReceptionistActor.Name);
 
-    private static Task<Dictionary<ulong, Proto.Reply>> AskAsync(Cluster cluster, params Proto.Call[] calls) => AskAsync(cluster, 7, calls);
+    private static Task<Dictionary<ulong, Proto.Reply>> AskAsync(SimulatedCluster cluster, params Proto.Call[] calls) =>
+        AskAsync(cluster, 7, calls);
 
-    private static async Task<Dictionary<ulong, Proto.Reply>> AskAsync(Cluster cluster, ulong caller, params Proto.Call[] calls)
+    private static async Task<Dictionary<ulong, Proto.Reply>> AskAsync(SimulatedCluster cluster, ulong caller, params Proto.Call[] calls)
     {
         using var inbox = Inbox.Create(cluster.System("a"));
         inbox.Send(Receptionist(cluster), new Calls(new Proto.Calls { Caller = caller, Items = { calls } }));

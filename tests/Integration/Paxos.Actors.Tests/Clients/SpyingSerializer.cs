@@ -9,7 +9,11 @@ namespace Paxos.Actors.Tests;
 /// <summary>Wraps our serializer, and records how many calls each message has.</summary>
 public sealed class SpyingSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    public const string Setting = "akka.actor.serializers.paxos = \"Paxos.Actors.Tests.SpyingSerializer, Paxos.Actors.Tests\"";
+    // With serialize-messages, each call would be counted again inside its actor system.
+    public const string Settings = """
+        akka.actor.serializers.paxos = "Paxos.Actors.Tests.SpyingSerializer, Paxos.Actors.Tests"
+        akka.actor.serialize-messages = off
+        """;
 
     private static readonly ConditionalWeakTable<ActorSystem, Seen> All = [];
 

@@ -5,6 +5,7 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests.Log;
 
@@ -16,7 +17,7 @@ public sealed class LogSessionTests
     private readonly FakeLog log = new();
 
     [Fact]
-    public async Task A_lost_sign_of_life_is_repeated()
+    public Task A_lost_sign_of_life_is_repeated() => VirtualTime.RunAsync(async () =>
     {
         var session = await OpenAsync();
         log.Clock.Advance(TimeSpan.FromSeconds(30));
@@ -28,10 +29,10 @@ public sealed class LogSessionTests
         log.Clock.Advance(TimeSpan.FromSeconds(35));
         await log.NextAsync<Command.KeepAlive>();
         Assert.False(session.Ended.IsCancellationRequested);
-    }
+    });
 
     [Fact]
-    public async Task It_ends_before_the_log_can_end_it_counted_from_when_the_renewal_was_sent()
+    public Task It_ends_before_the_log_can_end_it_counted_from_when_the_renewal_was_sent() => VirtualTime.RunAsync(async () =>
     {
         var session = await OpenAsync();
         log.Clock.Advance(TimeSpan.FromSeconds(25));
@@ -48,10 +49,10 @@ public sealed class LogSessionTests
         Assert.Equal(new Command.Close(7), (await log.NextAsync<Command.Close>()).Command);
         Assert.True(session.Ended.IsCancellationRequested);
         await Assert.ThrowsAsync<SessionExpiredException>(() => session.ApplyAsync(default, CancellationToken.None));
-    }
+    });
 
     [Fact]
-    public async Task Each_command_has_a_number_and_what_nobody_waits_for_is_acknowledged()
+    public Task Each_command_has_a_number_and_what_nobody_waits_for_is_acknowledged() => VirtualTime.RunAsync(async () =>
     {
         var session = await OpenAsync();
         var x = session.ApplyAsync(Value.FromUtf8("x"), CancellationToken.None);
@@ -71,10 +72,10 @@ public sealed class LogSessionTests
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => x);
         _ = session.ApplyAsync(Value.FromUtf8("a"), CancellationToken.None);
         Assert.Equal(new Command.Apply(7, 4, 2, Value.FromUtf8("a")), (await log.NextAsync<Command.Apply>()).Command);
-    }
+    });
 
     [Fact]
-    public async Task A_session_that_opens_when_nobody_waits_any_more_is_closed()
+    public Task A_session_that_opens_when_nobody_waits_any_more_is_closed() => VirtualTime.RunAsync(async () =>
     {
         using var ending = new CancellationTokenSource();
         var opening = LogSession.OpenAsync(log, Timeout, ending.Token);
@@ -83,24 +84,24 @@ public sealed class LogSessionTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => opening);
         open.Done.SetResult(Number(7));
         Assert.Equal(new Command.Close(7), (await log.NextAsync<Command.Close>()).Command);
-    }
+    });
 
     [Fact]
-    public async Task An_opening_waits_until_all_members_support_sessions()
+    public Task An_opening_waits_until_all_members_support_sessions() => VirtualTime.RunAsync(async () =>
     {
         var opening = LogSession.OpenAsync(log, Timeout, CancellationToken.None);
         (await log.NextAsync<Command.Open>()).Done.SetException(new NotAppliedException(NotAppliedReason.Forming, "not yet"));
         (await log.NextAsync<Command.Open>()).Done.SetResult(Number(7));
         Assert.Equal(7UL, (await opening).Number);
-    }
+    });
 
     [Fact]
-    public async Task It_ends_with_the_actor_system()
+    public Task It_ends_with_the_actor_system() => VirtualTime.RunAsync(async () =>
     {
         var session = await OpenAsync();
         await log.Stopping.CancelAsync();
         Assert.True(session.Ended.IsCancellationRequested);
-    }
+    });
 
     private async Task<LogSession> OpenAsync()
     {
@@ -125,12 +126,13 @@ public sealed class LogSessionTests
     {
         private readonly ConcurrentQueue<Sent> sent = [];
 
-        // This clock stands still, so a slow machine cannot end a session.
+        // The clock that the session measures its silence with. It stands still while the timers fire in virtual time.
         public FakeTimeProvider Clock { get; } = new();
 
         public CancellationTokenSource Stopping { get; } = new();
 
-        public SessionContext Sessions => new(Eventually.Bound, MaxInFlight: 3, Clock, Platform.Real, Stopping.Token);
+        public SessionContext Sessions =>
+            new(Eventually.Bound, MaxInFlight: 3, Clock, new Platform { Time = VirtualTime.Clock }, Stopping.Token);
 
         /// <summary>Waits for the next command of this type. Earlier signs of life get no answer.</summary>
         public async Task<Sent> NextAsync<TCommand>()
