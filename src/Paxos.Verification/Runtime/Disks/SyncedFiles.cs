@@ -35,16 +35,17 @@ internal sealed class SyncedFiles(string root)
         foreach (var gone in named.Keys.Where(path => Path.GetDirectoryName(path) == directory).ToList())
             named.Remove(gone);
         foreach (var path in Tracked(directory, SearchOption.TopDirectoryOnly))
-            named[path] = Read(path);
+            named[path] = ReadUnlessLocked(path);
     }
 
     /// <summary>Takes all files as durable, as they are now.</summary>
     public void SyncAll()
     {
+        var files = Tracked(root, SearchOption.AllDirectories).ToDictionary(path => path, ReadUnlessLocked);
         named.Clear();
         contents.Clear();
-        foreach (var path in Tracked(root, SearchOption.AllDirectories))
-            contents.Add(XxHash128.HashToUInt128(named[path] = Read(path)));
+        foreach (var (path, bytes) in files)
+            contents.Add(XxHash128.HashToUInt128(named[path] = bytes));
     }
 
     /// <summary>Undoes half of the changes to names that were not synced, and cuts contents that were not. Returns the number of files.</summary>
@@ -81,6 +82,19 @@ internal sealed class SyncedFiles(string root)
             && !path.EndsWith("-shm", StringComparison.Ordinal));
 
     private static bool IsOfSqlite(string path) => Path.GetFileName(path).StartsWith(DataDirectory.JournalName, StringComparison.Ordinal);
+
+    // A spec may lock a file, as a backup program does. Only the node must notice that.
+    private byte[] ReadUnlessLocked(string path)
+    {
+        try
+        {
+            return Read(path);
+        }
+        catch (IOException) when (named.TryGetValue(path, out var known))
+        {
+            return known;
+        }
+    }
 
     private static byte[] Read(string path)
     {
