@@ -20,6 +20,14 @@ public sealed class NodeDisk
         disk.Latency = latency;
     }
 
+    /// <summary>Lets each snapshot take this much longer, as a large state does. The journal keeps its speed.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The time is negative.</exception>
+    public void DelaySnapshots(TimeSpan by)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
+        disk.SnapshotDelay = by;
+    }
+
     /// <summary>Lets the next syncs fail with an I/O error. What they should have made durable is lost in the next power loss.</summary>
     /// <param name="file">Only the syncs of files whose names contain this text fail, such as "journal" or ".snapshot".</param>
     /// <exception cref="ArgumentOutOfRangeException">The number is not positive.</exception>

@@ -84,9 +84,7 @@ public sealed class PaxosCluster : IAsyncDisposable
     public static async Task<PaxosCluster> StartAsync(
         int nodes = 3, string settings = "", PaxosSetup? setup = null, TimeSpan? patience = null)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(nodes, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(nodes, MaxNodes);
-        var cluster = new PaxosCluster(nodes, settings, setup, patience ?? TimeSpan.FromSeconds(60));
+        var cluster = Create(nodes, settings, setup, patience);
         try
         {
             foreach (var node in cluster.Names)
@@ -119,6 +117,15 @@ public sealed class PaxosCluster : IAsyncDisposable
         return cluster;
     }
 
+    /// <summary>Returns a cluster whose nodes are all down until <see cref="Start"/>, which can give each its own settings.</summary>
+    /// <inheritdoc cref="StartAsync(int, string, PaxosSetup?, TimeSpan?)" path="/param"/>
+    public static PaxosCluster Create(int nodes = 3, string settings = "", PaxosSetup? setup = null, TimeSpan? patience = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(nodes, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(nodes, MaxNodes);
+        return new PaxosCluster(nodes, settings, setup, patience ?? TimeSpan.FromSeconds(60));
+    }
+
     /// <summary>Starts a node that is down, with its files. <see cref="ReadyAsync"/> waits until it is ready.</summary>
     /// <param name="more">HOCON for this start. It overrides the settings of the cluster.</param>
     /// <exception cref="ArgumentException">There is no such node, or it is up.</exception>
@@ -136,13 +143,17 @@ public sealed class PaxosCluster : IAsyncDisposable
 
     /// <summary>Starts a new node with an empty directory. It takes no part until <c>Members.AddAsync</c> adds it.</summary>
     /// <exception cref="ArgumentException">There is already a node with this name.</exception>
-    public PaxosExtension Join(string node)
+    public PaxosExtension Join(string node) => Join(node, "");
+
+    /// <inheritdoc cref="Join(string)"/>
+    /// <param name="more">HOCON for this start. It overrides the settings of the cluster.</param>
+    public PaxosExtension Join(string node, string more)
     {
         _ = new NodeId(node);
         if (!nodes.TryAdd(node, null))
             throw new ArgumentException($"There is a node '{node}' already.", nameof(node));
         Network.Know(node);
-        return Start(node, $"{Joins}\npaxos.address = \"{AddressOf(node)}\"");
+        return Start(node, $"{Joins}\npaxos.address = \"{AddressOf(node)}\"\n{more}");
     }
 
     /// <summary>

@@ -126,7 +126,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
         return cluster.StartNode(machine, Settings(more, defaults.Contains($".members.{node}.", StringComparison.Ordinal) ? "" : address), setup);
     }
 
-    /// <inheritdoc cref="PaxosCluster.Join"/>
+    /// <inheritdoc cref="PaxosCluster.Join(string)"/>
     /// <param name="more">HOCON for this start. It overrides the settings of the cluster.</param>
     public PaxosExtension Join(string node, string more = "")
     {
@@ -218,7 +218,11 @@ public sealed class SimulatedCluster : IAsyncDisposable
 
     /// <summary>Begins a new cluster in the empty directory of a node that is down, as <c>paxos recover</c> does.</summary>
     /// <param name="survivor">The data directory of a node of the old cluster, which is down.</param>
-    public Task RecoverAsync(string survivor, string node, RestoreOptions? options = null) => ClusterRecovery.RunAsync(
+    public Task RecoverAsync(string survivor, string node, RestoreOptions? options = null) =>
+        RecoverAndReportAsync(survivor, node, options);
+
+    /// <summary>Recovers like <see cref="RecoverAsync"/>, and returns what the new cluster has.</summary>
+    internal Task<OfflineNode> RecoverAndReportAsync(string survivor, string node, RestoreOptions? options = null) => ClusterRecovery.RunAsync(
         survivor, Node(node).Disk!.DataDirectory, new NodeId(node), options: options, platform: cluster.CommandOn(Stopped(Node(node))));
 
     /// <inheritdoc cref="PaxosCluster.Record"/>

@@ -77,7 +77,7 @@ internal sealed class VirtualSystem
     private Task<long> WriteInBackgroundAsync(Func<long> write)
     {
         var task = new Task<long>(() => Process.IsDead ? throw new OperationCanceledException("The process has died.") : write());
-        Process.Loop.Post(Disk!.DrawLatency(), new Step(Process, () => task.RunSynchronously(TaskScheduler.Default)));
+        Process.Loop.Post(Disk!.DrawLatency() + Disk.SnapshotDelay, new Step(Process, () => task.RunSynchronously(TaskScheduler.Default)));
         return task;
     }
 }

@@ -39,6 +39,9 @@ internal sealed class VirtualDisk : IVirtualDisk, IDisposable
     /// <summary>The longest time that a write takes. Each one takes at least a quarter of it.</summary>
     public TimeSpan Latency { get; set; } = NormalLatency;
 
+    /// <summary>The time that a snapshot takes in addition to <see cref="Latency"/>.</summary>
+    public TimeSpan SnapshotDelay { get; set; }
+
     /// <summary>Returns true if the sync of this path is to fail. Null: none fails.</summary>
     public Func<string, bool>? FailsSync { get; set; }
 
@@ -67,7 +70,7 @@ internal sealed class VirtualDisk : IVirtualDisk, IDisposable
 
     public TimeSpan DrawLatency() => random.Between(Latency / 4, Latency);
 
-    public void Heal() => (Latency, FailsSync, IsFull) = (NormalLatency, null, false);
+    public void Heal() => (Latency, SnapshotDelay, FailsSync, IsFull) = (NormalLatency, TimeSpan.Zero, null, false);
 
     public UnsyncedPages PagesOf(string path) => pages.TryGetValue(path, out var known) ? known : pages[path] = new UnsyncedPages();
 
