@@ -5,6 +5,7 @@ using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Network;
 
 namespace Paxos.Actors.Tests;
@@ -13,7 +14,6 @@ namespace Paxos.Actors.Tests;
 /// New voters copy the decisions when the voters change, here from a, b, c to b, c, d. The specs send the new configuration in a message,
 /// as the log does.
 /// </summary>
-[Trait("Tier", "ci")]
 public sealed class ChangeOfVotersSpec
 {
     private const string DDoesNotVote = """
@@ -22,25 +22,25 @@ public sealed class ChangeOfVotersSpec
         """;
 
     [Fact]
-    public async Task What_one_voter_alone_remembers_is_known_to_the_new_ones()
+    public Task What_one_voter_alone_remembers_is_known_to_the_new_ones() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await FourAsync();
         var names = await DecideWithoutBAsync(cluster);
         // d copies from a and b. Only a knows the decisions.
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("c");
         Change(cluster, "a", "b", "d");
         Assert.Equal("new", await cluster["d"].DecideAsync("fresh", "new"));
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         foreach (var name in names)
         {
             Assert.Equal(name, await cluster["d"].ReadDecisionAsync(name));
             Assert.Equal(name, await cluster["b"].DecideAsync(name, "other"));
         }
         Assert.Null(await cluster["d"].ReadDecisionAsync("never"));
-    }
+    });
 
     [Fact]
-    public async Task Who_proposes_while_the_voters_change_gets_one_answer()
+    public Task Who_proposes_while_the_voters_change_gets_one_answer() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await FourAsync();
         var doubled = cluster.Network.Duplicate<Copies>();
@@ -58,37 +58,37 @@ public sealed class ChangeOfVotersSpec
         await doubled.FiredAsync();
         foreach (var group in calls.GroupBy(call => call.Name, call => call.Decided))
             Assert.Single((await Task.WhenAll(group)).Distinct());
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         foreach (var (name, decided) in calls.DistinctBy(call => call.Name))
             Assert.Equal(await decided, await cluster["d"].ReadDecisionAsync(name));
-    }
+    });
 
     [Fact]
-    public async Task Who_crashes_in_the_middle_begins_again()
+    public Task Who_crashes_in_the_middle_begins_again() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await FourAsync();
         var names = await DecideWithoutBAsync(cluster);
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("c");
         var rest = cluster.Network.Lose<Copy>(from: "d", to: "a");
         Change(cluster, "a", "d");
         await rest.FiredAsync();
-        await cluster.StopAsync("d");
+        await cluster.CrashAsync("d");
         rest.Stop();
         cluster.Start("d");
-        await cluster.RunningAsync();
+        await cluster.ReadyAsync();
         Change(cluster, "b", "d");
         Assert.Equal("new", await cluster["d"].DecideAsync("fresh", "new"));
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         foreach (var name in names)
             Assert.Equal(name, await cluster["d"].ReadDecisionAsync(name));
-    }
+    });
 
     [Fact]
-    public async Task A_new_voter_votes_only_when_all_that_it_takes_over_is_written_down()
+    public Task A_new_voter_votes_only_when_all_that_it_takes_over_is_written_down() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync(Cluster.OnTestJournal);
+        await using var cluster = await FourAsync(FailingWrites.OnTestJournal);
         var names = await DecideWithoutBAsync(cluster);
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("c");
         var unwritten = await FailingWrites.BeginAsync(cluster, "d", "value-chosen", "/acceptor/" + names[7]);
         var opened = Opened(cluster, "d");
         var heartbeats = cluster.Network.Watch<Heartbeat>(from: "d");
@@ -99,47 +99,47 @@ public sealed class ChangeOfVotersSpec
         Assert.Equal(0, opened.Fired);
         await unwritten.StopAsync();
         await opened.FiredAsync();
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         Assert.Equal(names[7], await cluster["d"].ReadDecisionAsync(names[7]));
-    }
+    });
 
     [Fact]
-    public async Task A_node_that_sealed_does_not_vote_again_after_a_restart()
+    public Task A_node_that_sealed_does_not_vote_again_after_a_restart() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync("paxos.operation-timeout = 2s");
+        await using var cluster = await FourAsync();
         var lost = cluster.Network.Lose<Copies>();
         Change(cluster, "b", "c", "d");
         await lost.FiredAsync(2);
         await Assert.ThrowsAnyAsync<PaxosException>(() => cluster["a"].DecideAsync("color", "blue"));
-        await cluster.RestartAsync();
+        await cluster.RestartTogetherAsync();
         await Assert.ThrowsAnyAsync<PaxosException>(() => cluster["a"].DecideAsync("color", "red"));
         lost.Stop();
         Change(cluster, "a", "b", "c", "d");
-        await Eventually.HoldsAsync(async () => await Decides(cluster["d"]) == "green", () => "the new voters do not open");
-    }
+        Assert.Equal("green", await cluster["d"].DecideAsync("color", "green"));
+    });
 
     [Fact]
-    public async Task Decisions_with_long_names_and_restarts_move_too()
+    public Task Decisions_with_long_names_and_restarts_move_too() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await FourAsync();
         var name = string.Concat(Enumerable.Repeat("ü", 256));
         Assert.Equal("blue", await cluster["a"].DecideAsync(name, "blue"));
-        await cluster.RestartAsync();
+        await cluster.RestartTogetherAsync();
         Change(cluster, "a", "b", "c", "d");
         Assert.Equal("blue", await cluster["d"].DecideAsync(name, "red"));
-        await cluster.RestartAsync();
+        await cluster.RestartTogetherAsync();
         Change(cluster, "a", "b", "c", "d");
         await OpensAsync(cluster, "b");
         await OpensAsync(cluster, "d");
-        await cluster.StopAsync("a");
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("a");
+        await cluster.CrashAsync("c");
         Assert.Equal("blue", await cluster["d"].DecideAsync(name, "red"));
-    }
+    });
 
-    private static async Task<Cluster> FourAsync(string more = "") => await Cluster.StartedAsync($"{DDoesNotVote}\n{more}", "a", "b", "c", "d");
+    private static Task<SimulatedCluster> FourAsync(string more = "") => Simulated.StartAsync($"{DDoesNotVote}\n{more}", nodes: 4);
 
     // b learns none of these twenty decisions.
-    private static async Task<List<string>> DecideWithoutBAsync(Cluster cluster)
+    private static async Task<List<string>> DecideWithoutBAsync(SimulatedCluster cluster)
     {
         var prepares = cluster.Network.Lose<Prepare>(to: "b");
         var accepts = cluster.Network.Lose<Accept>(to: "b");
@@ -154,28 +154,19 @@ public sealed class ChangeOfVotersSpec
         return names;
     }
 
-    private static Fault Opened(Cluster cluster, string node) =>
+    private static Fault Opened(SimulatedCluster cluster, string node) =>
         cluster.Network.Watch(envelope => envelope.Message is Heartbeat { OpenEpoch: 2 } && envelope.From.Id == new NodeId(node));
 
-    private static Task OpensAsync(Cluster cluster, string node) => Opened(cluster, node).FiredAsync();
+    private static Task OpensAsync(SimulatedCluster cluster, string node) => Opened(cluster, node).FiredAsync();
 
-    private static void Change(Cluster cluster, params string[] told)
+    private static void Change(SimulatedCluster cluster, params string[] told)
     {
-        var voters = ((string[])["b", "c", "d"]).Select(id => new Member(new NodeId(id), IdentityFile.Decode(File.ReadAllBytes(Path.Combine(cluster.DataOf(id), "identity")))!.Value.Identity.Incarnation));
+        var voters = ((string[])["b", "c", "d"]).Select(id => new Member(new NodeId(id), IncarnationOf(id)));
         var next = new Configuration(2, voters, []);
         foreach (var node in told)
             cluster.System(node).ActorSelection("/user/paxos").Tell(new ConfigurationInForce(next), ActorRefs.NoSender);
-    }
 
-    private static async Task<string?> Decides(PaxosExtension paxos)
-    {
-        try
-        {
-            return await paxos.DecideAsync("color", "green");
-        }
-        catch (PaxosException)
-        {
-            return null;
-        }
+        Incarnation IncarnationOf(string id) =>
+            IdentityFile.Decode(File.ReadAllBytes(Path.Combine(cluster.DirectoryOf(id), "identity")))!.Value.Identity.Incarnation;
     }
 }

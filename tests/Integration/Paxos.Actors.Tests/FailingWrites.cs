@@ -1,45 +1,71 @@
+using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.TestKit;
 using Paxos.Actors.Wire;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
-/// <summary>Lets writes of one kind of event fail or be rejected in a node's test journal.</summary>
+/// <summary>Lets writes fail or be rejected in a node's test journal. The node needs the settings <see cref="OnTestJournal"/>.</summary>
+/// <remarks>Akka's <see cref="ITestJournal"/> cannot be used in virtual time, because it asks the journal with a real timeout.</remarks>
 internal sealed class FailingWrites
 {
-    private readonly ITestJournal journal;
-    private int fired;
+    /// <summary>An in-memory journal that fails when a spec wants it.</summary>
+    public const string OnTestJournal = $"""
+        {Plugin}.class = "Akka.Persistence.TestKit.TestJournal, Akka.Persistence.TestKit"
+        paxos.journal-plugin = "{Plugin}"
+        """;
 
-    private FailingWrites(ITestJournal journal) => this.journal = journal;
+    private const string Plugin = "akka.persistence.journal.test";
 
+    private readonly IActorRef journal;
+
+    private FailingWrites(IActorRef journal) => this.journal = journal;
+
+    public int Fired { get; private set; }
+
+    /// <param name="manifest">Only writes of this kind of event fail. Null: all kinds.</param>
     /// <param name="of">Only writes of actors whose persistence id ends with this text fail.</param>
-    public static async Task<FailingWrites> BeginAsync(Cluster cluster, string node, string manifest, string of = "")
-    {
-        var failing = new FailingWrites(cluster.JournalOf(node));
-        await failing.journal.OnWrite.FailIf(write => failing.Meets(write, manifest, of, times: int.MaxValue));
-        return failing;
-    }
+    public static Task<FailingWrites> BeginAsync(SimulatedCluster cluster, string node, string? manifest = null, string of = "") =>
+        new FailingWrites(JournalOf(cluster, node)).ThrowAsync<TestJournalFailureException>(manifest, of, int.MaxValue);
 
     // As a serializer would do. The journal itself works.
-    public static async Task<FailingWrites> RejectOneAsync(Cluster cluster, string node, string manifest)
-    {
-        var failing = new FailingWrites(cluster.JournalOf(node));
-        await failing.journal.OnWrite.RejectIf(write => failing.Meets(write, manifest, "", times: 1));
-        return failing;
-    }
+    public static Task<FailingWrites> RejectAsync(SimulatedCluster cluster, string node, string? manifest = null, int times = int.MaxValue) =>
+        new FailingWrites(JournalOf(cluster, node)).ThrowAsync<TestJournalRejectionException>(manifest, "", times);
 
-    public int Fired => Volatile.Read(ref fired);
+    /// <summary>Lets every replay fail, so that an actor that stops after a failed write cannot start again.</summary>
+    public static Task FailReplaysAsync(SimulatedCluster cluster, string node) => JournalOf(cluster, node)
+        .Ask<TestJournal.Ack>(new TestJournal.UseRecoveryInterceptor(new Interceptor(_ => throw new TestJournalFailureException())));
 
     public Task FiredAsync() => Eventually.HoldsAsync(() => Fired > 0, () => "no write failed");
 
-    private bool Meets(IPersistentRepresentation write, string manifest, string of, int times)
+    public Task StopAsync() => InterceptAsync(_ => { });
+
+    private static IActorRef JournalOf(SimulatedCluster cluster, string node) => Persistence.Instance.Apply(cluster.System(node)).JournalFor(Plugin);
+
+    private async Task<FailingWrites> ThrowAsync<TException>(string? manifest, string of, int times)
+        where TException : Exception, new()
     {
-        var isMeant = Fired < times
-            && write.Payload is StoredEvent stored && stored.Manifest == manifest && write.PersistenceId.EndsWith(of, StringComparison.Ordinal);
-        if (isMeant)
-            Interlocked.Increment(ref fired);
-        return isMeant;
+        await InterceptAsync(write =>
+        {
+            var isOfKind = manifest is null || (write.Payload is StoredEvent stored && stored.Manifest == manifest);
+            if (Fired == times || !isOfKind || !write.PersistenceId.EndsWith(of, StringComparison.Ordinal))
+                return;
+            Fired++;
+            throw new TException();
+        });
+        return this;
     }
 
-    public Task StopAsync() => journal.OnWrite.Pass();
+    private Task<TestJournal.Ack> InterceptAsync(Action<IPersistentRepresentation> onWrite) =>
+        journal.Ask<TestJournal.Ack>(new TestJournal.UseWriteInterceptor(new Interceptor(onWrite)));
+
+    private sealed class Interceptor(Action<IPersistentRepresentation> onRecord) : IJournalInterceptor
+    {
+        public Task InterceptAsync(IPersistentRepresentation message)
+        {
+            onRecord(message);
+            return Task.CompletedTask;
+        }
+    }
 }

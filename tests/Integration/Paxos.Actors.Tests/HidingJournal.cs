@@ -21,7 +21,7 @@ public sealed class HidingJournal : MemoryJournal
 
     // Completes when the replay has passed the hidden records. "of" is the end of the actor's persistence id.
     public static Task HideOnceAsync(ActorSystem system, string of, long first, long last) =>
-        Persistence.Instance.Apply(system).JournalFor(Path).Ask<Hidden>(new Hide(of, first, last), TimeSpan.FromSeconds(30));
+        Persistence.Instance.Apply(system).JournalFor(Path).Ask<Hidden>(new Hide(of, first, last));
 
     public override Task ReplayMessagesAsync(
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max, Action<IPersistentRepresentation> recoveryCallback)

@@ -1,8 +1,8 @@
 using Akka.Actor;
-using Microsoft.Data.Sqlite;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Protocol.SingleDecree;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
@@ -11,74 +11,72 @@ public sealed class JournalFailureSpec
     [Theory]
     [InlineData("fail")]
     [InlineData("reject")]
-    public async Task An_acceptor_whose_write_fails_says_nothing_and_comes_back(string how)
+    public Task An_acceptor_whose_write_fails_says_nothing_and_comes_back(string how) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync(Cluster.OnTestJournal);
-        var journal = cluster.JournalOf("c");
+        await using var cluster = await Simulated.StartAsync(FailingWrites.OnTestJournal);
         var promises = cluster.Network.Watch<Promise>(from: "c");
-        await (how == "fail" ? journal.OnWrite.Fail() : journal.OnWrite.Reject());
+        var failing = await (how == "fail" ? FailingWrites.BeginAsync(cluster, "c") : FailingWrites.RejectAsync(cluster, "c"));
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
         Assert.Equal("large", await cluster["b"].DecideAsync("size", "large"));
         Assert.Equal(0, promises.Fired);
-        await journal.OnWrite.Pass();
+        await failing.StopAsync();
         // Now c is needed.
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         Assert.Equal("blue", await cluster["b"].DecideAsync("color", "red"));
         Assert.Equal("cotton", await cluster["b"].DecideAsync("material", "cotton"));
         Assert.True(promises.Fired > 0);
-    }
+    });
 
     [Fact]
-    public async Task Others_lead_if_the_disk_of_a_Raft_leader_fails()
+    public Task Others_lead_if_the_disk_of_a_Raft_leader_fails() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync($"{Cluster.OnTestJournal}\npaxos.protocol = raft");
-        var leader = cluster.Leader;
+        await using var cluster = await Simulated.StartAsync($"{FailingWrites.OnTestJournal}\npaxos.protocol = raft");
+        var leader = await cluster.LeaderAsync();
         var other = cluster[cluster.Others(leader)[0]].Register<int>("size");
         await other.WriteAsync(1);
         // The leader's role stops, and cannot start again.
-        await cluster.JournalOf(leader).OnRecovery.Fail();
+        await FailingWrites.FailReplaysAsync(cluster, leader);
         var unwritten = await FailingWrites.BeginAsync(cluster, leader, "entry-written");
-        await Eventually.SucceedsAsync(() => other.WriteAsync(2));
+        await other.WriteAsync(2);
         await unwritten.FiredAsync();
-        await Eventually.SucceedsAsync(() => other.WriteAsync(3));
+        await other.WriteAsync(3);
         Assert.Equal(3, (await other.ReadAsync())?.Value);
-    }
+    });
 
     [Fact]
-    public async Task A_node_that_was_cut_off_does_not_wait_for_a_Raft_leader_whose_disk_failed_meanwhile()
+    public Task A_node_that_was_cut_off_does_not_wait_for_a_Raft_leader_whose_disk_failed_meanwhile() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync($"{Cluster.OnTestJournal}\npaxos.protocol = raft");
-        var leader = cluster.Leader;
+        await using var cluster = await Simulated.StartAsync($"{FailingWrites.OnTestJournal}\npaxos.protocol = raft");
+        var leader = await cluster.LeaderAsync();
         var (away, other) = (cluster.Others(leader)[0], cluster.Others(leader)[1]);
         cluster.Network.Isolate(away);
         await Eventually.HoldsAsync(() => cluster[away].Status.Groups[0].Leader is null, () => "the node does not notice that it is cut off");
-        await cluster.JournalOf(leader).OnRecovery.Fail();
+        await FailingWrites.FailReplaysAsync(cluster, leader);
         var unwritten = await FailingWrites.BeginAsync(cluster, leader, "entry-written");
         var write = cluster[other].Register<int>("size").WriteAsync(1);
         await unwritten.FiredAsync();
         await Eventually.HoldsAsync(() => cluster[other].Status.Groups[0].Leader is null, () => "the other node does not notice that the leader failed");
         cluster.Network.Heal();
-        await Eventually.SucceedsAsync(() => cluster[away].Register<int>("color").WriteAsync(2));
+        await cluster[away].Register<int>("color").WriteAsync(2);
         await Record.ExceptionAsync(() => write);
-    }
+    });
 
     [Fact]
-    public async Task A_proposer_that_cannot_reserve_rounds_proposes_nothing()
+    public Task A_proposer_that_cannot_reserve_rounds_proposes_nothing() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync(Cluster.OnTestJournal + "\npaxos.operation-timeout = 1s");
-        var journal = cluster.JournalOf("a");
+        await using var cluster = await Simulated.StartAsync(FailingWrites.OnTestJournal);
         var prepares = cluster.Network.Watch<Prepare>(from: "a");
-        await journal.OnWrite.Fail();
+        var failing = await FailingWrites.BeginAsync(cluster, "a");
         await Assert.ThrowsAnyAsync<PaxosException>(() => cluster["a"].DecideAsync("color", "blue"));
         Assert.Equal(0, prepares.Fired);
-        await journal.OnWrite.Pass();
-        await Eventually.HoldsAsync(async () => await Decides(cluster["a"], "color", "red") == "red", () => "a did not come back");
-    }
+        await failing.StopAsync();
+        Assert.Equal("red", await cluster["a"].DecideAsync("color", "red"));
+    });
 
     [Fact]
-    public async Task An_acceptor_accepts_nothing_before_the_name_of_the_instance_is_written_down()
+    public Task An_acceptor_accepts_nothing_before_the_name_of_the_instance_is_written_down() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync(Cluster.OnTestJournal);
+        await using var cluster = await Simulated.StartAsync(FailingWrites.OnTestJournal);
         var accepteds = cluster.Network.Watch<Accepted>(from: "c");
         var promised = cluster.Network.Watch<Promise>(from: "c", to: "b");
         var untold = cluster.Network.Lose<Chosen>(from: "a");
@@ -92,16 +90,16 @@ public sealed class JournalFailureSpec
         untold.Stop();
         await unnamed.StopAsync();
         // Now c is needed.
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         Assert.Equal("blue", await cluster["b"].DecideAsync("color", "red"));
         Assert.Equal("large", await cluster["b"].DecideAsync("size", "large"));
         Assert.True(accepteds.Fired > 0);
-    }
+    });
 
     [Fact]
-    public async Task A_node_whose_journal_fails_while_the_cluster_forms_takes_part_when_it_can_write_again()
+    public Task A_node_whose_journal_fails_while_the_cluster_forms_takes_part_when_it_can_write_again() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = new Cluster(Cluster.OnTestJournal);
+        await using var cluster = Simulated.Create(FailingWrites.OnTestJournal);
         cluster.Start("a");
         cluster.Start("b");
         await Eventually.HoldsAsync(() => cluster["a"].Status.Reason?.StartsWith("Waiting for c", StringComparison.Ordinal) == true, () => cluster["a"].Status.ToString());
@@ -112,14 +110,14 @@ public sealed class JournalFailureSpec
         await Eventually.HoldsAsync(() => cluster["c"].Status.State != NodeState.Recovering, () => cluster["c"].Status.ToString());
         Assert.Equal(NodeState.Forming, cluster["c"].Status.State);
         await unwritten.StopAsync();
-        await cluster.RunningAsync();
+        await cluster.ReadyAsync();
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
-    }
+    });
 
     [Fact]
-    public async Task A_node_that_has_not_written_down_its_epoch_does_not_vote_and_is_not_said_to()
+    public Task A_node_that_has_not_written_down_its_epoch_does_not_vote_and_is_not_said_to() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = new Cluster(Cluster.OnTestJournal);
+        await using var cluster = Simulated.Create(FailingWrites.OnTestJournal);
         cluster.Start("a");
         cluster.Start("b");
         await Eventually.HoldsAsync(() => cluster["b"].Status.State == NodeState.Forming, () => cluster["b"].Status.ToString());
@@ -132,38 +130,38 @@ public sealed class JournalFailureSpec
         await Eventually.HoldsAsync(() => cluster["b"].Status.State == NodeState.Running, () => cluster["b"].Status.ToString());
         Assert.Equal((false, 0), (cluster["b"].AnswersProposers, promises.Fired));
         await unwritten.StopAsync();
-        await cluster.RunningAsync();
+        await cluster.ReadyAsync();
         Assert.Equal("large", await cluster["a"].DecideAsync("size", "large"));
         await promises.FiredAsync();
-    }
+    });
 
     [Theory]
-    [MemberData(nameof(Cluster.Journals), MemberType = typeof(Cluster))]
-    public async Task A_damaged_record_stops_the_node_and_names_the_file(string journal)
+    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    public Task A_damaged_record_stops_the_node_and_names_the_file(string journal) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync(journal);
+        await using var cluster = await Simulated.StartAsync(journal);
         await DecidedAsync(cluster, "color", "blue");
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("c");
         cluster.Alter("c", "UPDATE journal SET message = @bytes WHERE persistence_id LIKE '%/acceptor/color' AND sequence_number = 1");
         await IsFailedAsync(cluster);
-    }
+    });
 
     [Theory]
-    [MemberData(nameof(Cluster.Journals), MemberType = typeof(Cluster))]
-    public async Task A_missing_record_stops_the_node(string journal)
+    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    public Task A_missing_record_stops_the_node(string journal) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync(journal);
+        await using var cluster = await Simulated.StartAsync(journal);
         await DecidedAsync(cluster, "color", "blue");
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("c");
         cluster.Alter("c", "DELETE FROM journal WHERE persistence_id LIKE '%/acceptor/color' AND sequence_number = 1");
         await IsFailedAsync(cluster);
-    }
+    });
 
     [Fact]
     [Trait("Protocol", "paxos")]
-    public async Task Records_that_only_one_replay_misses_do_not_stop_the_node()
+    public Task Records_that_only_one_replay_misses_do_not_stop_the_node() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync(HidingJournal.Settings, "a");
+        await using var cluster = await Simulated.StartAsync(HidingJournal.Settings, nodes: 1);
         for (var i = 0; i < 5; i++)
             await cluster["a"].Register<int>("size").WriteAsync(i);
         var hidden = HidingJournal.HideOnceAsync(cluster.System("a"), "/log-acceptor", 2, 4);
@@ -171,37 +169,35 @@ public sealed class JournalFailureSpec
         await hidden;
         await cluster["a"].Register<int>("size").WriteAsync(5);
         Assert.Equal(5, (await cluster["a"].Register<int>("size").ReadAsync())?.Value);
-    }
+    });
 
     [Theory]
-    [MemberData(nameof(Cluster.Journals), MemberType = typeof(Cluster))]
-    public async Task A_record_of_another_instance_stops_the_node(string journal)
+    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    public Task A_record_of_another_instance_stops_the_node(string journal) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync(journal);
+        await using var cluster = await Simulated.StartAsync(journal);
         await DecidedAsync(cluster, "color", "blue");
         await DecidedAsync(cluster, "size", "large");
-        await cluster.StopAsync("c");
+        await cluster.CrashAsync("c");
         cluster.Alter("c", "DELETE FROM journal WHERE persistence_id LIKE '%/acceptor/color'");
         cluster.Alter("c", "UPDATE journal SET persistence_id = replace(persistence_id, 'size', 'color') WHERE persistence_id LIKE '%/acceptor/size'");
         await IsFailedAsync(cluster);
-    }
+    });
 
     [Theory]
-    [Trait("Journal", "file")]
-    [MemberData(nameof(Cluster.Journals), MemberType = typeof(Cluster))]
-    public async Task A_formed_node_without_its_journal_does_not_start(string journal)
+    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    public Task A_formed_node_without_its_journal_does_not_start(string journal) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync(journal);
-        await cluster.StopAsync("c");
-        SqliteConnection.ClearAllPools();
-        File.Delete(Path.Combine(cluster.DataOf("c"), "journal.db"));
+        await using var cluster = await Simulated.StartAsync(journal);
+        await cluster.CrashAsync("c");
+        File.Delete(cluster.JournalFileOf("c"));
         var refused = Assert.Throws<PaxosConfigurationException>(() => cluster.Start("c"));
         Assert.Contains("journal.db is missing", refused.Message, StringComparison.Ordinal);
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
-    }
+    });
 
     // The quorum of a and b does not wait for c, but the journal of c must have the value.
-    private static async Task DecidedAsync(Cluster cluster, string name, string value)
+    private static async Task DecidedAsync(SimulatedCluster cluster, string name, string value)
     {
         var accepted = cluster.Network.Watch<Accepted>(from: "c");
         Assert.Equal(value, await cluster["a"].DecideAsync(name, value));
@@ -210,31 +206,19 @@ public sealed class JournalFailureSpec
     }
 
     // c must take no part, and a and b must go on.
-    private static async Task IsFailedAsync(Cluster cluster)
+    private static async Task IsFailedAsync(SimulatedCluster cluster)
     {
         cluster.Start("c");
-        await cluster.RunningAsync();
+        await cluster.ReadyAsync();
         var accepteds = cluster.Network.Watch<Accepted>(from: "c");
         _ = cluster["c"].DecideAsync("color", "red").ContinueWith(_ => { }, TaskScheduler.Default);
         await Eventually.HoldsAsync(() => cluster["c"].Status.State == NodeState.Failed, () => cluster["c"].Status.ToString());
         Assert.Contains("acceptor/color", cluster["c"].Status.Reason, StringComparison.Ordinal);
-        Assert.Contains(cluster.JournalNameOf("c"), cluster["c"].Status.Reason, StringComparison.Ordinal);
+        Assert.Contains(cluster.JournalFileOf("c"), cluster["c"].Status.Reason, StringComparison.Ordinal);
         Assert.Equal("cotton", await cluster["a"].DecideAsync("material", "cotton"));
         Assert.Equal("blue", await cluster["b"].ReadDecisionAsync("color"));
         Assert.Equal(0, accepteds.Fired);
         var failed = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["c"].DecideAsync("fit", "slim"));
         Assert.Equal(NotAppliedReason.NotMember, failed.Reason);
-    }
-
-    private static async Task<string?> Decides(PaxosExtension paxos, string name, string value)
-    {
-        try
-        {
-            return await paxos.DecideAsync(name, value);
-        }
-        catch (PaxosException)
-        {
-            return null;
-        }
     }
 }

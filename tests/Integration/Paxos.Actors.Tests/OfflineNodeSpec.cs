@@ -5,32 +5,36 @@ using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
 /// <summary>Reads the directory of a node that was killed, intact and with damaged files.</summary>
-[Trait("Journal", "file")]
 [Trait("Tier", "ci")]
 public sealed class OfflineNodeSpec : IAsyncLifetime
 {
-    private Cluster cluster = null!;
+    private readonly DirectoryInfo copies = Directory.CreateTempSubdirectory("paxos-spec-");
     private string killed = "";
 
     // The files are copied while the node is up, so the last records are only in the write-ahead log, as after kill -9.
-    public async Task InitializeAsync()
+    public Task InitializeAsync() => VirtualTime.RunAsync(async () =>
     {
-        cluster = await Cluster.LedAsync("paxos.log { snapshot-every-slots = 20, retain-slots = 1000 }", "a");
+        await using var cluster = await Simulated.StartAsync(
+            Simulated.OnSqlJournal + "\npaxos.log { snapshot-every-slots = 20, retain-slots = 1000 }", nodes: 1);
         for (var i = 0; i < 50; i++)
             await cluster["a"].Register<int>("number").WriteAsync(i);
         for (var i = 0; i < 5; i++)
             await cluster["a"].DecideAsync($"decision/{i}", $"{i}");
-        await Eventually.HoldsAsync(() => Snapshots(cluster.DataOf("a")).Length == 2, () => "there are no two snapshots");
-        killed = Copy("a", "killed");
+        await Eventually.HoldsAsync(() => Snapshots(cluster.DirectoryOf("a")).Length == 2, () => "there are no two snapshots");
+        killed = Copy(cluster.DirectoryOf("a"), "killed");
         Assert.True(new FileInfo(Path.Combine(killed, "journal.db-wal")).Length > 0);
-        await cluster.StopAsync("a");
-    }
+    });
 
-    public async Task DisposeAsync() => await cluster.DisposeAsync();
+    public Task DisposeAsync()
+    {
+        copies.Delete(recursive: true);
+        return Task.CompletedTask;
+    }
 
     [Fact]
     public void Nothing_in_the_directory_changes()
@@ -57,7 +61,7 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
         var (refused, partial) = (0, 0);
         for (var i = 0; i < 60; i++)
         {
-            var damaged = Copy("killed", $"damaged-{i}");
+            var damaged = Copy(killed, $"damaged-{i}");
             string[] files = [Path.Combine(damaged, "identity"), Path.Combine(damaged, "journal.db"), Path.Combine(damaged, "journal.db-wal"), Snapshots(damaged)[0]];
             var file = files[i % files.Length];
             var bytes = File.ReadAllBytes(file);
@@ -94,7 +98,7 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
     [Fact]
     public void A_directory_without_a_node_is_refused()
     {
-        var empty = Directory.CreateDirectory(cluster.DataOf("empty")).FullName;
+        var empty = copies.CreateSubdirectory("empty").FullName;
         Assert.Contains("not the data directory of a node", Assert.Throws<PaxosConfigurationException>(() => Read(empty)).Message, StringComparison.Ordinal);
         File.Copy(Path.Combine(killed, "identity"), Path.Combine(empty, "identity"));
         File.WriteAllText(Path.Combine(empty, "identity"), File.ReadAllText(Path.Combine(empty, "identity")).Replace("format 1", "format 2", StringComparison.Ordinal));
@@ -105,7 +109,7 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
     [Trait("Protocol", "paxos")]
     public void A_log_with_newer_rules_is_refused()
     {
-        var newer = Copy("killed", "newer");
+        var newer = Copy(killed, "newer");
         var log = Read(newer).Node.Logs[0];
         var (ballot, slot) = (log.Ballot, log.Through + 1);
         EquatableArray<Value> commands = new([new Command.UseRules(LogRules.Newest + 1).Encode()]);
@@ -125,7 +129,7 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
     // The entries of all slots after the older snapshot.
     private Dictionary<ulong, Entry> ReadAll()
     {
-        var older = Copy("killed", "older");
+        var older = Copy(killed, "older");
         File.Delete(Snapshots(older)[0]);
         return Read(older).Entries;
     }
@@ -148,12 +152,12 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
     private static string[] Snapshots(string directory) =>
         [.. Directory.GetFiles(Path.Combine(directory, "snapshots"), "*.snapshot").OrderByDescending(path => path.Length).ThenByDescending(path => path, StringComparer.Ordinal)];
 
-    private string Copy(string from, string to)
+    private string Copy(string source, string name)
     {
-        var source = cluster.DataOf(from);
+        var target = Path.Combine(copies.FullName, name);
         foreach (var path in Directory.EnumerateFiles(source, "*", SearchOption.AllDirectories).Where(path => !path.EndsWith("-shm", StringComparison.Ordinal)))
         {
-            var copy = Path.Combine(cluster.DataOf(to), Path.GetRelativePath(source, path));
+            var copy = Path.Combine(target, Path.GetRelativePath(source, path));
             Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
             // The node holds this file, which is empty.
             if (Path.GetFileName(path) == "lock")
@@ -161,6 +165,6 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
             else
                 File.Copy(path, copy);
         }
-        return cluster.DataOf(to);
+        return target;
     }
 }

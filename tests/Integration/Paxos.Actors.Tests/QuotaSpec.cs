@@ -1,47 +1,47 @@
-using System.Collections.Concurrent;
-using Akka.Event;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
 public sealed class QuotaSpec
 {
     [Fact]
-    public async Task The_lowest_quota_of_the_voters_limits_all_groups_together()
+    public Task The_lowest_quota_of_the_voters_limits_all_groups_together() => VirtualTime.RunAsync(async () =>
     {
-        var heard = new ConcurrentBag<LogEvent>();
-        await using var cluster = new Cluster(PaxosSetup.Empty.WithMachine("tank", () => new Tank()), Cluster.OnSqliteJournal);
-        cluster.Start("a", before: system => Listener.Begin(system, heard));
+        await using var cluster = Simulated.Create(setup: PaxosSetup.Empty.WithMachine("tank", () => new Tank()));
+        cluster.Start("a");
         cluster.Start("b");
         cluster.Start("c", "paxos.quota-bytes = 100000");
         await Task.WhenAll(cluster.Up.Select(node => cluster[node].ReadyAsync()));
         await Eventually.HoldsAsync(() => cluster.Up.All(node => cluster[node].Status.Peers.All(peer => peer.IsHeard)), () => "c is not heard");
         var (registers, tank) = (cluster["a"].Registers, cluster["a"].StateMachine<int, int>("tank"));
-        await FillAsync(() => registers.WriteAsync($"{Guid.NewGuid()}", new byte[10_000]));
+        var keys = 0;
+        await FillAsync(() => registers.WriteAsync($"key/{keys++}", new byte[10_000]));
         await FillAsync(() => tank.ApplyAsync(10_000));
         await Eventually.HoldsAsync(
-            () => heard.Any(line => $"{line.Message}".Contains("its quota is 100000", StringComparison.Ordinal)), () => "there is no warning");
+            () => cluster.LogOf("a").Any(line => $"{line.Message}".Contains("its quota is 100000", StringComparison.Ordinal)),
+            () => "there is no warning");
 
         await cluster["a"].BackupAsync(Stream.Null);
         foreach (var item in (await registers.RangeAsync("", limit: 1000)).Items)
             Assert.True((await registers.DeleteAsync(item.Key)).Happened);
         Assert.Equal(0, await tank.ApplyAsync(int.MinValue / 2));
         await Eventually.SucceedsAsync(() => registers.WriteAsync("again", new byte[10_000]));
-    }
+    });
 
     [Fact]
-    public async Task A_key_that_is_forgotten_early_is_reported()
+    public Task A_key_that_is_forgotten_early_is_reported() => VirtualTime.RunAsync(async () =>
     {
-        var heard = new ConcurrentBag<LogEvent>();
-        await using var cluster = new Cluster("paxos.log.idempotency-max-bytes = 1000", "a");
-        await cluster.Start("a", before: system => Listener.Begin(system, heard)).ReadyAsync();
+        await using var cluster = Simulated.Create("paxos.log.idempotency-max-bytes = 1000", nodes: 1);
+        await cluster.Start("a").ReadyAsync();
         var written = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => cluster["a"].Registers.WriteAsync($"{i}", new byte[1], idempotencyKey: $"{i}")));
         Assert.All(written, each => Assert.True(each.Created));
         await Eventually.HoldsAsync(
-            () => heard.Any(line => $"{line.Message}".Contains("idempotency-max-bytes", StringComparison.Ordinal)), () => "there is no warning");
-    }
+            () => cluster.LogOf("a").Any(line => $"{line.Message}".Contains("idempotency-max-bytes", StringComparison.Ordinal)),
+            () => "there is no warning");
+    });
 
     private static Task FillAsync(Func<Task> grow) => Eventually.HoldsAsync(
         async () => await Record.ExceptionAsync(grow) is NotAppliedException { Reason: NotAppliedReason.QuotaExceeded }, () => "nothing is refused");

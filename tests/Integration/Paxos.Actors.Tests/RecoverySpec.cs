@@ -1,14 +1,13 @@
-using Microsoft.Data.Sqlite;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Registers;
 using Paxos.Protocol;
 using Paxos.Protocol.MultiPaxos;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
 /// <summary>A new cluster begins with the data of one node (<see cref="ClusterRecovery"/>).</summary>
-[Trait("Journal", "file")]
 [Trait("Tier", "ci")]
 public sealed class RecoverySpec
 {
@@ -18,37 +17,31 @@ public sealed class RecoverySpec
         paxos.log { snapshot-every-slots = 20, retain-slots = 5 }
         """;
 
-    private const string Joins = "paxos.bootstrap = off\npaxos.join = on\n";
-
     private static readonly PaxosSetup Setup = PaxosSetup.Empty.WithMachine("sum", () => new Sum());
 
-    public static readonly TheoryData<string, string[]> Clusters = new()
-    {
-        { "paxos.protocol = paxos", ["a", "b", "c"] },
-        { "paxos.protocol = raft", ["a", "b", "c", "d", "e"] },
-    };
-
     [Theory]
-    [MemberData(nameof(Clusters))]
-    public async Task One_node_is_enough_for_a_new_cluster_with_everything_that_it_had(string protocol, string[] ids)
+    [InlineData($"paxos.protocol = paxos\n{Simulated.OnSqlJournal}", 3)]
+    [InlineData("paxos.protocol = raft", 5)]
+    public Task One_node_is_enough_for_a_new_cluster_with_everything_that_it_had(string protocol, int nodes) => VirtualTime.RunAsync(async () =>
     {
         var settings = $"{protocol}\n{Snapshots}";
-        await using var old = await Cluster.StartedAsync(Setup, settings, ids);
-        var survivor = old.Others(old.Leader)[0];
+        await using var old = await Simulated.StartAsync(settings, nodes, Setup);
+        var ids = old.Names;
+        var survivor = old.Others(await old.LeaderAsync())[0];
         for (var i = 0; i < 50; i++)
         {
             await Task.WhenAll(
-                old[ids[i % ids.Length]].Register<int>($"number/{i % 17}").WriteAsync(i),
-                old[ids[i % ids.Length]].StateMachine<int, int>("sum").ApplyAsync(1));
+                old[ids[i % nodes]].Register<int>($"number/{i % 17}").WriteAsync(i),
+                old[ids[i % nodes]].StateMachine<int, int>("sum").ApplyAsync(1));
         }
         for (var i = 0; i < 5; i++)
             await old["a"].DecideAsync($"decision/{i}", $"{i}");
         var before = await old["a"].Registers.RangeAsync("");
         await UntilReceivedAsync(old, survivor, decisions: 5);
-        await Task.WhenAll(ids.Select(old.StopAsync));
+        await Task.WhenAll(ids.Select(old.CrashAsync));
 
-        await using var recovered = new Cluster(Setup, settings, ids);
-        var had = await ClusterRecovery.RunAsync(old.DataOf(survivor), recovered.DataOf(survivor));
+        await using var recovered = Simulated.Create(settings, nodes, Setup);
+        var had = await recovered.RecoverAndReportAsync(old.DirectoryOf(survivor), survivor);
         Assert.Equal(["default", "paxos-leases", "sum"], had.Logs.Select(log => log.Group.ToString()));
         Assert.Equal((5, 0), (had.Decisions!.Values.Count, had.Problems.Count));
         Assert.True(had.HasAllDecisions);
@@ -68,24 +61,24 @@ public sealed class RecoverySpec
         var added = recovered.Others(survivor)[..2];
         foreach (var node in added)
         {
-            recovered.Start(node, Joins);
+            recovered.Start(node, Simulated.Joins);
             await AddAsync(recovered, survivor, node);
         }
         await Eventually.HoldsAsync(
             () => recovered.Up.All(node => recovered[node].Status.Groups.All(group => group.Voters.Count == 3)), () => recovered[added[1]].Status.ToString());
-        await recovered.RunningAsync();
-        await recovered.StopAsync(survivor);
+        await recovered.ReadyAsync();
+        await recovered.CrashAsync(survivor);
         await Eventually.HoldsAsync(() => recovered[added[0]].Status.IsReady, () => recovered[added[0]].Status.ToString());
-        Assert.Equal(52, await Eventually.SucceedsAsync(() => recovered[added[0]].StateMachine<int, int>("sum").ApplyAsync(1, "once")));
+        Assert.Equal(52, await recovered[added[0]].StateMachine<int, int>("sum").ApplyAsync(1, "once"));
         Assert.Equal("4", await recovered[added[1]].DecideAsync("decision/4", "other"));
-    }
+    });
 
     [Fact]
     [Trait("Protocol", "paxos")]
-    public async Task A_write_that_was_acknowledged_is_there_although_the_node_did_not_hear_that_it_was_chosen()
+    public Task A_write_that_was_acknowledged_is_there_although_the_node_did_not_hear_that_it_was_chosen() => VirtualTime.RunAsync(async () =>
     {
-        await using var old = await Cluster.LedAsync();
-        var leader = old.Leader;
+        await using var old = await Simulated.StartAsync();
+        var leader = await old.LeaderAsync();
         var (survivor, away) = (old.Others(leader)[0], old.Others(leader)[1]);
         await old[leader].Register<string>("color").WriteAsync("red");
         await UntilReceivedAsync(old, survivor, decisions: 0);
@@ -93,54 +86,47 @@ public sealed class RecoverySpec
         var unheard = old.Network.Lose<Chosen>(from: leader, to: survivor);
         await old[leader].Register<string>("color").WriteAsync("blue");
         await unheard.FiredAsync();
-        await Task.WhenAll(old.Up.Select(old.StopAsync));
+        await Task.WhenAll(old.Up.Select(old.CrashAsync));
 
-        await using var recovered = new Cluster();
-        await ClusterRecovery.RunAsync(old.DataOf(survivor), recovered.DataOf("a"), new NodeId("a"));
+        await using var recovered = Simulated.Create();
+        await recovered.RecoverAsync(old.DirectoryOf(survivor), "a");
         recovered.Start("a");
         await recovered["a"].ReadyAsync();
         Assert.Equal("blue", (await recovered["a"].Register<string>("color").ReadAsync())!.Value);
-    }
+    });
 
     [Fact]
-    public async Task The_directory_of_a_running_node_is_refused_and_so_is_a_new_directory_with_data()
+    public Task The_directory_of_a_running_node_is_refused_and_so_is_a_new_directory_with_data() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync("", "a");
-        var inUse = await Assert.ThrowsAsync<PaxosConfigurationException>(() => ClusterRecovery.RunAsync(cluster.DataOf("a"), cluster.DataOf("new")));
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        await using var next = Simulated.Create(nodes: 2);
+        var inUse = await Assert.ThrowsAsync<PaxosConfigurationException>(() => next.RecoverAsync(cluster.DirectoryOf("a"), "a"));
         Assert.Contains("in use", inUse.Message, StringComparison.Ordinal);
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         var inside = await Assert.ThrowsAsync<IOException>(
-            () => ClusterRecovery.RunAsync(cluster.DataOf("a"), Path.Combine(cluster.DataOf("a"), "new")));
+            () => ClusterRecovery.RunAsync(cluster.DirectoryOf("a"), Path.Combine(cluster.DirectoryOf("a"), "new")));
         Assert.Contains("must stay as it is", inside.Message, StringComparison.Ordinal);
-        Directory.CreateDirectory(cluster.DataOf("other"));
-        await File.WriteAllTextAsync(Path.Combine(cluster.DataOf("other"), "notes"), "");
-        var used = await Assert.ThrowsAsync<IOException>(() => ClusterRecovery.RunAsync(cluster.DataOf("a"), cluster.DataOf("other")));
+        Directory.CreateDirectory(next.DirectoryOf("b"));
+        File.WriteAllText(Path.Combine(next.DirectoryOf("b"), "notes"), "");
+        var used = await Assert.ThrowsAsync<IOException>(() => next.RecoverAsync(cluster.DirectoryOf("a"), "b"));
         Assert.Contains("is not empty", used.Message, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(cluster.DataOf("new")));
-    }
+        Assert.False(Directory.Exists(next.DirectoryOf("a")));
+    });
 
     private static string Describe(RegisterItem item) => $"{item.Key} {item.Version} {Convert.ToHexString(item.Value.Span)}";
 
-    // The node has received all writes and decisions. It may not have heard that they are chosen.
-    private static async Task UntilReceivedAsync(Cluster cluster, string node, int decisions)
+    // The node has received all writes and decisions. It may not have heard that the decisions are chosen.
+    private static async Task UntilReceivedAsync(SimulatedCluster cluster, string node, int decisions)
     {
-        await Eventually.HoldsAsync(
-            () => cluster[node].Status.Groups.Zip(cluster[cluster.Leader].Status.Groups).All(pair => pair.Item1.Applied >= pair.Item2.Chosen),
-            () => cluster[node].Status.ToString());
+        await cluster.AllAppliedAsync();
         await Eventually.HoldsAsync(() => DecisionsOf(cluster, node) == decisions, () => $"{node} has {DecisionsOf(cluster, node)} decisions");
     }
 
-    private static long DecisionsOf(Cluster cluster, string node)
-    {
-        using var connection = new SqliteConnection($"Data Source={Path.Combine(cluster.DataOf(node), "journal.db")};Pooling=False");
-        connection.Open();
-        using var command = connection.CreateCommand();
-        command.CommandText = "SELECT COUNT(DISTINCT persistence_id) FROM journal WHERE persistence_id LIKE '%/acceptor/%' AND manifest LIKE 'event/value-%'";
-        return (long)command.ExecuteScalar()!;
-    }
+    private static long DecisionsOf(SimulatedCluster cluster, string node) => (long)cluster.RunSql(
+        node, "SELECT COUNT(DISTINCT persistence_id) FROM journal WHERE persistence_id LIKE '%/acceptor/%' AND manifest LIKE 'event/value-%'")!;
 
     // The first node must have heard of the new one.
-    private static Task AddAsync(Cluster cluster, string first, string node) => Eventually.HoldsAsync(
+    private static Task AddAsync(SimulatedCluster cluster, string first, string node) => Eventually.HoldsAsync(
         async () =>
         {
             try

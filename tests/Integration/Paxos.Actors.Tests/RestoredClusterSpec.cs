@@ -1,10 +1,10 @@
 using Paxos.Actors.Monitoring;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
-[Trait("Journal", "file")]
 public sealed class RestoredClusterSpec : IDisposable
 {
     private readonly string file = Path.GetTempFileName();
@@ -12,11 +12,11 @@ public sealed class RestoredClusterSpec : IDisposable
     public void Dispose() => File.Delete(file);
 
     [Fact]
-    public async Task Nodes_of_the_old_cluster_stop_and_disturb_nothing()
+    public Task Nodes_of_the_old_cluster_stop_and_disturb_nothing() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync(Cluster.OnSqliteJournal);
+        await using var cluster = await Simulated.StartAsync();
         await BackUpAsync(cluster["a"]);
-        await Task.WhenAll(cluster.Up.Select(cluster.StopAsync));
+        await Task.WhenAll(cluster.Up.Select(cluster.CrashAsync));
         await RestoreAsync(cluster);
         cluster.Start("b");
         cluster.Start("c");
@@ -24,35 +24,34 @@ public sealed class RestoredClusterSpec : IDisposable
         Assert.Contains("paxos restore", cluster["b"].Status.Reason, StringComparison.Ordinal);
         await cluster["a"].Register<string>("color").WriteAsync("green");
         await Assert.ThrowsAsync<Exceptions.MembershipRefusedException>(() => cluster["a"].Members.AddAsync(new NodeId("b")));
-    }
+    });
 
     [Fact]
-    public async Task Versions_rise_from_one_restore_to_the_next_whichever_copy_is_restored()
+    public Task Versions_rise_from_one_restore_to_the_next_whichever_copy_is_restored() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync(Cluster.OnSqliteJournal, "a");
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
         await BackUpAsync(cluster["a"]);
         var last = 0UL;
         for (var i = 0; i < 3; i++)
         {
-            await cluster.StopAsync("a");
+            await cluster.CrashAsync("a");
             await RestoreAsync(cluster, new RestoreOptions { Floor = i == 2 ? RestoreOptions.MaxFloor : 0 });
             var version = (await cluster["a"].Register<int>("n").WriteAsync(i)).Version;
             Assert.True(version > last);
             last = version;
         }
         Assert.True(last > RestoreOptions.MaxFloor);
-    }
+    });
 
     [Fact]
-    public async Task A_backup_has_the_decisions_that_came_before_its_writes_and_names_the_groups_that_it_lacks()
+    public Task A_backup_has_the_decisions_that_came_before_its_writes_and_names_the_groups_that_it_lacks() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = new Cluster(Cluster.OnSqliteJournal);
+        await using var cluster = Simulated.Create();
         cluster.Start("a");
         cluster.Start("b", "paxos.leases = on");
         cluster.Start("c", "paxos.leases = on");
-        await cluster["a"].ReadyAsync();
-        await Eventually.HoldsAsync(
-            async () => await Record.ExceptionAsync(() => cluster["a"].Members.TransferLeadershipAsync(new NodeId("b"))) is null, () => "b does not lead");
+        await cluster.ReadyAsync();
+        await cluster["a"].Members.TransferLeadershipAsync(new NodeId("b"));
         var slow = cluster.Network.Hold<ReadConfirmed>(to: "a");
         var backup = BackUpAsync(cluster["a"]);
         await slow.FiredAsync();
@@ -63,7 +62,7 @@ public sealed class RestoredClusterSpec : IDisposable
         var summary = PaxosBackup.Check(file);
         Assert.Equal(1, summary.Decisions);
         Assert.Equal(["paxos-leases"], summary.OmittedGroups.ToArray());
-    }
+    });
 
     private async Task BackUpAsync(PaxosExtension node)
     {
@@ -71,10 +70,10 @@ public sealed class RestoredClusterSpec : IDisposable
         await node.BackupAsync(stream);
     }
 
-    private async Task RestoreAsync(Cluster cluster, RestoreOptions? options = null)
+    private async Task RestoreAsync(SimulatedCluster cluster, RestoreOptions? options = null)
     {
         cluster.Wipe("a");
-        await PaxosBackup.RestoreAsync(file, cluster.DataOf("a"), options ?? new RestoreOptions(), new NodeId("a"));
+        await cluster.RestoreAsync(file, "a", options);
         await cluster.Start("a").ReadyAsync();
     }
 }

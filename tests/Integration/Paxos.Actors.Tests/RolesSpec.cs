@@ -3,10 +3,11 @@ using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
-public sealed class RolesSpec : Akka.TestKit.Xunit2.TestKit
+public sealed class RolesSpec
 {
     private const string Mixed = """
         paxos.members.a.roles = ["proposer", "acceptor"]
@@ -16,18 +17,18 @@ public sealed class RolesSpec : Akka.TestKit.Xunit2.TestKit
         """;
 
     [Fact]
-    public async Task A_node_without_a_proposer_hands_calls_on()
+    public Task A_node_without_a_proposer_hands_calls_on() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync(Mixed, "a", "b", "c", "d");
+        await using var cluster = await Simulated.StartAsync(Mixed, nodes: 4);
         Assert.Equal("blue", await cluster["c"].DecideAsync("color", "blue"));
         Assert.Equal("blue", await cluster["d"].DecideAsync("color", "red"));
         Assert.Null(await cluster["b"].ReadDecisionAsync("size"));
-    }
+    });
 
     [Fact]
-    public async Task A_learner_remembers_what_it_was_told()
+    public Task A_learner_remembers_what_it_was_told() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync(Mixed, "a", "b", "c", "d");
+        await using var cluster = await Simulated.StartAsync(Mixed, nodes: 4);
         var told = cluster.Network.Watch<Chosen>(to: "d");
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
         await told.FiredAsync();
@@ -35,86 +36,85 @@ public sealed class RolesSpec : Akka.TestKit.Xunit2.TestKit
         cluster.Network.Cut("a", "d");
         Assert.Equal("blue", await cluster["d"].ReadDecisionAsync("color"));
         cluster.Network.Heal();
-        await cluster.RestartAsync();
-        await Task.WhenAll(cluster.StopAsync("a"), cluster.StopAsync("b"), cluster.StopAsync("c"));
+        await cluster.RestartTogetherAsync();
+        await Task.WhenAll(cluster.CrashAsync("a"), cluster.CrashAsync("b"), cluster.CrashAsync("c"));
         Assert.Equal("blue", await cluster["d"].ReadDecisionAsync("color"));
-    }
+    });
 
     [Fact]
-    public async Task A_learner_that_was_away_learns_from_one_that_knows()
+    public Task A_learner_that_was_away_learns_from_one_that_knows() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync(Mixed, "a", "b", "c", "d");
+        await using var cluster = await Simulated.StartAsync(Mixed, nodes: 4);
         var away = cluster.Network.Lose<Chosen>(to: "d");
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
         await away.FiredAsync();
         away.Stop();
         // Only acceptors are left, and they know the result.
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         Assert.Equal("blue", await cluster["d"].ReadDecisionAsync("color"));
-    }
+    });
 
     [Fact]
-    public async Task Instances_are_let_go_and_come_back_as_they_were()
+    public Task Instances_are_let_go_and_come_back_as_they_were() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync("paxos.decisions.max-loaded = 3");
+        await using var cluster = await Simulated.StartAsync("paxos.decisions.max-loaded = 3");
         var names = Enumerable.Range(0, 30).Select(i => $"name/{i}").ToArray();
         foreach (var name in names)
             Assert.Equal(name, await cluster["a"].DecideAsync(name, name));
         await Eventually.HoldsAsync(() => Loaded(cluster, "b") <= 4, () => $"{Loaded(cluster, "b")} are in memory");
         foreach (var name in names)
             Assert.Equal(name, await cluster["b"].DecideAsync(name, "other"));
-    }
+    });
 
     [Fact]
-    public async Task Idle_instances_are_let_go()
+    public Task Idle_instances_are_let_go() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync("paxos.decisions.idle-after = 200ms");
+        await using var cluster = await Simulated.StartAsync();
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(29));
+        Assert.Equal(1, Loaded(cluster, "a"));
         await Eventually.HoldsAsync(() => Loaded(cluster, "a") == 0, () => $"{Loaded(cluster, "a")} are in memory");
         Assert.Equal("blue", await cluster["a"].ReadDecisionAsync("color"));
-    }
+    });
 
     [Fact]
-    public async Task Actors_decide_by_message()
+    public Task Actors_decide_by_message() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync();
-        var probe = CreateTestProbe(cluster.System("b"));
-        cluster["b"].Decisions.Tell(new Decision.Read("color"), probe);
-        Assert.Equal(new Decision.Undecided("color"), await probe.ExpectMsgAsync<Decision.Undecided>(Eventually.Bound));
-        cluster["b"].Decisions.Tell(new Decision.Decide("color", "blue"), probe);
-        Assert.Equal(new Decision.Decided("color", "blue"), await probe.ExpectMsgAsync<Decision.Decided>(Eventually.Bound));
-        cluster["b"].Decisions.Tell(new Decision.Decide("../color", "blue"), probe);
-        Assert.Equal(Decision.Failure.Invalid, (await probe.ExpectMsgAsync<Decision.Failed>(Eventually.Bound)).Failure);
-    }
+        await using var cluster = await Simulated.StartAsync();
+        var decisions = cluster["b"].Decisions;
+        Assert.Equal(new Decision.Undecided("color"), await decisions.Ask<Decision.Undecided>(new Decision.Read("color")));
+        Assert.Equal(new Decision.Decided("color", "blue"), await decisions.Ask<Decision.Decided>(new Decision.Decide("color", "blue")));
+        Assert.Equal(Decision.Failure.Invalid, (await decisions.Ask<Decision.Failed>(new Decision.Decide("../color", "blue"))).Failure);
+    });
 
     [Fact]
-    public async Task Bad_names_and_values_are_refused()
+    public Task Bad_names_and_values_are_refused() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = new Cluster("", "a");
+        await using var cluster = Simulated.Create(nodes: 1);
         cluster.Start("a");
         foreach (var name in (string[])["", "a//b", "/a", "..", "nul\0", "half\ud83d", new string('n', 513)])
             await Assert.ThrowsAsync<ArgumentException>(() => cluster["a"].DecideAsync(name, "blue"));
         foreach (var value in (string[])["", "half\ud83d", new string('v', PaxosExtension.MaxDecisionBytes + 1)])
             await Assert.ThrowsAsync<ArgumentException>(() => cluster["a"].DecideAsync("color", value));
-    }
+    });
 
     [Fact]
-    public async Task The_longest_name_and_value_fit()
+    public Task The_longest_name_and_value_fit() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync();
+        await using var cluster = await Simulated.StartAsync();
         var name = string.Concat(Enumerable.Repeat("ü", 256));
         var value = new string('v', PaxosExtension.MaxDecisionBytes);
         Assert.Equal(value, await cluster["a"].DecideAsync(name, value));
         await Assert.ThrowsAsync<ArgumentException>(() => cluster["a"].DecideAsync(name + "n", value));
         await Assert.ThrowsAsync<ArgumentException>(() => cluster["a"].DecideAsync(name, value + "v"));
-        await cluster.RestartAsync();
+        await cluster.RestartTogetherAsync();
         Assert.Equal(value, await cluster["b"].ReadDecisionAsync(name));
-    }
+    });
 
     [Fact]
-    public async Task Too_many_calls_at_once_are_refused_and_not_lost()
+    public Task Too_many_calls_at_once_are_refused_and_not_lost() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.StartedAsync("paxos.decisions.max-in-flight = 2");
+        await using var cluster = await Simulated.StartAsync("paxos.decisions.max-in-flight = 2");
         var held = cluster.Network.Hold<Promise>(to: "a");
         var first = cluster["a"].DecideAsync("one", "1");
         var second = cluster["a"].DecideAsync("two", "2");
@@ -124,26 +124,26 @@ public sealed class RolesSpec : Akka.TestKit.Xunit2.TestKit
         held.Stop();
         cluster.Network.Release(held);
         Assert.Equal(("1", "2"), (await first, await second));
-    }
+    });
 
-    private static int Loaded(Cluster cluster, string node) =>
-        ((ActorRefWithCell)cluster.System(node).ActorSelection("/user/paxos/roles").ResolveOne(Eventually.Bound).Result)
+    private static int Loaded(SimulatedCluster cluster, string node) =>
+        ((ActorRefWithCell)((ExtendedActorSystem)cluster.System(node)).Provider.ResolveActorRef("akka://paxos/user/paxos/roles"))
             .Children.Count(child => child.Path.Name.StartsWith("acceptor-", StringComparison.Ordinal));
 
     [Fact]
-    public async Task A_promoted_learner_votes_after_a_restart_of_all_nodes()
+    public Task A_promoted_learner_votes_after_a_restart_of_all_nodes() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync("paxos.members.b.roles = [learner]", "a", "b", "c");
+        await using var cluster = await Simulated.StartAsync("paxos.members.b.roles = [learner]");
         Assert.Equal(2, cluster["a"].Status.Groups[0].Voters.Count);
         await cluster["a"].Members.PromoteAsync(new NodeId("b"));
         await cluster["a"].Register<string>("lamp").WriteAsync("on");
 
         // Without c, there is no leader until b votes.
-        await Task.WhenAll(cluster.StopAsync("a"), cluster.StopAsync("b"), cluster.StopAsync("c"));
+        await Task.WhenAll(cluster.CrashAsync("a"), cluster.CrashAsync("b"), cluster.CrashAsync("c"));
         cluster.Start("a");
         cluster.Start("b");
         await Eventually.HoldsAsync(() => cluster["a"].Status.IsReady && cluster["b"].Status.IsReady, () => $"{cluster["b"].Status.Missing}");
         await cluster["b"].Register<string>("lamp").WriteAsync("off");
         Assert.Equal("off", (await cluster["a"].Register<string>("lamp").ReadAsync())!.Value);
-    }
+    });
 }

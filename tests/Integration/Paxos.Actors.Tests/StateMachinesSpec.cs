@@ -6,6 +6,7 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
@@ -18,7 +19,7 @@ public sealed class StateMachinesSpec
         .WithMachine("dice", () => new Dice());
 
     [Fact]
-    public async Task What_one_node_applied_every_node_sees()
+    public Task What_one_node_applied_every_node_sees() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await LedAsync();
         Assert.Equal(5, await StockOn(cluster, "a").ApplyAsync(new Move("tea", 5)));
@@ -26,10 +27,10 @@ public sealed class StateMachinesSpec
         foreach (var node in Nodes)
             Assert.Equal(3, await StockOn(cluster, node).QueryAsync((Stock stock) => stock.Of("tea")));
         Assert.Equal(0, RefusingSerializer.Refused);
-    }
+    });
 
     [Fact]
-    public async Task What_a_machine_throws_is_the_result_on_every_node_and_the_log_goes_on()
+    public Task What_a_machine_throws_is_the_result_on_every_node_and_the_log_goes_on() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await LedAsync();
         await StockOn(cluster, "a").ApplyAsync(new Move("tea", 5));
@@ -38,10 +39,10 @@ public sealed class StateMachinesSpec
         Assert.Equal(4, await StockOn(cluster, "c").ApplyAsync(new Move("tea", -1)));
         foreach (var node in Nodes)
             Assert.Equal(4, await StockOn(cluster, node).QueryAsync((Stock stock) => stock.Of("tea")));
-    }
+    });
 
     [Fact]
-    public async Task A_command_that_makes_no_sense_is_refused_before_anything_is_proposed()
+    public Task A_command_that_makes_no_sense_is_refused_before_anything_is_proposed() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await LedAsync("paxos.election.spread-leaders = off");
         await StockOn(cluster, "a").ApplyAsync(new Move("tea", 5));
@@ -55,10 +56,10 @@ public sealed class StateMachinesSpec
         var large = await Assert.ThrowsAsync<ArgumentException>(() => StockOn(cluster, "a").ApplyAsync(new Move(new string('x', 1024 * 1024), 1)));
         Assert.Contains("1048576 bytes", large.Message, StringComparison.Ordinal);
         Assert.Equal((0, chosen), (sent.Fired, cluster["a"].Status.Groups[1].Chosen));
-    }
+    });
 
     [Fact]
-    public async Task A_command_that_comes_twice_happens_once()
+    public Task A_command_that_comes_twice_happens_once() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await LedAsync("paxos.election.spread-leaders = off");
         // The node does not lead, so the command crosses the network. The first command has opened its session.
@@ -71,10 +72,10 @@ public sealed class StateMachinesSpec
         cluster.Network.Release(held);
         await Eventually.HoldsAsync(() => cluster[node].Status.Groups[1].Chosen > chosen, () => "the late copy was not proposed");
         Assert.Equal(2, await StockOn(cluster, node).QueryAsync((Stock stock) => stock.Of("tea")));
-    }
+    });
 
     [Fact]
-    public async Task An_idempotency_key_gives_the_first_result_again_from_any_node()
+    public Task An_idempotency_key_gives_the_first_result_again_from_any_node() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await LedAsync();
         Assert.Equal(5, await StockOn(cluster, "a").ApplyAsync(new Move("tea", 5), "delivery 17"));
@@ -82,51 +83,50 @@ public sealed class StateMachinesSpec
         await Assert.ThrowsAsync<KeyConflictException>(() => StockOn(cluster, "c").ApplyAsync(new Move("tea", 6), "delivery 17"));
         await Assert.ThrowsAsync<ArgumentException>(() => StockOn(cluster, "c").ApplyAsync(new Move("tea", 6), new string('k', 129)));
         Assert.Equal(5, await StockOn(cluster, "c").QueryAsync((Stock stock) => stock.Of("tea")));
-    }
+    });
 
     [Fact]
-    [Trait("Tier", "ci")]
-    public async Task A_node_that_is_cut_off_answers_local_queries_alone()
+    public Task A_node_that_is_cut_off_answers_local_queries_alone() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await LedAsync("paxos.operation-timeout = 2s");
-        await Eventually.SucceedsAsync(() => StockOn(cluster, "a").ApplyAsync(new Move("tea", 5), "delivery 1"));
+        await using var cluster = await LedAsync();
+        await StockOn(cluster, "a").ApplyAsync(new Move("tea", 5));
         await Eventually.HoldsAsync(
             async () => await StockOn(cluster, "c").QueryAsync((Stock stock) => stock.Of("tea"), Consistency.Local) == 5, () => "c has not applied it");
         cluster.Network.Isolate("c");
-        await Eventually.SucceedsAsync(() => StockOn(cluster, "a").ApplyAsync(new Move("tea", 5), "delivery 2"));
+        await StockOn(cluster, "a").ApplyAsync(new Move("tea", 5));
         Assert.Equal(5, await StockOn(cluster, "c").QueryAsync((Stock stock) => stock.Of("tea"), Consistency.Local));
         await Assert.ThrowsAsync<NotAppliedException>(() => StockOn(cluster, "c").QueryAsync((Stock stock) => stock.Of("tea")));
         await Assert.ThrowsAnyAsync<PaxosException>(() => StockOn(cluster, "c").ApplyAsync(new Move("tea", 5)));
         cluster.Network.Heal();
         await Eventually.HoldsAsync(
             async () => await StockOn(cluster, "c").QueryAsync((Stock stock) => stock.Of("tea"), Consistency.Local) >= 10, () => "c did not catch up");
-    }
+    });
 
     [Fact]
-    public async Task What_a_question_throws_its_caller_is_told()
+    public Task What_a_question_throws_its_caller_is_told() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await LedAsync();
         var thrown = await Assert.ThrowsAsync<KeyNotFoundException>(
             () => StockOn(cluster, "a").QueryAsync<Stock, decimal>(_ => throw new KeyNotFoundException("no coffee")));
         Assert.Equal("no coffee", thrown.Message);
         Assert.Equal(1, await StockOn(cluster, "a").ApplyAsync(new Move("tea", 1)));
-    }
+    });
 
     [Fact]
-    public async Task A_machine_comes_back_from_its_snapshot_and_the_log_behind_it()
+    public Task A_machine_comes_back_from_its_snapshot_and_the_log_behind_it() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await LedAsync("paxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2");
         for (var i = 0; i < 20; i++)
             await StockOn(cluster, "a").ApplyAsync(new Move("tea", 1));
         await Eventually.HoldsAsync(() => Nodes.All(node => cluster[node].Status.Groups[1].Trimmed > 10), () => "nothing was trimmed");
-        await cluster.RestartAsync();
+        await cluster.RestartTogetherAsync();
         foreach (var node in Nodes)
             Assert.Equal(20, await StockOn(cluster, node).QueryAsync((Stock stock) => stock.Of("tea")));
         Assert.Equal(21, await StockOn(cluster, "b").ApplyAsync(new Move("tea", 1)));
-    }
+    });
 
     [Fact]
-    public async Task A_machine_that_can_not_be_frozen_goes_on_and_its_log_is_kept()
+    public Task A_machine_that_can_not_be_frozen_goes_on_and_its_log_is_kept() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await LedAsync("paxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2");
         Assert.Equal(1, await StockOn(cluster, "a").ApplyAsync(new Move("lava", 1)));
@@ -138,31 +138,29 @@ public sealed class StateMachinesSpec
         for (var i = 0; i < 10; i++)
             await StockOn(cluster, "a").ApplyAsync(new Move("tea", 1));
         await Eventually.HoldsAsync(() => Nodes.All(node => cluster[node].Status.Groups[1].Trimmed > hot), () => "nothing was trimmed");
-    }
+    });
 
     [Fact]
-    public async Task A_log_is_not_trimmed_while_its_snapshot_is_being_written()
+    public Task A_log_is_not_trimmed_while_its_snapshot_is_being_written() => VirtualTime.RunAsync(async () =>
     {
-        using var disk = new Disk();
-        var setup = PaxosSetup.Empty.WithMachine("count", () => new Counter(disk));
-        await using var cluster = await Cluster.StartedAsync(setup, "paxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2");
-        try
-        {
-            await cluster["a"].ReadyAsync();
-            for (var i = 1; i <= 20; i++)
-                Assert.Equal(i, await cluster["a"].StateMachine<int, int>("count").ApplyAsync(1));
-            await Eventually.HoldsAsync(() => disk.Begun >= 3, () => $"{disk.Begun} snapshots were begun");
-            Assert.All(Nodes, node => Assert.Equal(0UL, Count(node).Trimmed));
-        }
-        finally
-        {
-            disk.Go();
-        }
+        var begun = 0;
+        var setup = PaxosSetup.Empty.WithMachine("count", () => new Counter(onFreeze: () => begun++));
+        await using var cluster = await Simulated.StartAsync("paxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2", setup: setup);
+        // Each node has frozen the empty state once, to warm up.
+        begun = 0;
+        foreach (var node in Nodes)
+            cluster.DiskOf(node).DelaySnapshots(TimeSpan.FromSeconds(10));
+        for (var i = 1; i <= 20; i++)
+            Assert.Equal(i, await cluster["a"].StateMachine<int, int>("count").ApplyAsync(1));
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(9));
+        Assert.Equal(3, begun);
+        Assert.All(Nodes, node => Assert.Equal(0UL, Count(node).Trimmed));
         await Eventually.HoldsAsync(() => Nodes.All(node => Count(node).Trimmed > 0), () => "nothing was trimmed");
 
         GroupStatus Count(string node) => cluster[node].Status.Groups.Single(group => group.Group == "count");
-    }
+    });
 
+    // In real time, because code takes no virtual time.
     [Fact]
     [Trait("Tier", "ci")]
     public async Task For_how_long_a_snapshot_stops_the_log_is_measured()
@@ -181,9 +179,8 @@ public sealed class StateMachinesSpec
                 longest = Math.Max(longest, seconds);
         });
         listener.Start();
-        await using var cluster = await Cluster.StartedAsync(
-            PaxosSetup.Empty.WithMachine(Name, () => new SlowToFreeze()), "paxos.log.snapshot-every-slots = 5");
-        await cluster["a"].ReadyAsync();
+        await using var cluster = await PaxosCluster.StartAsync(
+            nodes: 1, "paxos.log.snapshot-every-slots = 5", PaxosSetup.Empty.WithMachine(Name, () => new SlowToFreeze()));
         for (var i = 0; i < 10; i++)
             await cluster["a"].StateMachine<int, int>(Name).ApplyAsync(1);
         await Eventually.HoldsAsync(
@@ -196,31 +193,30 @@ public sealed class StateMachinesSpec
     }
 
     [Fact]
-    public async Task A_node_that_starts_again_is_not_told_what_it_asked_before()
+    public Task A_node_that_starts_again_is_not_told_what_it_asked_before() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await LedAsync();
         for (var i = 1; i <= 3; i++)
             Assert.Equal(i, await StockOn(cluster, "a").ApplyAsync(new Move("tea", 1)));
-        await cluster.StopAsync("a");
+        await cluster.CrashAsync("a");
         cluster.Start("a");
         await cluster["a"].ReadyAsync();
         for (var i = 4; i <= 6; i++)
             Assert.Equal(i, await StockOn(cluster, "a").ApplyAsync(new Move("tea", 1)));
         Assert.Equal(6, await StockOn(cluster, "b").QueryAsync((Stock stock) => stock.Of("tea")));
-    }
+    });
 
     [Fact]
-    public async Task A_machine_gets_the_log_s_time_and_what_is_due_happens()
+    public Task A_machine_gets_the_log_s_time_and_what_is_due_happens() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await LedAsync();
         await StockOn(cluster, "a").ApplyAsync(new Move("milk", 1) { KeepsMs = 200 });
         await Eventually.HoldsAsync(
             async () => await StockOn(cluster, "b").QueryAsync((Stock stock) => stock.Of("milk")) == 0, () => "the milk is still there");
-    }
+    });
 
     [Fact]
-    [Trait("Tier", "ci")]
-    public async Task A_machine_that_is_not_deterministic_is_found_out_and_serves_no_more()
+    public Task A_machine_that_is_not_deterministic_is_found_out_and_serves_no_more() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await LedAsync("paxos.log.digest-interval = 3");
         var dice = cluster["a"].StateMachine<string, int>("dice");
@@ -240,20 +236,19 @@ public sealed class StateMachinesSpec
             () => "they were not found out");
         var reason = cluster["a"].Status.Groups.Single(group => group.Group == "dice").Reason;
         Assert.Contains("not deterministic", reason, StringComparison.Ordinal);
-        Assert.Contains(Path.Combine(cluster.DataOf("a"), "snapshots", "dice-N.snapshot"), reason, StringComparison.Ordinal);
+        Assert.Contains(Path.Combine(cluster.DirectoryOf("a"), "snapshots", "dice-N.snapshot"), reason, StringComparison.Ordinal);
         await Assert.ThrowsAsync<NotAppliedException>(() => dice.QueryAsync((Dice dice) => 1, Consistency.Local));
         Assert.Equal(5, await StockOn(cluster, "a").ApplyAsync(new Move("tea", 5)));
-    }
+    });
 
     [Fact]
-    [Trait("Tier", "ci")]
-    public async Task A_leader_whose_machine_is_not_where_the_others_are_makes_way()
+    public Task A_leader_whose_machine_is_not_where_the_others_are_makes_way() => VirtualTime.RunAsync(async () =>
     {
         var (made, wrong) = (0, 0);
-        var setup = PaxosSetup.Empty.WithMachine("bent", () => new Bent(Interlocked.Increment(ref made), () => Volatile.Read(ref wrong)));
-        await using var cluster = await Cluster.LedAsync(setup, "paxos.log.digest-interval = 10\npaxos.election.spread-leaders = off");
+        var setup = PaxosSetup.Empty.WithMachine("bent", () => new Bent(++made, () => wrong));
+        await using var cluster = await Simulated.StartAsync("paxos.log.digest-interval = 10\npaxos.election.spread-leaders = off", setup: setup);
         var bent = Group("a").Leader!.Value.ToString();
-        Volatile.Write(ref wrong, await cluster[bent].StateMachine<string, int>("bent").QueryAsync((Bent machine) => machine.Number, Consistency.Local));
+        wrong = await cluster[bent].StateMachine<string, int>("bent").QueryAsync((Bent machine) => machine.Number, Consistency.Local);
         var other = Nodes.First(node => node != bent);
         await Eventually.HoldsAsync(
             async () =>
@@ -276,12 +271,12 @@ public sealed class StateMachinesSpec
         await cluster[other].ReadyAsync();
 
         GroupStatus Group(string node) => cluster[node].Status.Groups.Single(group => group.Group == "bent");
-    }
+    });
 
     [Fact]
-    public async Task A_machine_is_asked_for_by_its_name_and_its_types()
+    public Task A_machine_is_asked_for_by_its_name_and_its_types() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = new Cluster(Setup, "", "a");
+        await using var cluster = Simulated.Create(nodes: 1, setup: Setup);
         var paxos = cluster.Start("a");
         Assert.Contains("(stock, unreadable, dice)", Assert.Throws<ArgumentException>(() => paxos.StateMachine<Move, decimal>("orders")).Message, StringComparison.Ordinal);
         Assert.Contains("<Move, Decimal>", Assert.Throws<ArgumentException>(() => paxos.StateMachine<string, decimal>("stock")).Message, StringComparison.Ordinal);
@@ -289,7 +284,7 @@ public sealed class StateMachinesSpec
             "OtherStock",
             (await Assert.ThrowsAsync<ArgumentException>(() => StockOn(cluster, "a").QueryAsync((OtherStock stock) => 1))).Message,
             StringComparison.Ordinal);
-    }
+    });
 
     [Theory]
     [InlineData("stock", "two machines")]
@@ -302,9 +297,10 @@ public sealed class StateMachinesSpec
         Assert.Contains(words, refused.Message, StringComparison.Ordinal);
     }
 
-    private static IReplicatedMachine<Move, decimal> StockOn(Cluster cluster, string node) => cluster[node].StateMachine<Move, decimal>("stock");
+    private static IReplicatedMachine<Move, decimal> StockOn(SimulatedCluster cluster, string node) =>
+        cluster[node].StateMachine<Move, decimal>("stock");
 
-    private static Task<Cluster> LedAsync(string settings = "") => Cluster.LedAsync(Setup, settings);
+    private static Task<SimulatedCluster> LedAsync(string settings = "") => Simulated.StartAsync(settings, setup: Setup);
 
     /// <param name="Count">Negative: the number that is removed.</param>
     private sealed record Move(string Name, decimal Count)
@@ -361,26 +357,7 @@ public sealed class StateMachinesSpec
 
     private sealed class OtherStock : Stock;
 
-    // A write does not end before the spec allows it.
-    private sealed class Disk : IDisposable
-    {
-        private readonly ManualResetEventSlim free = new();
-        private int begun;
-
-        public int Begun => Volatile.Read(ref begun);
-
-        public void Go() => free.Set();
-
-        public void Write()
-        {
-            Interlocked.Increment(ref begun);
-            free.Wait();
-        }
-
-        public void Dispose() => free.Dispose();
-    }
-
-    private sealed class Counter(Disk disk) : StateMachine<int, int>
+    private sealed class Counter(Action onFreeze) : StateMachine<int, int>
     {
         private int count;
 
@@ -388,12 +365,9 @@ public sealed class StateMachinesSpec
 
         public override Action<Stream> Freeze()
         {
+            onFreeze();
             var frozen = count;
-            return stream =>
-            {
-                disk.Write();
-                JsonSerializer.Serialize(stream, frozen);
-            };
+            return stream => JsonSerializer.Serialize(stream, frozen);
         }
 
         public override void Restore(Stream snapshot) => count = JsonSerializer.Deserialize<int>(snapshot);

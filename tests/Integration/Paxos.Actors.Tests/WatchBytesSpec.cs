@@ -3,6 +3,7 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
@@ -43,9 +44,9 @@ public sealed class WatchBytesSpec
     }
 
     [Fact]
-    public async Task A_watcher_of_large_values_that_falls_behind_begins_again_with_the_current_state()
+    public Task A_watcher_of_large_values_that_falls_behind_begins_again_with_the_current_state() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync("paxos.log { watch-buffer-bytes = 100000, watch-progress = 1h }", "a");
+        await using var cluster = await Simulated.StartAsync("paxos.log.watch-buffer-bytes = 100000", nodes: 1);
         var registers = cluster["a"].Registers;
         await using var lamp = registers.WatchAsync("lamp", isPrefix: false).GetAsyncEnumerator();
         await using var door = registers.WatchAsync("door", isPrefix: false).GetAsyncEnumerator();
@@ -61,11 +62,11 @@ public sealed class WatchBytesSpec
         Assert.Equal(RegisterEventKind.Put, await NextAsync(lamp));
         Assert.Equal(RegisterEventKind.Reset, await NextAsync(lamp));
         Assert.Equal(last.Version, lamp.Current.Version);
-    }
+    });
 
     private static async Task<RegisterEventKind> NextAsync(IAsyncEnumerator<RegisterEvent> events)
     {
-        Assert.True(await events.MoveNextAsync().AsTask().WaitAsync(Eventually.Bound));
+        Assert.True(await events.MoveNextAsync());
         return events.Current.Kind;
     }
 

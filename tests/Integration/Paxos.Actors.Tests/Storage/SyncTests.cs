@@ -5,6 +5,7 @@ using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests.Storage;
 
@@ -50,18 +51,17 @@ public sealed class SyncTests : IDisposable
     }
 
     [Fact]
-    [Trait("Journal", "file")]
-    public async Task A_node_that_starts_again_in_an_emptied_directory_writes_to_the_new_file()
+    public Task A_node_that_starts_again_in_an_emptied_directory_writes_to_the_new_file() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Cluster.LedAsync("", "a");
+        await using var cluster = await Simulated.StartAsync(Simulated.OnSqlJournal, nodes: 1);
         await cluster["a"].Register<string>("lamp").WriteAsync("old");
-        await cluster.StopAsync("a");
-        Directory.Delete(cluster.DataOf("a"), recursive: true);
+        await cluster.CrashAsync("a");
+        cluster.Wipe("a");
         await cluster.Start("a").ReadyAsync();
         await cluster["a"].Register<string>("lamp").WriteAsync("new");
-        await cluster.StopAsync("a");
-        Assert.True(SqliteFiles.HighestOrdering(cluster.JournalNameOf("a")) > 0);
-    }
+        await cluster.CrashAsync("a");
+        Assert.True(SqliteFiles.HighestOrdering(cluster.JournalFileOf("a")) > 0);
+    });
 
     [Fact]
     public void An_actor_that_reads_fewer_records_than_were_confirmed_has_lost_them()
