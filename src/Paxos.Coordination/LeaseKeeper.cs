@@ -236,6 +236,8 @@ internal sealed class LeaseKeeper
         {
             try
             {
+                if (failure is not null)
+                    await Task.Delay(RetryAfter, clock.Time, ct).ConfigureAwait(false);
                 return await call().WaitAsync(ct).ConfigureAwait(false);
             }
             catch (PaxosException e) when (MayPass(e) && !calls.Sessions.Stopped.IsCancellationRequested)
@@ -246,7 +248,6 @@ internal sealed class LeaseKeeper
             {
                 throw new OperationCanceledException(failure?.Message ?? "No answer has arrived.", e, ct);
             }
-            await Task.Delay(RetryAfter, clock.Time, CancellationToken.None).ConfigureAwait(false);
         }
     }
 
