@@ -4,12 +4,10 @@ namespace Paxos.Coordination.Tests;
 
 public sealed class LockSpec
 {
-    private static readonly LockOptions Long = new() { Timeout = TimeSpan.FromMinutes(5) };
-
     [Fact]
-    public async Task Who_asks_first_gets_the_lock_first()
+    public Task Who_asks_first_gets_the_lock_first() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await PaxosCluster.StartAsync();
+        await using var cluster = await SimulatedCluster.StartAsync();
         var held = await Lock(cluster, "a").AcquireAsync();
         Assert.Null(await Lock(cluster, "b").TryAcquireAsync());
         var waiting = new List<Task<IHeldLock>>();
@@ -29,39 +27,35 @@ public sealed class LockSpec
             Assert.True(held.Token > token);
             token = held.Token;
         }
-    }
+    });
 
     [Fact]
-    public async Task Who_stops_waiting_loses_its_place()
+    public Task Who_stops_waiting_loses_its_place() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await PaxosCluster.StartAsync();
+        await using var cluster = await SimulatedCluster.StartAsync();
         var held = await Lock(cluster, "a").AcquireAsync();
         using var impatient = new CancellationTokenSource();
         var cancelled = Lock(cluster, "b").AcquireAsync(impatient.Token);
         await cluster.UntilAsync(async () => (await Keeper(cluster).GetAsync("lock/reports", default)).Waiting == 1, "b waits");
         await impatient.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
-        // The lock's timeout is longer than this wait, so only b can have removed its place.
-        await cluster.UntilAsync(async () => (await Keeper(cluster).GetAsync("lock/reports", default)).Waiting == 0, "b waits no more");
-        var since = cluster.Clock.GetTimestamp();
+        Assert.Equal(0, (await Keeper(cluster).GetAsync("lock/reports", default)).Waiting);
         await held.DisposeAsync();
-        // A release waits at most 5 s for its answer. On a busy machine, it may take effect later.
-        if (cluster.Clock.GetElapsedTime(since) > TimeSpan.FromSeconds(4))
-            await cluster.UntilAsync(async () => (await Keeper(cluster).GetAsync("lock/reports", default)).Token == 0, "the lock is free");
         Assert.NotNull(await Lock(cluster, "c").TryAcquireAsync());
-    }
+    });
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_call_that_is_cancelled_before_its_answer_does_not_keep_the_lock(bool waits)
+    public Task A_call_that_is_cancelled_before_its_answer_does_not_keep_the_lock(bool waits) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await PaxosCluster.StartAsync();
+        await using var cluster = await SimulatedCluster.StartAsync();
         var leader = await cluster.LeaderAsync(group: "paxos-leases");
         var caller = cluster.Names.First(node => node != leader);
         // The caller's node can send commands, but learns no results.
         var unanswered = cluster.Network.Lose(envelope => envelope.To.Id.ToString() == caller && envelope.Group.ToString() == "paxos-leases");
         using var impatient = new CancellationTokenSource();
+        var asked = VirtualTime.Elapsed;
         var cancelled = waits ? (Task)Lock(cluster, caller).AcquireAsync(impatient.Token) : Lock(cluster, caller).TryAcquireAsync(impatient.Token);
         await cluster.UntilAsync(async () => (await Keeper(cluster, leader).GetAsync("lock/reports", default)).Token > 0, "the lock is taken");
 
@@ -70,55 +64,66 @@ public sealed class LockSpec
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
         unanswered.Stop();
         await cluster.UntilAsync(async () => (await Keeper(cluster, leader).GetAsync("lock/reports", default)).Token == 0, "the lock is free");
-    }
+        // The lock cannot have expired yet, so the caller has released it.
+        Assert.InRange(VirtualTime.Elapsed - asked, TimeSpan.Zero, Holders.Interval);
+    });
 
-    [Fact]
-    public async Task If_the_holder_dies_the_next_one_gets_the_lock_after_the_timeout()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task If_the_holder_dies_the_next_one_gets_the_lock_after_the_timeout(bool holderLeads) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await PaxosCluster.StartAsync();
-        await Lock(cluster, "a").AcquireAsync();
-        var next = Lock(cluster, "b").AcquireAsync();
-        await cluster.UntilAsync(async () => (await Keeper(cluster, "b").GetAsync("lock/reports", default)).Waiting == 1, "b waits");
-        await cluster.CrashAsync("a");
-        Assert.Null(await Lock(cluster, "c").TryAcquireAsync());
-        // b may lose its place too, because the clock jumps. It asks again.
-        cluster.Clock.Advance(Long.Timeout);
+        await using var cluster = await SimulatedCluster.StartAsync();
+        var (holder, second, third) = await Holders.ChooseAsync(cluster, holderLeads);
+        var asked = VirtualTime.Elapsed;
+        await Lock(cluster, holder).AcquireAsync();
+        var next = Lock(cluster, second).AcquireAsync();
+        await cluster.UntilAsync(async () => (await Keeper(cluster, second).GetAsync("lock/reports", default)).Waiting == 1, $"{second} waits");
+        await cluster.CrashAsync(holder);
+        Assert.Null(await Lock(cluster, third).TryAcquireAsync());
         Assert.True((await next).IsHeld);
-    }
+        Holders.AssertJustExpired(asked, holderLeads);
+    });
 
-    [Fact]
-    public async Task A_holder_that_is_cut_off_is_told()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_holder_that_is_cut_off_is_told(bool holderLeads) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await PaxosCluster.StartAsync();
-        var held = await cluster["a"].Lock("reports", new LockOptions { Timeout = TimeSpan.FromSeconds(2) }).AcquireAsync();
-        var isTold = new TaskCompletionSource();
-        held.Lost.Register(isTold.SetResult);
-        cluster.Network.Isolate("a");
-        var next = await Lock(cluster, "b").AcquireAsync();
+        await using var cluster = await SimulatedCluster.StartAsync();
+        var (holder, second, _) = await Holders.ChooseAsync(cluster, holderLeads);
+        var asked = VirtualTime.Elapsed;
+        var held = await Lock(cluster, holder).AcquireAsync();
+        var told = TimeSpan.MaxValue;
+        held.Lost.Register(() => told = VirtualTime.Elapsed);
+        cluster.Network.Isolate(holder);
+        var next = await Lock(cluster, second).AcquireAsync();
+        Holders.AssertToldInTime(asked, told);
+        Holders.AssertJustExpired(asked, holderLeads);
         Assert.False(held.IsHeld);
         Assert.True(next.Token > held.Token);
-        await isTold.Task.WaitAsync(TimeSpan.FromSeconds(60));
         await held.DisposeAsync();
-    }
+    });
 
     [Fact]
-    public async Task A_lock_survives_a_change_of_the_leader()
+    public Task A_lock_survives_a_change_of_the_leader() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await PaxosCluster.StartAsync();
+        await using var cluster = await SimulatedCluster.StartAsync();
         var leader = await cluster.LeaderAsync(group: "paxos-leases");
         var other = cluster.Names.First(node => node != leader);
         await using var held = await Lock(cluster, other).AcquireAsync();
         await cluster.CrashAsync(leader);
         await cluster.LeaderAsync(group: "paxos-leases");
+        await VirtualTime.DelayAsync(2 * Holders.Timeout);
         Assert.Null(await Lock(cluster, other).TryAcquireAsync());
         Assert.True(held.IsHeld);
-    }
+    });
 
     [Fact]
-    public async Task The_leader_is_known_to_all_and_the_next_candidate_follows()
+    public Task The_leader_is_known_to_all_and_the_next_candidate_follows() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await PaxosCluster.StartAsync();
-        var (a, b) = (cluster["a"].Election("boss", Long), cluster["b"].Election("boss", Long));
+        await using var cluster = await SimulatedCluster.StartAsync();
+        var (a, b) = (cluster["a"].Election("boss"), cluster["b"].Election("boss"));
         Assert.Null(await b.GetLeaderAsync());
         await using var seen = b.ObserveAsync().GetAsyncEnumerator();
         Assert.True(await seen.MoveNextAsync());
@@ -136,9 +141,9 @@ public sealed class LockSpec
         Assert.True(await seen.MoveNextAsync());
         Assert.Equal("b:80", seen.Current!.Value);
         await Assert.ThrowsAsync<ArgumentException>(() => a.CampaignAsync(new string('x', 5000)));
-    }
+    });
 
-    private static ILock Lock(PaxosCluster cluster, string node) => cluster[node].Lock("reports", Long);
+    private static ILock Lock(SimulatedCluster cluster, string node) => cluster[node].Lock("reports");
 
-    private static LeaseKeeper Keeper(PaxosCluster cluster, string node = "a") => LeaseKeeper.Of(cluster[node]);
+    private static LeaseKeeper Keeper(SimulatedCluster cluster, string node = "a") => LeaseKeeper.Of(cluster[node]);
 }
