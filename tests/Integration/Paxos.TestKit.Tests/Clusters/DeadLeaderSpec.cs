@@ -13,10 +13,10 @@ namespace Paxos.TestKit.Tests.Clusters;
 public sealed class DeadLeaderSpec
 {
     [Fact]
-    public async Task A_command_that_was_under_way_when_its_leader_died_happens_once()
+    public Task A_command_that_was_under_way_when_its_leader_died_happens_once() => VirtualTime.RunAsync(seeds: 5, async () =>
     {
         var setup = PaxosSetup.Empty.WithMachine("stock", () => new Stock());
-        await using var cluster = await PaxosCluster.StartAsync(nodes: 3, setup: setup);
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 3, setup: setup);
         var leader = await cluster.LeaderAsync(group: "stock");
         var other = cluster.Names.First(node => node != leader);
         Assert.Equal(5, await StockOn(cluster, other).ApplyAsync(new Move("tea", 5)));
@@ -35,9 +35,9 @@ public sealed class DeadLeaderSpec
         await cluster.AllAppliedAsync();
         foreach (var node in cluster.Names)
             Assert.Equal(3, await StockOn(cluster, node).QueryAsync((Stock stock) => stock.Of("tea"), Consistency.Local));
-    }
+    });
 
-    private static IReplicatedMachine<Move, int> StockOn(PaxosCluster cluster, string node) => cluster[node].StateMachine<Move, int>("stock");
+    private static IReplicatedMachine<Move, int> StockOn(SimulatedCluster cluster, string node) => cluster[node].StateMachine<Move, int>("stock");
 
     private sealed record Move(string Item, int Count);
 

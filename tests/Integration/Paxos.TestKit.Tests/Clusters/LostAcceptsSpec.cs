@@ -7,9 +7,9 @@ namespace Paxos.TestKit.Tests.Clusters;
 public sealed class LostAcceptsSpec
 {
     [Fact]
-    public async Task Lost_accepts_are_sent_again_and_what_clients_are_told_stays_linearizable()
+    public Task Lost_accepts_are_sent_again_and_the_history_stays_linearizable() => VirtualTime.RunAsync(seeds: 5, async () =>
     {
-        await using var cluster = await PaxosCluster.StartAsync(nodes: 3);
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 3);
         // No write completes until an Accept has reached another node, and its answer has come back.
         var accepts = cluster.Network.Lose<LogAccept>(times: 4, group: "default");
         var answers = cluster.Network.Lose<LogAccepted>(times: 2, group: "default");
@@ -28,5 +28,5 @@ public sealed class LostAcceptsSpec
         Assert.Equal((4, 2), (accepts.Fired, answers.Fired));
         Assert.Equal(30, cluster.History.Count);
         cluster.History.AssertLinearizable();
-    }
+    });
 }

@@ -6,9 +6,9 @@ namespace Paxos.TestKit.Tests.Clusters;
 public sealed class LostPromisesSpec
 {
     [Fact]
-    public async Task Lost_promises_are_asked_for_again()
+    public Task Lost_promises_are_asked_for_again() => VirtualTime.RunAsync(seeds: 5, async () =>
     {
-        await using var cluster = await PaxosCluster.StartAsync(nodes: 3);
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 3);
         // Node a needs the promise of one other node, and asks both until it has one.
         var lost = cluster.Network.Lose<DecisionPromise>(to: "a", times: 3);
 
@@ -16,5 +16,5 @@ public sealed class LostPromisesSpec
         Assert.Equal(3, lost.Fired);
 
         Assert.Equal("blue", await cluster["b"].DecideAsync("t-shirt/color", "red"));
-    }
+    });
 }

@@ -56,8 +56,9 @@ public sealed class ReadmeTests
         Compile(blocks[1], Program("CancellationToken ct = default;\nvar config = ConfigurationFactory.Empty;", blocks[2]));
     }
 
+    // The other examples of this page are files in Paxos.TestKit.Tests.
     [Fact]
-    public void The_first_example_for_specs_compiles() => Compile(Program(Blocks("docs/guide/testkit.md", 4)[0]));
+    public void The_example_for_specs_in_real_time_compiles() => Compile(Program(Blocks("docs/guide/testkit.md", 6)[^1]));
 
     private static string[] Blocks(string page, int count)
     {
