@@ -332,14 +332,15 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         if (request.Problem is { } problem)
             throw new ArgumentException(problem);
         ct.ThrowIfCancellationRequested();
+        // This timeout matters only if the actor system stops.
+        using var limit = new CancellationTokenSource(Settings.OperationTimeout * 2, Settings.Time);
+        using var link = ct.UnsafeRegister(static limit => ((CancellationTokenSource)limit!).Cancel(), limit);
         try
         {
             var since = Settings.Time.GetTimestamp();
 #pragma warning disable RS0030 // Without a timeout, Ask starts no timer.
-            var asked = Decisions.Ask<Decision.Response>(request, Timeout.InfiniteTimeSpan, ct);
+            var response = await Decisions.Ask<Decision.Response>(request, Timeout.InfiniteTimeSpan, limit.Token).ConfigureAwait(false);
 #pragma warning restore RS0030
-            // This timeout matters only if the actor system stops.
-            var response = await asked.WaitAsync(Settings.OperationTimeout * 2, Settings.Time, CancellationToken.None).ConfigureAwait(false);
             if (response is Decision.Failed failed)
                 throw ToException(failed);
             if (request is Decision.Decide)
@@ -348,7 +349,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 node.Board.Calls.Read(since);
             return response;
         }
-        catch (TimeoutException)
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             throw new OutcomeUnknownException("The node ended before it answered: the operation may have happened.");
         }

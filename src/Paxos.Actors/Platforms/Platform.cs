@@ -37,8 +37,10 @@ internal sealed class Platform : Setup
     public Func<string, Config, Setup, ActorSystem> CreateSystem { get; init; } =
         (name, config, setup) => ActorSystem.Create(name, BootstrapSetup.Create().WithConfig(config).And(setup));
 
+#pragma warning disable RS0030 // The real clock has a coarse form, which is several times cheaper.
     /// <summary>A clock that never goes back, in milliseconds.</summary>
-    public long NowMs => Time.GetElapsedTime(0).Ticks / TimeSpan.TicksPerMillisecond;
+    public long NowMs => Time == TimeProvider.System ? Environment.TickCount64 : (long)Time.GetElapsedTime(0).TotalMilliseconds;
+#pragma warning restore RS0030
 
     public static Platform Of(ActorSystem system) => system.Settings.Setup.Get<Platform>().GetOrElse(Real);
 

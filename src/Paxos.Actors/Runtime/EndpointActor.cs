@@ -66,12 +66,14 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         rosterKeeper = Context.ActorOf(Restarting(RosterActor.Props(node, directory, logs), "roster"), "rostering");
     }
 
-    // The node draws the jitter, because Akka would use a source of its own.
-    private Props Restarting(Props child, string name) => BackoffSupervisor.Props(
-        Backoff.OnStop(child, name, Jittered(node.Settings.BackoffMin), node.Settings.BackoffMax, randomFactor: 0, maxNrOfRetries: -1)
+    private Props Restarting(Props child, string name)
+    {
+        // The node draws the jitter, because Akka would use a source of its own.
+        var (min, max) = (node.Settings.BackoffMin, node.Settings.BackoffMax);
+        var jitter = node.Draw(min, min * 1.2) / min;
+        return BackoffSupervisor.Props(Backoff.OnStop(child, name, min * jitter, max * jitter, randomFactor: 0, maxNrOfRetries: -1)
             .WithSupervisorStrategy(new OneForOneStrategy(_ => Directive.Stop)));
-
-    private TimeSpan Jittered(TimeSpan delay) => node.Draw(delay * 0.8, delay);
+    }
 
     protected override void PostStop()
     {

@@ -48,7 +48,7 @@ internal sealed class AkkaTransport : ITransport
         silentAfterMs = (long)new SettingReader(system.Settings.Config.GetConfig("paxos"), "paxos").Duration("silent-after").TotalMilliseconds;
         maxQueuedBytes = new BufferLimits(system.Settings.Config.GetConfig("paxos")).QueuedForNode;
         var log = Logging.GetLogger(system, typeof(AkkaTransport));
-        drops = new LogThrottle(LogThrottle.TenMinutes, log);
+        drops = new LogThrottle(LogThrottle.TenMinutes, log, () => platform.Time.GetElapsedTime(0));
     }
 
     public void Start(NodeId self, IActorRef endpoint)

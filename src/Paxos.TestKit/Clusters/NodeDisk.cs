@@ -28,7 +28,7 @@ public sealed class NodeDisk
         disk.SnapshotDelay = by;
     }
 
-    /// <summary>Lets the next syncs fail with an I/O error. What they should have made durable is lost in the next power loss.</summary>
+    /// <summary>Lets the next syncs fail with an I/O error. A later power loss drops what they should have made durable.</summary>
     /// <param name="file">Only the syncs of files whose names contain this text fail, such as "journal" or ".snapshot".</param>
     /// <exception cref="ArgumentOutOfRangeException">The number is not positive.</exception>
     public void FailSyncs(int times = int.MaxValue, string file = "")

@@ -100,8 +100,8 @@ public sealed class SimulatedCluster : IAsyncDisposable
     /// </summary>
     public ActorSystem System(string name) => Running(name).System;
 
-    /// <summary>The clock of the running process, for your own code there. It drifts with the process, and its timers wait during a pause.</summary>
-    public TimeProvider ClockOf(string name) => Running(name).Process.Clock;
+    /// <summary>The clock of the running process, for your own code there. Its timers wait during a pause, and die in a crash.</summary>
+    public TimeProvider ClockOf(string name) => Running(name).Process.AppClock;
 
     /// <summary>The last 10,000 entries that the node or app has logged, also before its restarts.</summary>
     public IReadOnlyList<LogEvent> LogOf(string name) => [.. Known(name).Log];

@@ -19,16 +19,18 @@ internal static class CampaignRun
     /// <param name="protocol">Null: the seed chooses.</param>
     public static async Task<CampaignRunResult> RunAsync(int seed, string? protocol = null, Action<RunEvent>? observer = null)
     {
+        using var ending = new CancellationTokenSource();
         World? world = null;
         var result = await VirtualRun.RunAsync(new RunOptions(seed, TimeLimit) { Observer = observer }, () =>
         {
             var run = VirtualRun.Current!;
-            return PlayAsync(run, world = new World(run, RunPlan.Draw(run.Loop.Random.Fork(), protocol)));
+            world = new World(run, RunPlan.Draw(run.Loop.Random.Fork(), protocol)) { Ending = ending.Token };
+            return PlayAsync(run, world, endCalls: ending.Cancel);
         }).ConfigureAwait(false);
         return new CampaignRunResult(result, world!.Plan, world.Counts);
     }
 
-    private static async Task PlayAsync(VirtualRun run, World world)
+    private static async Task PlayAsync(VirtualRun run, World world, Action endCalls)
     {
         var cluster = new VirtualCluster(run);
         var network = new UnreliableNetwork(world, run, cluster.Network);
@@ -53,9 +55,9 @@ internal static class CampaignRun
         world.Note(Site.Operator, "sees no more faults");
         await world.ProgressAsync(() => isMaintained, () => "the operator is not done", withinSeconds: 120);
         await world.ProgressAsync(() => site.Members.All(IsServing), () => $"{site.Members.First(member => !IsServing(member)).Name} is not ready");
-        world.IsEnding = true;
+        endCalls();
         await disasters.CheckAncestorsAsync();
-        await workloads.CheckAsync([.. site.Members.Select(member => member.Machine.Node!)]);
+        await workloads.CheckAsync([.. site.Members.Select(member => member.Machine.Node!)], site.Apps[0].Client!);
         site.ReadLogs();
     }
 

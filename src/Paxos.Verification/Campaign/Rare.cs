@@ -7,6 +7,7 @@ internal static class Rare
     public const string Crash = "a node crashed";
     public const string PowerLoss = "a node lost power";
     public const string PowerLossOfAll = "all nodes lost power at once";
+    public const string PowerLossInSync = "a node lost power between a write and its sync";
     public const string UnsyncedLost = "a power loss dropped data that was not synced";
     public const string Pause = "a process was paused";
     public const string AppCrash = "an app crashed";
@@ -59,7 +60,7 @@ internal static class Rare
     public const string LeaseWon = "an Akka.NET lease was won";
     public const string ServedWhileReady = "a ready node served a read";
     public const string BehindNotReady = "a node was not ready because it was catching up";
-    public const string WriteSkipped = "a write was in the local copy before it was answered";
+    public const string WriteVisibleFirst = "a write was in the local copy before it was answered";
 
     public static IEnumerable<string> All => typeof(Rare).GetFields().Select(constant => (string)constant.GetRawConstantValue()!);
 }

@@ -34,8 +34,8 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
     /// <summary>The name of the operator in charts.</summary>
     public const string Operator = "admin";
 
-    /// <summary>The names that nodes get, in order.</summary>
-    public const string NodeNames = "abcdefghijklmnop";
+    /// <summary>The names that nodes get, in order. Five founders and six added nodes are the most that a run has.</summary>
+    public const string NodeNames = "abcdefghijk";
 
     private readonly List<Server> servers = [];
 
@@ -66,10 +66,10 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
         StartApp(servers[^1]);
     }
 
-    /// <summary>Starts an app with the current members as its contacts.</summary>
+    /// <summary>Starts an app. Its contacts are all names that a node can get, because a restored cluster may begin at any of them.</summary>
     public void StartApp(Server app)
     {
-        var contacts = string.Join(", ", Members.Select(member => $"\"{VirtualCluster.AddressOf(member.Name)}\""));
+        var contacts = string.Join(", ", NodeNames.Select(name => $"\"{VirtualCluster.AddressOf($"{name}")}\""));
         var client = cluster.StartApp(app.Machine, ConfigurationFactory.ParseString($"paxos.client.contacts = [{contacts}]"), PaxosSetup.Empty);
         StartClient(app, client, hasLedger: true, hasLeases: true);
     }

@@ -33,8 +33,10 @@ internal sealed class World(VirtualRun run, RunPlan plan)
     /// <summary>The number of links that are slow but lose nothing. They do not end a calm.</summary>
     public int SlowLinks { get; set; }
 
-    /// <summary>True when the clients begin no more calls.</summary>
-    public bool IsEnding { get; set; }
+    /// <summary>Cancelled when the clients are to begin no more calls.</summary>
+    public required CancellationToken Ending { get; init; }
+
+    public bool IsEnding => Ending.IsCancellationRequested;
 
     /// <summary>Identifies the present time without faults and without an operator at work. Null: there is no calm now.</summary>
     public long? Calm => disturbances == 0 ? disturbancesBegun : null;

@@ -16,6 +16,7 @@ internal sealed class VirtualCluster : IRunPart
     private readonly string directory = NewDirectory.RealPath(Directory.CreateTempSubdirectory("paxos-virtual-").FullName);
     private readonly SortedDictionary<string, Machine> machines = new(StringComparer.Ordinal);
     private readonly List<VirtualDisk> disks = [];
+    private readonly List<VirtualSystem> commands = [];
     private string? lastState;
     private Task? ending;
 
@@ -63,7 +64,11 @@ internal sealed class VirtualCluster : IRunPart
     public PaxosClient StartApp(Machine machine, Config settings, PaxosSetup setup) => Start(machine, "app", settings, setup, PaxosClient.For);
 
     /// <summary>Returns the platform of a command, such as a restore, that fills the disk of a machine that is down.</summary>
-    public Platform CommandOn(Machine machine) => NewSystem(machine).Platform;
+    public Platform CommandOn(Machine machine)
+    {
+        commands.Add(NewSystem(machine));
+        return commands[^1].Platform;
+    }
 
     /// <summary>Ends the process at once, as kill -9 does. The task ends when another process can start.</summary>
     public Task CrashAsync(Machine machine) => machine.Ended = KillAsync(machine, "crashes", isNoticed: true);
@@ -165,8 +170,16 @@ internal sealed class VirtualCluster : IRunPart
     private async Task EndAllAsync()
     {
         lastState = Describe();
-        await Task.WhenAll(machines.Values.Select(machine => machine.Running is null ? machine.Ended : CrashAsync(machine))).ConfigureAwait(false);
-        disks.ForEach(disk => disk.Dispose());
-        Directory.Delete(directory, recursive: true);
+        try
+        {
+            await Task.WhenAll(machines.Values
+                .Select(machine => machine.Running is null ? machine.Ended : CrashAsync(machine))
+                .Concat(commands.Select(command => command.System?.Terminate() ?? Task.CompletedTask))).ConfigureAwait(false);
+        }
+        finally
+        {
+            disks.ForEach(disk => disk.Dispose());
+            Directory.Delete(directory, recursive: true);
+        }
     }
 }

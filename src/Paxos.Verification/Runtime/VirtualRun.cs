@@ -72,9 +72,19 @@ internal sealed class VirtualRun
         VirtualRun? run = null;
         var thread = new Thread(() =>
         {
-            var result = (run = new VirtualRun(options)).Run(code);
+            Action complete;
+            try
+            {
+                var result = (run = new VirtualRun(options)).Run(code);
+                complete = () => ended.SetResult(result);
+            }
+            catch (Exception e)
+            {
+                complete = () => ended.SetException(e);
+            }
+
             // Continuations that this thread queued would never run.
-            ThreadPool.UnsafeQueueUserWorkItem(_ => ended.SetResult(result), null);
+            ThreadPool.UnsafeQueueUserWorkItem(_ => complete(), null);
         })
         { IsBackground = true, Name = "paxos-virtual-time" };
         thread.Start();
@@ -110,9 +120,13 @@ internal sealed class VirtualRun
         var failure = Loop.Failure ?? FailureOf(task);
         var result = Result(failure, failure is null ? "" : Report());
         var cleanup = Loop.Outside.RunAsync(() => Task.WhenAll(parts.Select(part => part.EndAsync())));
-        Loop.RunUntil(() => cleanup.IsCompleted, Loop.Now + CleanupLimit);
+        // Code that never rests keeps the time from advancing during the cleanup too.
+        var lastStep = Loop.Steps + VirtualLoop.MaxStepsAtOneTime;
+        Loop.RunUntil(() => cleanup.IsCompleted || Loop.Steps > lastStep, Loop.Now + CleanupLimit);
         Loop.Abandon();
-        return failure is null && cleanup.IsFaulted ? result with { Failure = FailureOf(cleanup) } : result;
+        if (failure is not null || cleanup.IsCompletedSuccessfully)
+            return result;
+        return result with { Failure = cleanup.IsCompleted ? FailureOf(cleanup) : new SimulationException("The spec has passed, but its actors do not stop.") };
     }
 
     private RunResult Result(Exception? failure, string report) =>

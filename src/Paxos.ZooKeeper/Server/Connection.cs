@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Paxos.Actors.Limits;
+using Paxos.Actors.Platforms;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Tree;
 
@@ -102,7 +103,7 @@ internal sealed class Connection
 
     public RequestCounts Counts { get; } = new();
 
-    public DateTimeOffset OpenedAt { get; } = server.Time.GetUtcNow();
+    public DateTimeOffset OpenedAt { get; } = Platform.Real.Time.GetUtcNow();
 
     public int Waiting => waiting.Count + writes.Count;
 

@@ -14,6 +14,7 @@ namespace Paxos.Actors.Tests;
 /// New voters copy the decisions when the voters change, here from a, b, c to b, c, d. The specs send the new configuration in a message,
 /// as the log does.
 /// </summary>
+[Trait("Tier", "ci")]
 public sealed class ChangeOfVotersSpec
 {
     private const string DDoesNotVote = """

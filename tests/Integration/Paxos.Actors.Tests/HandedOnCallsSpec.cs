@@ -10,6 +10,7 @@ using Accepted = Paxos.Protocol.SingleDecree.Accepted;
 namespace Paxos.Actors.Tests;
 
 /// <summary>Calls about decisions at nodes that must ask others to propose. "Not applied" must then be true for all nodes.</summary>
+[Trait("Tier", "ci")]
 public sealed class HandedOnCallsSpec
 {
     private static readonly NodeId D = new("d");

@@ -7,6 +7,7 @@ using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
+[Trait("Tier", "ci")]
 public sealed class HardCasesSpec
 {
     private const string LearnerD = """

@@ -3,6 +3,7 @@ using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
+[Trait("Tier", "ci")]
 public sealed class JournalChangeSpec
 {
     [Fact]

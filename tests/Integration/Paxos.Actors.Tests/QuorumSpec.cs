@@ -12,6 +12,7 @@ using Promise = Paxos.Protocol.SingleDecree.Promise;
 
 namespace Paxos.Actors.Tests;
 
+[Trait("Tier", "ci")]
 public sealed class QuorumSpec
 {
     [Fact]

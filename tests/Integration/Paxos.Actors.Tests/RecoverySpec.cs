@@ -113,6 +113,27 @@ public sealed class RecoverySpec
         Assert.False(Directory.Exists(next.DirectoryOf("a")));
     });
 
+    [Theory]
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    public Task A_group_without_any_entry_is_recovered_too(string protocol) => VirtualTime.RunAsync(async () =>
+    {
+        var settings = $"{protocol}\npaxos.registers.groups = 2";
+        await using var old = Simulated.Create(settings);
+        old.Network.Lose(envelope => envelope.Group.ToString() == "registers-1");
+        foreach (var node in old.Names)
+            old.Start(node);
+        await old.LeaderAsync();
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
+        Assert.Equal(0UL, old["b"].Status.Groups[1].Chosen);
+        await Task.WhenAll(old.Up.Select(old.CrashAsync));
+
+        await using var recovered = Simulated.Create(settings);
+        await recovered.RecoverAsync(old.DirectoryOf("b"), "a");
+        await recovered.Start("a").ReadyAsync();
+
+        Assert.Empty((await recovered["a"].Registers.RangeAsync("")).Items);
+    });
+
     private static string Describe(RegisterItem item) => $"{item.Key} {item.Version} {Convert.ToHexString(item.Value.Span)}";
 
     // The node has received all writes and decisions. It may not have heard that the decisions are chosen.

@@ -6,6 +6,7 @@ using Paxos.TestKit.Clusters;
 namespace Paxos.Actors.Tests;
 
 /// <summary>A node that shuts down first lets other nodes lead its groups.</summary>
+[Trait("Tier", "ci")]
 public sealed class ShutdownSpec
 {
     [Theory]

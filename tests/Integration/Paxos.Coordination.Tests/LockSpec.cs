@@ -143,6 +143,22 @@ public sealed class LockSpec
         await Assert.ThrowsAsync<ArgumentException>(() => a.CampaignAsync(new string('x', 5000)));
     });
 
+    [Fact]
+    public Task An_observer_waits_while_its_node_starts() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = SimulatedCluster.Create();
+        await using var seen = cluster.Start("a").Election("boss").ObserveAsync().GetAsyncEnumerator();
+        var first = seen.MoveNextAsync();
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(20));
+        Assert.False(first.IsCompleted);
+
+        cluster.Start("b");
+        cluster.Start("c");
+
+        Assert.True(await first);
+        Assert.Null(seen.Current);
+    });
+
     private static ILock Lock(SimulatedCluster cluster, string node) => cluster[node].Lock("reports");
 
     private static LeaseKeeper Keeper(SimulatedCluster cluster, string node = "a") => LeaseKeeper.Of(cluster[node]);

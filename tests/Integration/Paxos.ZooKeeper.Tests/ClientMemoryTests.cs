@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Event;
 using Paxos.Actors;
+using Paxos.Actors.Platforms;
 using Paxos.TestKit.Clusters;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Server;
@@ -22,7 +23,7 @@ public sealed class ClientMemoryTests
         new ZooKeeperOptions { MaxBufferedBytes = MaxBytes, MaxWatchBytes = MaxBytes },
         new IPEndPoint(IPAddress.Loopback, 2181),
         new ServerLog(NoLogger.Instance),
-        new VirtualTime(() => 0, (_, _) => { }));
+        new Platform { Time = new VirtualTime(() => 0, (_, _) => { }) });
 
     public ClientMemoryTests()
     {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Paxos.Actors;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 
 namespace Paxos.Node.Tests;
@@ -15,7 +16,7 @@ public sealed class DoctorTests : IDisposable
     [Fact]
     public async Task The_doctor_says_whose_a_directory_is_and_what_is_damaged()
     {
-        await NewCluster.FormAsync(Data, new ClusterStart("shop", new NodeId("a"), "raft", RegisterGroups: 1, new RestoreOptions().After(default), Old: null), [("shape", "square")], CancellationToken.None);
+        await NewCluster.FormAsync(Platform.Real, Data, new ClusterStart("shop", new NodeId("a"), "raft", RegisterGroups: 1, new RestoreOptions().After(default, TimeProvider.System), Old: null), [("shape", "square")], CancellationToken.None);
 
         var healthy = await CommandLineRun.Of("doctor", Data);
         Assert.True(healthy.ExitCode == 0, healthy.Output + healthy.Error);

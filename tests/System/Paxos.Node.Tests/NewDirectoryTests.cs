@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 
@@ -15,8 +16,8 @@ public sealed class NewDirectoryTests : IAsyncLifetime
 
     private string Target => PathOf("target");
 
-    public Task InitializeAsync() => NewCluster.FormAsync(
-        Old, new ClusterStart("shop", new NodeId("a"), "paxos", RegisterGroups: 1, new RestoreOptions().After(default), Old: null), [("shape", "square")], default);
+    public Task InitializeAsync() => NewCluster.FormAsync(Platform.Real, 
+        Old, new ClusterStart("shop", new NodeId("a"), "paxos", RegisterGroups: 1, new RestoreOptions().After(default, TimeProvider.System), Old: null), [("shape", "square")], default);
 
     public Task DisposeAsync()
     {

@@ -18,6 +18,7 @@ public sealed class TortureCommandTests
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task One_run_of_whole_nodes_shows_its_events_and_need_not_have_the_rare_ones()
     {
         var run = await CommandLineRun.Of("torture", "--whole-nodes", "--seed", "2", "--events", "--steps", "5");

@@ -99,7 +99,7 @@ internal static class ClusterRecovery
     // The new cluster has its own members, so it gets none of the old configurations. Its ballots are higher than all of these.
     private static IEnumerable<StoredEntry> Entries(OfflineLog log, Configuration? members, Configuration first)
     {
-        // The log may have no ballot of its own, and the journal stores none without a node.
+        // The log may have no ballot of its own, and the journal rejects a ballot without a node id.
         var ballot = Max(log.Snapshot?.State!.Ballot ?? Ballot.None, new Ballot(SnapshotFiles.BallotOfBackup.Round, first.Voters[0].Id));
         foreach (var (slot, accepted, entry) in log.Entries)
         {

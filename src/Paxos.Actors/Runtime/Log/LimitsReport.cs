@@ -7,7 +7,7 @@ namespace Paxos.Actors.Log;
 /// <summary>Publishes how much memory a replica uses, and warns of the quota and of idempotency keys that are forgotten early.</summary>
 internal sealed class LimitsReport(LogContext log, ILoggingAdapter logger)
 {
-    private readonly LogThrottle throttle = new(LogThrottle.TenMinutes, logger);
+    private readonly LogThrottle throttle = new(LogThrottle.TenMinutes, logger, () => log.Group.Node.Platform.Time.GetElapsedTime(0));
     private long evictions;
 
     public void Show(Replica replica)

@@ -13,7 +13,7 @@ internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter log = Context.GetLogger();
-    private readonly LogThrottle outages = new(LogThrottle.TenMinutes, Context.GetLogger());
+    private readonly LogThrottle outages = new(LogThrottle.TenMinutes, Context.GetLogger(), () => node.Platform.Time.GetElapsedTime(0));
     private readonly Dictionary<NodeId, TimeSpan> knownSince = [];
 
     public ITimerScheduler Timers { get; set; } = null!;

@@ -44,6 +44,11 @@ internal sealed class Client(World world, VirtualSystem system, IPaxos paxos)
     public Task DelayAsync(double minSeconds, double maxSeconds) =>
         Task.Delay(Random.Between(World.Seconds(minSeconds), World.Seconds(maxSeconds)), Process.Clock);
 
+    /// <summary>Waits between two calls, but not beyond the end of the run.</summary>
+    public async Task RestAsync(double maxSeconds) =>
+        await Task.Delay(Random.Between(World.Seconds(0.01), World.Seconds(maxSeconds)), Process.Clock, world.Ending)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
     public CancellationTokenSource CancelAfter(double minSeconds, double maxSeconds) =>
         new(Random.Between(World.Seconds(minSeconds), World.Seconds(maxSeconds)), Process.Clock);
 

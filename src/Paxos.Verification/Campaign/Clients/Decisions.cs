@@ -16,13 +16,14 @@ internal sealed class Decisions(World world)
     public async Task CallAsync(Client client)
     {
         var name = $"decision/{Math.Max(0, (int)world.Now.TotalSeconds / SecondsOfAName - client.Random.Next(2))}";
-        var (value, wasDecided) = (client.Random.Chance(0.7) ? $"{name} by call {++last}" : null, decided.ContainsKey(name));
+        var (value, began) = (client.Random.Chance(0.7) ? $"{name} by call {++last}" : null, world.Now);
         var (outcome, answer) = await client.CallAsync(async ct =>
             value is null ? await client.Paxos.ReadDecisionAsync(name, ct) : await client.Paxos.DecideAsync(name, value, ct));
         if (outcome == Outcome.Refused && value is not null)
             refused.Add(value);
         if (outcome != Outcome.Answered)
             return;
+        var wasDecided = decided.TryGetValue(name, out var known) && known.At < began;
         world.Count(Rare.OtherValueDecided, value is not null && answer != value && !wasDecided);
         OnAnswer(client.Name, name, answer, wasDecided);
     }

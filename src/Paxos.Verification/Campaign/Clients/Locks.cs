@@ -47,7 +47,8 @@ internal sealed class Locks(World world, Holders holders)
     public async Task ObserveAsync(Client client)
     {
         using var enough = client.CancelAfter(2, 8);
-        var last = 0UL;
+        using var atTheEnd = world.Ending.Register(enough.Cancel);
+        var (last, era) = (0UL, world.Era);
         try
         {
             await foreach (var leader in client.Paxos.Election("boss").ObserveAsync(enough.Token))
@@ -56,7 +57,7 @@ internal sealed class Locks(World world, Holders holders)
                     continue;
                 // A restored cluster may name an old leader until its time is over.
                 world.Require(
-                    leader.Token > last || world.Era > 0,
+                    leader.Token > last || era != world.Era,
                     LogInvariant.NeverBackInTime,
                     () => $"{client.Name} has observed the leader {leader.Token} after the leader {last}.");
                 world.Count(Rare.LeaderObserved, last > 0);
@@ -67,6 +68,13 @@ internal sealed class Locks(World world, Holders holders)
         {
             await client.DelayAsync(0.2, 1);
         }
+    }
+
+    /// <summary>Returns when the client has got the lock and the leadership that all clients have used.</summary>
+    public static async Task TakeAllAsync(Client client)
+    {
+        await using var held = await client.Paxos.Lock("job").AcquireAsync();
+        await using var leadership = await client.Paxos.Election("boss").CampaignAsync(client.Name);
     }
 
     public async Task CheckAsync(PaxosExtension node)

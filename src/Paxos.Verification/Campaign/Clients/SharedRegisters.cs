@@ -57,9 +57,10 @@ internal sealed class SharedRegisters(World world)
     {
         var key = KeyOf(client);
         var (era, stretch) = (world.Era, (Stretch?)null);
-        for (var round = 0; round < 2 && era == world.Era; round++)
+        for (var round = 0; round < 2 && era == world.Era && !world.IsEnding; round++)
         {
             using var enough = client.CancelAfter(1, 6);
+            using var atTheEnd = world.Ending.Register(enough.Cancel);
             var isFirst = true;
             try
             {
@@ -96,8 +97,9 @@ internal sealed class SharedRegisters(World world)
     {
         foreach (var (key, history) in histories)
         {
-            var problem = Linearization.Problem(history, out var isCertain);
-            world.Require(problem is null || !isCertain, LogInvariant.Linearizable, () => $"For the register {key}, {problem}");
+            // A search that gives up fails too, because a broken history is the most likely reason.
+            var problem = Linearization.Problem(history);
+            world.Require(problem is null, LogInvariant.Linearizable, () => $"For the register {key}, {problem}");
         }
 
         foreach (var stretch in stretches)
@@ -116,7 +118,8 @@ internal sealed class SharedRegisters(World world)
 
     private string Prefix => $"shared/{world.Era}/";
 
-    private string KeyOf(Client client) => $"{Prefix}{client.Random.Next(2)}";
+    // The keys change every ten seconds, so that their histories stay short enough for the search.
+    private string KeyOf(Client client) => $"{Prefix}{(int)world.Now.TotalSeconds / 10}/{client.Random.Next(2)}";
 
     private void OnRead(RegisterOperation read, RegisterItem? item)
     {

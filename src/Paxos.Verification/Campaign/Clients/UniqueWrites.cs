@@ -42,20 +42,20 @@ internal sealed class UniqueWrites(World world)
     // If the write reaches the node's own copy during a calm, nothing stands between the caller and its answer.
     private async Task WatchAnswerAsync(Client client, PaxosExtension node, string key, Task write)
     {
-        long? absentIn = null;
-        while (await IsPendingAsync(client, write, World.Seconds(absentIn is null ? 0.2 : 0.02)))
+        long? calmWhileAbsent = null;
+        while (await IsPendingAsync(client, write, World.Seconds(calmWhileAbsent is null ? 0.2 : 0.02)))
         {
             var calm = world.SlowLinks == 0 ? world.Calm : null;
             if (!await IsLocalAsync(node, key))
             {
-                absentIn = calm;
+                calmWhileAbsent = calm;
                 continue;
             }
 
-            world.Count(Rare.WriteSkipped, !write.IsCompleted);
+            world.Count(Rare.WriteVisibleFirst, !write.IsCompleted);
             var leaders = LeadersOf(node);
             world.Require(
-                !await IsPendingAsync(client, write, AnsweredWithin) || !world.IsCalmSince(absentIn) || world.SlowLinks > 0 || LeadersOf(node) != leaders,
+                !await IsPendingAsync(client, write, AnsweredWithin) || !world.IsCalmSince(calmWhileAbsent) || world.SlowLinks > 0 || LeadersOf(node) != leaders,
                 LogInvariant.Progress,
                 () => $"{client.Name} has had the write of {key} in its own copy for {AnsweredWithin.TotalSeconds} s, but does not answer the caller.");
             return;

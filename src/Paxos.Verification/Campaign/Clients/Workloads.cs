@@ -15,6 +15,9 @@ internal sealed class Workloads
     private readonly Locks locks;
     private readonly ReadinessProbe readiness;
 
+    // The client of each loop that has not ended.
+    private readonly List<Client> busy = [];
+
     public Workloads(World world)
     {
         var holders = new Holders(world);
@@ -49,10 +52,15 @@ internal sealed class Workloads
     }
 
     /// <summary>Checks the state of a cluster whose faults have ended. Each member must serve every kind of call.</summary>
-    public async Task CheckAsync(IReadOnlyList<PaxosExtension> members)
+    public async Task CheckAsync(IReadOnlyList<PaxosExtension> members, Client app)
     {
+        await world.ProgressAsync(
+            () => busy.TrueForAll(client => client.Process.IsDead), () => $"a call of {busy.First(client => !client.Process.IsDead).Name} has not ended");
         try
         {
+            var served = ServeAsync(app);
+            await world.ProgressAsync(() => served.IsCompleted, () => $"the app {app.Name} does not get its locks");
+            await served;
             foreach (var node in members)
             {
                 await node.Registers.WriteAsync("last", new byte[1]);
@@ -72,14 +80,23 @@ internal sealed class Workloads
         registers.Check();
     }
 
-    private void Repeat(Client client, double maxPauseSeconds, Func<Task> call) => world.Spawn(client.Process, async () =>
+    private static async Task ServeAsync(Client app)
     {
-        while (true)
+        await Locks.TakeAllAsync(app);
+        await app.Paxos.Registers.WriteAsync("last", new byte[1]);
+        await app.Paxos.StateMachine<int, long>(Ledger.Name).ApplyAsync(Ledger.Take);
+    }
+
+    private void Repeat(Client client, double maxRestSeconds, Func<Task> call) => world.Spawn(client.Process, async () =>
+    {
+        busy.Add(client);
+        await client.RestAsync(maxRestSeconds);
+        while (!world.IsEnding)
         {
-            await client.DelayAsync(0.01, maxPauseSeconds);
-            if (world.IsEnding)
-                return;
             await call();
+            await client.RestAsync(maxRestSeconds);
         }
+
+        busy.Remove(client);
     });
 }

@@ -14,7 +14,11 @@ internal sealed class Nemesis(World world, Site site, UnreliableNetwork network)
     public async Task RunAsync(Func<bool> isEnough)
     {
         // Each run leaves out some kinds, so that the others meet more often (Groce et al., "Swarm Testing", 2012).
-        Func<Task>[] kinds = [CutAsync, DeafenAsync, DeafenAsync, GarbleAsync, CrashAsync, CrashAsync, LosePowerAsync, PauseAsync, BreakDiskAsync, SkewAsync];
+        Func<Task>[] kinds =
+        [
+            CutAsync, BreakInboundAsync, BreakInboundAsync, DegradeLinksAsync, CrashAsync, CrashAsync, LosePowerAsync, LosePowerInSyncAsync,
+            PauseAsync, BreakDiskAsync, SkewAsync,
+        ];
         var chosen = kinds.Where(_ => Random.Chance(0.6)).DefaultIfEmpty(CrashAsync).ToList();
         await world.DelayAsync(0, 3);
         while (!isEnough())
@@ -48,14 +52,17 @@ internal sealed class Nemesis(World world, Site site, UnreliableNetwork network)
         };
     }
 
-    // The requests of the process arrive, but its answers do not.
-    private Task DeafenAsync()
+    // The requests of the process arrive, but the answers to them are lost or late.
+    private Task BreakInboundAsync()
     {
-        var (one, fault) = (AnyProcess().Name, Random.Pick([LinkFault.Cut, LinkFault.Heartbeats, LinkFault.Heartbeats, LinkFault.Late]));
-        return BreakLinksAsync(fault, one, $"receives badly: {fault}", (_, to) => to == one);
+        var victim = AnyProcess();
+        // An app has one connection to a member, which cannot lose only its large messages.
+        var loss = victim.Machine.Disk is null ? LinkFault.Late : LinkFault.OnlyHeartbeats;
+        var fault = Random.Pick([LinkFault.Cut, LinkFault.Late, loss, loss]);
+        return BreakLinksAsync(fault, victim.Name, $"receives badly: {fault}", (_, to) => to == victim.Name);
     }
 
-    private Task GarbleAsync()
+    private Task DegradeLinksAsync()
     {
         var fault = Random.Pick([LinkFault.Lossy, LinkFault.Jitter]);
         return BreakLinksAsync(fault, AnyMember().Name, $"and all others have bad links: {fault}", (_, _) => true);
@@ -83,10 +90,10 @@ internal sealed class Nemesis(World world, Site site, UnreliableNetwork network)
             await StartAsync(victim);
         });
         if (victim.Machine.Disk is not null && Random.Chance(0.3))
-            await CrawlAsync(victim.Name);
+            await SlowLinkAsync(victim.Name);
     }
 
-    private async Task CrawlAsync(string node)
+    private async Task SlowLinkAsync(string node)
     {
         world.Note(node, "has a slow link");
         var end = network.Begin(LinkFault.Slow, (_, to) => to == node);
@@ -112,6 +119,23 @@ internal sealed class Nemesis(World world, Site site, UnreliableNetwork network)
             await world.DelayAsync(0, 2.5);
             await StartAsync(victim);
         }));
+    }
+
+    private Task LosePowerInSyncAsync()
+    {
+        var victim = AnyMember();
+        return WithAsync([victim], async () =>
+        {
+            var (disk, syncsLeft, loss) = (victim.Machine.Disk!, Random.Next(1, 30), (Task<int>?)null);
+            disk.BeforeSync = () => loss ??= --syncsLeft == 0 ? site.Cluster.LosePowerAsync(victim.Machine) : null;
+            await world.DelayAsync(1, 3);
+            disk.BeforeSync = null;
+            if (loss is null)
+                return;
+            world.Count(Rare.PowerLossInSync);
+            world.Count(Rare.UnsyncedLost, await loss > 0);
+            await StartAsync(victim);
+        });
     }
 
     private Task PauseAsync()

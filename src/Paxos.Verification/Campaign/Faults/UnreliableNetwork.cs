@@ -11,7 +11,7 @@ internal enum LinkFault
     Cut,
 
     /// <summary>Only heartbeats pass, as behind a router that drops large packets.</summary>
-    Heartbeats,
+    OnlyHeartbeats,
     Lossy,
     Jitter,
     Late,
@@ -35,6 +35,9 @@ internal sealed class UnreliableNetwork(World world, VirtualRun run, VirtualNetw
     }
 
     public bool IsCut(string from, string to) => rules.Exists(rule => rule.Fault == LinkFault.Cut && rule.Matches(from, to));
+
+    public TimeSpan DelayOf(string from, string to) =>
+        rules.Exists(rule => rule.Fault == LinkFault.Late && rule.Matches(from, to)) ? random.Between(World.Seconds(1), World.Seconds(4)) : TimeSpan.Zero;
 
     public bool Route(NodeEnvelope envelope)
     {
@@ -62,7 +65,7 @@ internal sealed class UnreliableNetwork(World world, VirtualRun run, VirtualNetw
 
     private bool IsLost(LinkFault fault, Message message)
     {
-        var isLost = fault == LinkFault.Cut || (fault == LinkFault.Heartbeats && !IsHeartbeat(message)) || (fault == LinkFault.Lossy && random.Chance(0.2));
+        var isLost = fault == LinkFault.Cut || (fault == LinkFault.OnlyHeartbeats && !IsHeartbeat(message)) || (fault == LinkFault.Lossy && random.Chance(0.2));
         world.Count(fault == LinkFault.Lossy ? Rare.Lost : Rare.Cut, isLost);
         return isLost;
     }

@@ -1,5 +1,4 @@
 using Paxos.Actors;
-using Paxos.Actors.Backups;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Offline;
@@ -61,7 +60,7 @@ internal sealed class Disasters(World world, Site site, Workloads workloads, Unr
             ancestors = [.. members.Where(member => member != first)];
             foreach (var ancestor in ancestors)
                 ancestor.IsMember = false;
-            await (disaster == Disaster.Restore ? RestoreAsync(first) : RecoverAsync(first, world.Random.Pick(members)));
+            await (disaster == Disaster.Restore ? RestoreAsync(first) : RecoverAsync(first, world.Random.Pick(members), wasAlone: members.Count == 1));
             first.Settings = Site.MembersSetting([first.Name]);
             await site.StartAsync(first);
         });
@@ -100,15 +99,16 @@ internal sealed class Disasters(World world, Site site, Workloads workloads, Unr
         world.Count(Rare.Restored);
     }
 
-    // The survivor may have been behind, so nothing is certain to be there.
-    private async Task RecoverAsync(Server node, Server survivor)
+    private async Task RecoverAsync(Server node, Server survivor, bool wasAlone)
     {
         var old = survivor.Machine.Disk!.DataDirectory;
         node.Machine.Disk = site.Cluster.NewDisk();
         world.Note(Site.Operator, $"recovers the disk of {survivor.Name} on {node.Name}");
         await ClusterRecovery.RunAsync(
             old, node.Machine.Disk.DataDirectory, new NodeId(node.Name), options: Options, platform: site.Cluster.CommandOn(node.Machine));
-        workloads.Forget(TimeSpan.Zero, TimeSpan.Zero);
+        // One of several voters may have been behind, so nothing is certain to be on its disk.
+        if (!wasAlone)
+            workloads.Forget(TimeSpan.Zero, TimeSpan.Zero);
         world.Count(Rare.Recovered);
     }
 }

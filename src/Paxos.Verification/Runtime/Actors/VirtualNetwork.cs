@@ -14,6 +14,9 @@ internal interface INetworkFaults
 {
     bool IsCut(string from, string to);
 
+    /// <summary>Returns the additional time that a message between two actors takes. It holds up the later ones, as in TCP.</summary>
+    TimeSpan DelayOf(string from, string to) => TimeSpan.Zero;
+
     /// <summary>Passes the envelope to <see cref="VirtualNetwork.Carry"/>, now or later, or returns false if it is lost.</summary>
     bool Route(NodeEnvelope envelope);
 }
@@ -52,7 +55,7 @@ internal sealed class VirtualNetwork(VirtualRun run)
         foreach (var (_, peer) in associations.Where(each => each.From == system && isNoticed && !Faults.IsCut(system.Name, each.To.Name)))
         {
             var ended = new DisassociatedEvent(peer.System.Provider.DefaultAddress, system.System.Provider.DefaultAddress, inbound: false);
-            OnArrival(system.Name, peer.Name, () => peer.System.EventStream.Publish(ended));
+            OnArrival(system.Name, peer.Name, TimeSpan.Zero, () => peer.System.EventStream.Publish(ended));
         }
 
         associations.RemoveWhere(each => each.From == system || each.To == system);
@@ -70,7 +73,7 @@ internal sealed class VirtualNetwork(VirtualRun run)
 
         var bytes = EnvelopeFormat.ToProto(envelope).ToByteArray();
         loop.Trace.Add(bytes);
-        OnArrival(from, to, () => Deliver(EnvelopeFormat.FromProto(Paxos.Actors.Wire.Proto.Envelope.Parser.ParseFrom(bytes))));
+        OnArrival(from, to, TimeSpan.Zero, () => Deliver(EnvelopeFormat.FromProto(Paxos.Actors.Wire.Proto.Envelope.Parser.ParseFrom(bytes))));
 
         void Deliver(NodeEnvelope arrived)
         {
@@ -100,7 +103,7 @@ internal sealed class VirtualNetwork(VirtualRun run)
 
         Associate(from, target);
         Associate(target, from);
-        OnArrival(from.Name, host, () =>
+        OnArrival(from.Name, host, Faults.DelayOf(from.Name, host), () =>
         {
             Record(from.Name, host, content, target.Process.IsDead);
             if (target.Process.IsDead)
@@ -125,9 +128,9 @@ internal sealed class VirtualNetwork(VirtualRun run)
             own.System.EventStream.Publish(new AssociatedEvent(own.System.Provider.DefaultAddress, peer.System.Provider.DefaultAddress, inbound: false));
     }
 
-    private void OnArrival(string from, string to, Action arrive)
+    private void OnArrival(string from, string to, TimeSpan delay, Action arrive)
     {
-        var at = loop.Now + random.Between(MinLatency, MaxLatency);
+        var at = loop.Now + delay + random.Between(MinLatency, MaxLatency);
         if (lastArrival.TryGetValue((from, to), out var last) && at <= last)
             at = last + TimeSpan.FromTicks(1);
         lastArrival[(from, to)] = at;

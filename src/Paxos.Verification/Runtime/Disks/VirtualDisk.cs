@@ -45,6 +45,9 @@ internal sealed class VirtualDisk : IVirtualDisk, IDisposable
     /// <summary>Returns true if the sync of this path is to fail. Null: none fails.</summary>
     public Func<string, bool>? FailsSync { get; set; }
 
+    /// <summary>Called between the writes to a file and their sync. It may end the process.</summary>
+    public Action? BeforeSync { get; set; }
+
     /// <summary>True: the journal cannot grow, and no other file can be completed.</summary>
     public bool IsFull { get; set; }
 
@@ -78,6 +81,7 @@ internal sealed class VirtualDisk : IVirtualDisk, IDisposable
 
     public bool TrySync(UnsyncedPages file, string path)
     {
+        BeforeSync?.Invoke();
         if (IsDetached)
             return false;
         var fails = Fails(FailsSync?.Invoke(path) == true);
@@ -90,6 +94,7 @@ internal sealed class VirtualDisk : IVirtualDisk, IDisposable
 
     int IVirtualDisk.Sync(SafeFileHandle handle, string path)
     {
+        BeforeSync?.Invoke();
         if (IsDetached || Fails(FailsSync?.Invoke(path) == true))
             return InputOutputError;
         if (Directory.Exists(path))

@@ -46,7 +46,7 @@ internal sealed class GuestThreads(bool areExpected, Action<string> onEscape)
     /// <summary>Waits until the thread pool has run what was queued for the simulation.</summary>
     public void AwaitQuiet()
     {
-        // Work in the queue of one pool thread can be overtaken once.
+        // The marker can overtake work in a pool thread's own queue, so one quiet round is not enough.
         for (var quiet = 0; quiet < 2;)
         {
             var before = Visits();

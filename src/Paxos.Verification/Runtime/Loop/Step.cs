@@ -4,8 +4,8 @@ namespace Paxos.TestKit.Runtime;
 
 /// <summary>One piece of work of a process. It takes no virtual time.</summary>
 /// <param name="Work">A mailbox, an item of the thread pool, or an <see cref="Action"/>.</param>
-/// <param name="Pauses">False: the step runs even while its process is paused.</param>
-internal sealed record Step(VirtualProcess Process, object Work, bool Pauses = true)
+/// <param name="WaitsDuringPause">False: the step runs even while its process is paused.</param>
+internal sealed record Step(VirtualProcess Process, object Work, bool WaitsDuringPause = true)
 {
     private static readonly AsyncLocal<Step?> Flowing = new(OnChanged);
 

@@ -6,29 +6,29 @@ internal sealed class VirtualClock(VirtualProcess process) : TimeProvider
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     // Like the uptime of a machine, this differs between processes.
-    private long ticksThen = process.Random.NextInt64(TimeSpan.TicksPerMinute, TimeSpan.TicksPerDay);
-    private TimeSpan then = process.Loop.Now;
-    private DateTimeOffset wallThen = Start + process.Loop.Now;
+    private long ticksAtRateChange = process.Random.NextInt64(TimeSpan.TicksPerMinute, TimeSpan.TicksPerDay);
+    private TimeSpan rateChange = process.Loop.Now;
+    private DateTimeOffset wallAtRateChange = Start + process.Loop.Now;
 
     /// <summary>The seconds of this clock in one second of the simulation.</summary>
     public double Rate
     {
         get;
-        set => (ticksThen, wallThen, then, field) = (GetTimestamp(), GetUtcNow(), process.Loop.Now, value);
+        set => (ticksAtRateChange, wallAtRateChange, rateChange, field) = (GetTimestamp(), GetUtcNow(), process.Loop.Now, value);
     } = 1;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
-    private long TicksSinceThen => (long)((process.Loop.Now - then).Ticks * Rate);
+    private long TicksSinceRateChange => (long)((process.Loop.Now - rateChange).Ticks * Rate);
 
     /// <summary>Sets the wall clock forward or back. Timestamps and timers do not change.</summary>
-    public void Shift(TimeSpan by) => wallThen += by;
+    public void Shift(TimeSpan by) => wallAtRateChange += by;
 
-    public override long GetTimestamp() => ticksThen + TicksSinceThen;
+    public override long GetTimestamp() => ticksAtRateChange + TicksSinceRateChange;
 
-    public override DateTimeOffset GetUtcNow() => wallThen.AddTicks(TicksSinceThen);
+    public override DateTimeOffset GetUtcNow() => wallAtRateChange.AddTicks(TicksSinceRateChange);
 
     /// <summary>Runs an action of the process after a time on this clock.</summary>
     public void After(TimeSpan delay, Action action) =>
@@ -43,20 +43,20 @@ internal sealed class VirtualClock(VirtualProcess process) : TimeProvider
 
     private sealed class VirtualTimer(VirtualClock clock, TimerCallback callback, object? state) : ITimer
     {
-        // A step of an earlier setting does nothing.
-        private int setting;
+        // Counts the changes. A step from before the last one does nothing.
+        private int generation;
         private bool isDisposed;
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            var current = ++setting;
+            var current = ++generation;
             if (!isDisposed && dueTime != Timeout.InfiniteTimeSpan)
                 clock.After(dueTime, Fire);
             return !isDisposed;
 
             void Fire()
             {
-                if (current != setting)
+                if (current != generation)
                     return;
                 if (period > TimeSpan.Zero)
                     clock.After(period, Fire);
@@ -64,7 +64,7 @@ internal sealed class VirtualClock(VirtualProcess process) : TimeProvider
             }
         }
 
-        public void Dispose() => (isDisposed, setting) = (true, setting + 1);
+        public void Dispose() => (isDisposed, generation) = (true, generation + 1);
 
         public ValueTask DisposeAsync()
         {

@@ -7,7 +7,7 @@ namespace Paxos.TestKit.Runtime;
 internal sealed class VirtualLoop
 {
     // Far more than a cluster needs to start thousands of groups.
-    private const int MaxStepsAtOneTime = 20_000_000;
+    public const int MaxStepsAtOneTime = 5_000_000;
 
     private readonly PoolQueue? pool;
     private readonly SeededRandom choices;
@@ -103,7 +103,7 @@ internal sealed class VirtualLoop
             var step = ready[chosen];
             ready[chosen] = ready[^1];
             ready.RemoveAt(ready.Count - 1);
-            if (!step.Pauses || !step.Process.TryHold(step))
+            if (!step.WaitsDuringPause || !step.Process.TryDefer(step))
                 Run(step);
             return true;
         }
@@ -133,7 +133,7 @@ internal sealed class VirtualLoop
         SynchronizationContext.SetSynchronizationContext(null);
         // A task may belong to the spec although a node's step has started it, so a pause does not hold tasks back.
         while (pool?.Pop() is { } item)
-            ready.Add(new Step(step.Process, item, Pauses: false));
+            ready.Add(new Step(step.Process, item, WaitsDuringPause: false));
     }
 
     // Akka.NET stops children in the order of their names' hash codes, which differs between processes.

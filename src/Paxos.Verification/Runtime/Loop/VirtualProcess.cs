@@ -4,7 +4,7 @@ namespace Paxos.TestKit.Runtime;
 internal sealed class VirtualProcess
 {
     private readonly Context context;
-    private List<Step>? held;
+    private List<Step>? deferred;
 
     public VirtualProcess(VirtualLoop loop, string name)
     {
@@ -20,19 +20,23 @@ internal sealed class VirtualProcess
 
     public SeededRandom Random { get; }
 
+    /// <summary>Its timers outlive the process, so that a spec's call at a dead node ends with its timeout.</summary>
     public VirtualClock Clock { get; }
 
-    public bool IsPaused => held is not null;
+    /// <summary>The same clock for the code of an app. Its timers die with the process.</summary>
+    public TimeProvider AppClock => field ??= new MortalClock(this);
+
+    public bool IsPaused => deferred is not null;
 
     /// <summary>A dead process reaches neither the network nor its disk. Its actors still run until they have stopped.</summary>
     public bool IsDead { get; private set; }
 
     /// <summary>Stops actors, timers and <see cref="RunAsync"/> until <see cref="Resume"/>, as SIGSTOP does. The clock goes on.</summary>
-    public void Pause() => held ??= [];
+    public void Pause() => deferred ??= [];
 
     public void Resume()
     {
-        (var steps, held) = (held, null);
+        (var steps, deferred) = (deferred, null);
         steps?.ForEach(Loop.Post);
     }
 
@@ -43,10 +47,10 @@ internal sealed class VirtualProcess
     }
 
     /// <summary>Keeps the step until the pause ends. Returns false if the process is not paused.</summary>
-    public bool TryHold(Step step)
+    public bool TryDefer(Step step)
     {
-        held?.Add(step);
-        return held is not null;
+        deferred?.Add(step);
+        return deferred is not null;
     }
 
     /// <summary>Runs asynchronous code in this process. If the process dies, the code stops at its next await, and the task never ends.</summary>
@@ -57,6 +61,27 @@ internal sealed class VirtualProcess
         return started.Task.Unwrap();
 
         async Task CallAsync() => await code();
+    }
+
+    private sealed class MortalClock(VirtualProcess process) : TimeProvider
+    {
+        public override long TimestampFrequency => process.Clock.TimestampFrequency;
+
+        public override TimeZoneInfo LocalTimeZone => process.Clock.LocalTimeZone;
+
+        public override long GetTimestamp() => process.Clock.GetTimestamp();
+
+        public override DateTimeOffset GetUtcNow() => process.Clock.GetUtcNow();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => process.Clock.CreateTimer(
+            _ =>
+            {
+                if (!process.IsDead)
+                    callback(state);
+            },
+            state: null,
+            dueTime,
+            period);
     }
 
     private sealed class Context(VirtualProcess process) : SynchronizationContext

@@ -9,6 +9,7 @@ public sealed class NodeCampaignTests
     [Theory]
     [InlineData("paxos")]
     [InlineData("raft")]
+    [Trait("Tier", "ci")]
     public async Task Whole_nodes_keep_their_guarantees_and_a_seed_repeats_its_run(string protocol)
     {
         var (first, second) = (await CampaignRun.RunAsync(seed: 2, protocol), await CampaignRun.RunAsync(seed: 2, protocol));
