@@ -132,6 +132,10 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
             var message = New();
             message.Certificate = certificate;
             message.Token = settings.Token;
+            // No call is repeated until the member has been silent for longer than this.
+            var fresh = (settings.PingInterval + settings.SilentAfter) / 2;
+            message.FreshUntilMs = current.ClockMs == 0 ? 0 : current.ClockMs + (ulong)fresh.TotalMilliseconds;
+            message.LateRepeatedWithinMs = RepeatedWithinMs;
             foreach (var call in batch)
             {
                 call.IsWaiting = false;
@@ -155,7 +159,9 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
 
     // The member must know that the log may have applied the call, and forgotten its idempotency key since. The time covers this client's
     // deadline and the member's.
-    private Proto.Call Repeated(Proto.Call call) => new(call) { RepeatedWithinMs = 2 * (ulong)settings.OperationTimeout.TotalMilliseconds };
+    private ulong RepeatedWithinMs => 2 * (ulong)settings.OperationTimeout.TotalMilliseconds;
+
+    private Proto.Call Repeated(Proto.Call call) => new(call) { RepeatedWithinMs = RepeatedWithinMs };
 
     private void OnReplies(Proto.Replies replies, IActorRef receptionist)
     {
@@ -187,6 +193,8 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         // A member that knows no leader may be cut off from the others. A member that knows the leader is then the better choice.
         if (current is null || (current.Address != address && (address == leader || (leader is null && named is not null))))
             current = new Member(address, receptionist, Monotonic, lastMessage);
+        if (current.Address == address)
+            current.ClockMs = Math.Max(current.ClockMs, replies.ClockMs);
         FlushSoon();
         if (!isPong || current.Address != address || named == leader)
             return;
@@ -328,6 +336,9 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         public IActorRef Receptionist => receptionist;
 
         public TimeSpan HeardAt { get; set; } = heardAt;
+
+        /// <summary>The member's clock in its last answer to a ping. 0: it has not said.</summary>
+        public ulong ClockMs { get; set; }
 
         /// <summary>The number of the last message with calls that the member has confirmed.</summary>
         public ulong Taken { get; set; } = taken;

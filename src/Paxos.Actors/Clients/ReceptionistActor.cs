@@ -127,6 +127,7 @@ internal sealed class ReceptionistActor(
             Leader = Leader ?? "",
             Taken = asked.Number,
             SentTo = asked.SentTo,
+            ClockMs = (ulong)node.Platform.NowMs,
         }));
 
     private ReplyBox BoxOf(IActorRef caller, ulong number)
@@ -178,8 +179,12 @@ internal sealed class ReceptionistActor(
         var box = BoxOf(Sender, calls.Caller);
         box.Open += calls.Items.Count;
         box.Taken = calls.Number;
+        var isLate = calls.FreshUntilMs > 0 && (ulong)node.Platform.NowMs > calls.FreshUntilMs;
         foreach (var call in calls.Items)
         {
+            // This first copy may be behind its own repetition, whose idempotency key the log may have forgotten by now.
+            if (isLate)
+                call.RepeatedWithinMs = calls.LateRepeatedWithinMs;
             try
             {
                 if (refusal is not null)

@@ -20,6 +20,7 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
     private readonly Dictionary<CommandId, ClientCall> byId = [];
     private readonly Dictionary<ulong, Try> tries = [];
     private readonly List<ClientCall> queue = [];
+    private readonly KeysInUse keys = new();
 
     private readonly AnswerTimes answers = new(new RetryDelays(settings.RetryAfter, settings.RetryAfter * 2));
     private NodeId leader;
@@ -52,8 +53,10 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
     {
         // Each call sends its own copy, even if another call has the same key and payload. The other call's copy may have been applied
         // before this call began.
-        if (Add(callId, payload, isNumbered: false, now, effects) is { } call)
-            Bind(call, new Command.Keyed(key, payload, unchecked(token + orders), applied, repeatedWithinMs));
+        if (Add(callId, payload, isNumbered: false, now, effects) is not { } call)
+            return;
+        Bind(call, new Command.Keyed(key, payload, unchecked(token + orders), applied, repeatedWithinMs));
+        keys.OnCallBegun(key);
     }
 
     /// <summary>
@@ -129,6 +132,8 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
     public void OnCompleted(Completed completed, Now now, Effects effects)
     {
         var (id, result) = completed;
+        if (id.Key is not null && result.Kind is not (ResultKind.Forgotten or ResultKind.TooLate))
+            keys.OnUsed(id.Key);
         if (session.OnCompleted(id, result))
             acknowledged = 0;
         else if (byId.Count > 0 && byId.TryGetValue(id, out var call))
@@ -153,6 +158,7 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
     /// </summary>
     public void OnSkipped(ulong slot, Effects effects)
     {
+        keys.OnSkipped();
         foreach (var call in byCall.Values.Where(call => !call.IsCertainlyNotApplied).OrderBy(call => call.Order))
         {
             call.MayHaveMissed = true;
@@ -383,8 +389,8 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
         // Not final: another copy may find room or arrive in time.
         if (result.Kind is ResultKind.TooFarAhead or ResultKind.TooLate)
             return;
-        // This node has seen every slot since the call began, and this is the first result. So no copy was applied, and none will be.
-        if (result.Kind == ResultKind.Forgotten && !call.MayHaveMissed && Command.Decode(call.Encoded!.Value) is Command.Keyed { RepeatedWithinMs: 0 } keyed)
+        // This node has seen every slot since the call began, and none has used the key. So no copy was applied, and none of these will be.
+        if (result.Kind == ResultKind.Forgotten && Command.Decode(call.Encoded!.Value) is Command.Keyed { RepeatedWithinMs: 0 } keyed && !keys.WasUsed(keyed.Key))
         {
             byId.Remove(call.Id);
             ForgetTries(call);
@@ -418,6 +424,8 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
     {
         if (call.Encoded is not null)
             byId.Remove(call.Id);
+        if (call.Id.Key is { } key)
+            keys.OnCallEnded(key);
         if (call.IsQueued)
             queue.Remove(call);
         pendingBytes -= call.Payload.Bytes.Length;

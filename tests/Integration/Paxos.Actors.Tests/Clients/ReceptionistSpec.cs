@@ -163,6 +163,31 @@ public sealed class ReceptionistSpec
         }
     });
 
+    [Theory]
+    [InlineData(900, true)]
+    [InlineData(1100, false)]
+    public Task A_late_first_copy_is_not_applied_if_the_key_of_its_repetition_may_be_forgotten(int travelMs, bool isApplied) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync("paxos.log.idempotency-max = 1", nodes: 1);
+        using var inbox = Inbox.Create(cluster.System("a"));
+        var clockMs = (await AnswerAsync(new Proto.Calls())).ClockMs;
+        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(travelMs));
+        foreach (var key in (string[])["first", "second"])
+            await cluster["a"].Registers.WriteAsync("other", Blue.Bytes, idempotencyKey: key);
+        var call = new Proto.Call { Command = Bytes(new RegisterCommand.Put("lamp", Blue).Encode()), IdempotencyKey = "first" };
+
+        var answer = await AnswerAsync(new Proto.Calls { Items = { call }, FreshUntilMs = clockMs + 1000, LateRepeatedWithinMs = 12_000 });
+
+        Assert.Equal(isApplied, answer.Items[0].Failed is null);
+        Assert.Equal(isApplied, await cluster["a"].Registers.ReadAsync("lamp") is not null);
+
+        async Task<Proto.Replies> AnswerAsync(Proto.Calls calls)
+        {
+            inbox.Send(Receptionist(cluster), new Calls(calls));
+            return ((Replies)await inbox.ReceiveAsync(TimeSpan.FromSeconds(30))).Content;
+        }
+    });
+
     private static Proto.Call Command(byte[] bytes) => new() { Command = ByteString.CopyFrom(bytes) };
 
     private static Proto.Call Command(Value command) => new() { Command = Bytes(command) };

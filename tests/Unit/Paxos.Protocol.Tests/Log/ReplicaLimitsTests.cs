@@ -56,6 +56,18 @@ public sealed class ReplicaLimitsTests
         Assert.Equal(["a #5: k x"], rig.Skipped(9));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_client_does_not_send_a_refused_copy_anew_if_another_node_may_have_used_its_key(bool isSkipped)
+    {
+        var rig = ClientRig.Open();
+        rig.Keyed(2, "k", "x");
+        _ = isSkipped ? rig.Skipped(9) : rig.Completed(new CommandId(99, 0, 0, "k"), ResultKind.Done);
+
+        Assert.Equal(["2 unknown"], rig.Told(2, "k", ResultKind.Forgotten));
+    }
+
     [Fact]
     public void At_the_quota_only_growth_is_refused_and_a_refusal_holds_for_all_copies_of_the_call()
     {
