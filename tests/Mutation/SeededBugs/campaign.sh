@@ -20,19 +20,27 @@ PAXOS_ACTORS_BUGS=$work dotnet test tests/Unit/Paxos.Verification.Tests --no-bui
   || { cat "$work/log"; fail "The assemblies with the seeded bugs did not compile."; }
 cp -R src/Paxos.Node/bin/Debug/net10.0 "$work/paxos" || fail "The CLI is not built."
 
+# Prints the line with the violation, if there is one.
+campaign() { # BUG OPTION...
+  # The assemblies without a bug are optimized, and they remove the previous bug.
+  cp "$work"/right/Paxos.{Protocol,Actors,Coordination}.dll "$work/paxos/" && cp "$work/$1"/Paxos.*.dll "$work/paxos/" || return
+  "$work/paxos/paxos" torture --whole-nodes "${@:2}" >"$work/log" 2>&1
+  grep -m 1 '^seed ' "$work/log"
+}
+
 passed=0 failed=0
 for file in tests/Mutation/SeededBugs/*.bug; do
   grep -q '^Campaign: ' "$file" || continue
   bug=$(basename "$file" .bug)
   for start in "${@:-}"; do
     [[ $bug == "$start"* ]] || continue
-    # The assemblies without a bug are optimized, and they remove the previous bug.
-    cp "$work"/right/Paxos.{Protocol,Actors,Coordination}.dll "$work/paxos/" && cp "$work/$bug"/*.dll "$work/paxos/" || fail "$bug is missing."
     began=$SECONDS
-    "$work/paxos/paxos" torture --whole-nodes --seed "${SEED:-1}" --minutes 2 >"$work/log" 2>&1
-    finding=$(grep -m 1 '^seed ' "$work/log")
-    if [[ $finding == *"$(sed -n 's/^Breaks: //p' "$file") is broken"* ]]; then
-      echo "found: $bug, in $((SECONDS - began)) s: ${finding:0:300}"
+    finding=$(campaign "$bug" --seed "${SEED:-1}" --minutes 2)
+    took=$((SECONDS - began)) seed=$(cut -d' ' -f2 <<<"$finding")
+    if [ -n "$finding" ] && [ -n "$(campaign right --seed "$seed" --runs 1)" ]; then
+      fail "This run fails without a seeded bug too: $finding"
+    elif [[ $finding == *"$(sed -n 's/^Breaks: //p' "$file") is broken"* ]]; then
+      echo "found: $bug, in $took s: ${finding:0:300}"
       passed=$((passed + 1))
     else
       echo "NOT FOUND: $bug: ${finding:-$(tail -n 2 "$work/log")}"
