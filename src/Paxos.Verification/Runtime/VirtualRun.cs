@@ -123,6 +123,8 @@ internal sealed class VirtualRun
         // Code that never rests keeps the time from advancing during the cleanup too.
         var lastStep = Loop.Steps + VirtualLoop.MaxStepsAtOneTime;
         Loop.RunUntil(() => cleanup.IsCompleted || Loop.Steps > lastStep, Loop.Now + CleanupLimit);
+        // Akka.NET runs most callbacks of a system after it has reported its end. Until they have run, its meters keep it in memory.
+        Loop.RunUntil(() => Loop.Steps > lastStep, Loop.Now);
         Loop.Abandon();
         if (failure is not null || cleanup.IsCompletedSuccessfully)
             return result;
