@@ -16,7 +16,7 @@ public sealed class NewDirectoryTests : IAsyncLifetime
 
     private string Target => PathOf("target");
 
-    public Task InitializeAsync() => NewCluster.FormAsync(Platform.Real, 
+    public Task InitializeAsync() => NewCluster.FormAsync(Platform.Real,
         Old, new ClusterStart("shop", new NodeId("a"), "paxos", RegisterGroups: 1, new RestoreOptions().After(default, TimeProvider.System), Old: null), [("shape", "square")], default);
 
     public Task DisposeAsync()
