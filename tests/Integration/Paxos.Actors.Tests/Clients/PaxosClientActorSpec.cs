@@ -1,36 +1,36 @@
-using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
-using Akka.Configuration;
 using Google.Protobuf;
 using Paxos.Actors.Clients;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
-using Paxos.Actors.Wire;
-using Paxos.Protocol.Registers;
+using Paxos.TestKit.Clusters;
+using static Paxos.Actors.Tests.Clients.FakeMember;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Tests.Clients;
 
-public sealed class PaxosClientActorSpec : IAsyncLifetime
+public sealed class PaxosClientActorSpec
 {
     private static readonly byte[] Blue = "blue"u8.ToArray();
-    private static readonly ByteString Done = ByteString.CopyFrom(new RegisterResult(true, true, 1).Encode().Bytes.Span);
 
-    private readonly List<ActorSystem> systems = [];
+    // Longer than any exchange of messages here, because a message takes at most 1 ms.
+    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(10);
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public Task DisposeAsync() => Task.WhenAll(systems.Select(system => system.Terminate()));
+    // The shipped settings. Each client starts at time 0, so it pings and checks its timeouts at the multiples of PingInterval.
+    private static readonly TimeSpan PingInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan OperationTimeout = TimeSpan.FromSeconds(6);
 
     [Fact]
-    public async Task What_a_second_member_did_not_apply_a_first_one_may_have()
+    public Task What_a_second_member_did_not_apply_a_first_one_may_have() => VirtualTime.RunAsync(async () =>
     {
-        var (a, b) = (Member(), Member());
+        await using var cluster = Simulated.Create();
+        var (a, b) = (new FakeMember(cluster, "m1"), new FakeMember(cluster, "m2"));
         a.Leader = a.Address;
         b.Leader = a.Address;
-        var registers = Client("", a, b).Registers;
-        await CallsGoTo(registers, a);
+        var registers = Client(cluster, [a, b]).Registers;
+        await CallsGoToAsync(registers, a);
         a.Answer = _ => null;
         b.Answer = call => Failed(call, new NotAppliedException(NotAppliedReason.NoQuorum, "none"));
         var keyed = registers.WriteAsync("keyed", Blue, idempotencyKey: "k");
@@ -38,7 +38,7 @@ public sealed class PaxosClientActorSpec : IAsyncLifetime
         var read = registers.ReadAsync("lamp");
         await GotAsync(a, 3);
         b.Clear();
-        await a.System.Terminate();
+        await cluster.CrashAsync(a.Name);
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => keyed);
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => unkeyed);
         await Assert.ThrowsAsync<NotAppliedException>(() => read);
@@ -46,34 +46,39 @@ public sealed class PaxosClientActorSpec : IAsyncLifetime
         Assert.DoesNotContain(b.Got, call => call is { CallCase: Proto.Call.CallOneofCase.Command, IdempotencyKey: "" });
         // With only one copy, the result is certain.
         await Assert.ThrowsAsync<NotAppliedException>(() => registers.WriteAsync("keyed", Blue, idempotencyKey: "k2"));
-    }
+    });
 
     [Fact]
-    public async Task What_waits_for_a_member_that_ends_goes_to_the_one_that_runs_the_calls_by_then()
+    public Task What_waits_for_a_member_that_ends_goes_to_the_one_that_runs_the_calls_by_then() => VirtualTime.RunAsync(async () =>
     {
-        var (a, b) = (Member(), Member());
+        await using var cluster = Simulated.Create();
+        var (a, b) = (new FakeMember(cluster, "m1"), new FakeMember(cluster, "m2"));
         a.Leader = a.Address;
         b.Leader = a.Address;
-        var registers = Client("", a, b).Registers;
-        await CallsGoTo(registers, a);
+        var registers = Client(cluster, [a, b]).Registers;
+        await CallsGoToAsync(registers, a);
         a.Answer = call => call.IdempotencyKey is "" ? Succeed(call) : null;
         var keyed = registers.WriteAsync("keyed", Blue, idempotencyKey: "k");
         await GotAsync(a, 1);
         a.Leader = b.Address;
         b.Leader = b.Address;
-        await CallsGoTo(registers, b);
+        await UntilAsync(PingInterval);
+        await CallsGoToAsync(registers, b);
         b.Clear();
-        await a.System.Terminate();
+        var crashedAt = VirtualTime.Elapsed;
+        await cluster.CrashAsync(a.Name);
         Assert.True((await keyed).Happened);
+        AssertMessagesAfter(crashedAt, 3);
         Assert.Equal("k", Assert.Single(b.Got).IdempotencyKey);
-    }
+    });
 
     [Fact]
-    public async Task Another_process_at_the_same_address_gets_the_calls()
+    public Task Another_process_at_the_same_address_gets_the_calls() => VirtualTime.RunAsync(async () =>
     {
-        var a = Member();
-        var registers = Client("", a).Registers;
-        await CallsGoTo(registers, a);
+        await using var cluster = Simulated.Create();
+        var a = new FakeMember(cluster, "m1");
+        var registers = Client(cluster, [a]).Registers;
+        await CallsGoToAsync(registers, a);
         a.Answer = _ => null;
         var keyed = registers.WriteAsync("keyed", Blue, idempotencyKey: "k");
         var unkeyed = registers.WriteAsync("unkeyed", Blue);
@@ -82,114 +87,120 @@ public sealed class PaxosClientActorSpec : IAsyncLifetime
         // No connection ends. The client notices the new process by its answers.
         await a.BeginAgainAsync(Succeed);
         Assert.True((await keyed).Happened);
+        AssertMessagesAfter(PingInterval, 4);
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => unkeyed);
         Assert.Equal("k", Assert.Single(a.Got).IdempotencyKey);
         Assert.True((await registers.WriteAsync("lamp", Blue)).Happened);
-    }
+    });
 
     [Fact]
-    public async Task Of_a_silent_member_only_what_may_be_asked_twice_is_asked_of_another_one_and_its_late_answer_counts()
+    public Task Of_a_silent_member_only_what_may_be_asked_twice_is_asked_of_another_one_and_its_late_answer_counts() =>
+        VirtualTime.RunAsync(async () =>
     {
-        var (a, b) = (Member(), Member());
+        await using var cluster = Simulated.Create();
+        var (a, b) = (new FakeMember(cluster, "m1"), new FakeMember(cluster, "m2"));
         a.Leader = a.Address;
         b.Leader = a.Address;
-        var registers = Client("paxos.client.silent-after = 5s", a, b).Registers;
-        await CallsGoTo(registers, a);
-        var kept = new ConcurrentQueue<Proto.Call>();
-        a.Answer = call =>
-        {
-            kept.Enqueue(call);
-            return null;
-        };
+        var registers = Client(cluster, [a, b]).Registers;
+        await CallsGoToAsync(registers, a);
+        a.Answer = _ => null;
         var keyed = registers.WriteAsync("keyed", Blue, idempotencyKey: "k");
         var unkeyed = registers.WriteAsync("unkeyed", Blue);
         await GotAsync(a, 2);
         b.Clear();
         a.IsSilent = true;
         Assert.True((await keyed).Happened);
+        // a last answered just after time 0.
+        AssertMessagesAfter(SilentAfter + PingInterval, 4);
         Assert.Equal("k", Assert.Single(b.Got).IdempotencyKey);
         Assert.False(unkeyed.IsCompleted);
-        a.Say([.. kept.Select(Succeed)]);
+        a.Say([.. a.Got.Select(Succeed)]);
         Assert.True((await unkeyed).Happened);
-    }
+    });
 
     [Fact]
-    public async Task A_member_that_knows_no_leader_is_left_for_one_that_does()
+    public Task A_member_that_knows_no_leader_is_left_for_one_that_does() => VirtualTime.RunAsync(async () =>
     {
-        var (a, b) = (Member(), Member());
+        await using var cluster = Simulated.Create();
+        var (a, b) = (new FakeMember(cluster, "m1"), new FakeMember(cluster, "m2"));
         a.Leader = a.Address;
         b.Leader = a.Address;
-        var registers = Client("", a, b).Registers;
-        await CallsGoTo(registers, a);
+        var registers = Client(cluster, [a, b]).Registers;
+        await CallsGoToAsync(registers, a);
         // The others have elected another leader, and a is cut off.
         a.Leader = "";
         b.Leader = b.Address;
-        await CallsGoTo(registers, b);
-    }
+        await UntilAsync(PingInterval);
+        await CallsGoToAsync(registers, b);
+    });
 
     [Fact]
-    public async Task Without_a_leader_an_answer_leads_to_no_further_ping()
+    public Task Without_a_leader_an_answer_leads_to_no_further_ping() => VirtualTime.RunAsync(async () =>
     {
-        var a = Member();
-        var registers = Client("paxos.client.ping-interval = 60s, paxos.client.silent-after = 120s", a).Registers;
+        await using var cluster = Simulated.Create();
+        var a = new FakeMember(cluster, "m1");
+        var registers = Client(cluster, [a]).Registers;
         for (var i = 0; i < 200; i++)
             await registers.WriteAsync("lamp", Blue);
-        Assert.InRange(a.Pings, 1, 10);
-    }
+        await UntilAsync(4 * PingInterval + Moment);
+        Assert.Equal(5, a.Pings);
+    });
 
     [Fact]
-    public async Task What_was_given_up_while_no_member_was_up_is_not_kept()
+    public Task What_was_given_up_while_no_member_was_up_is_not_kept() => VirtualTime.RunAsync(async () =>
     {
-        var system = System();
-        var settings = new ClientSettings(system, ConfigurationFactory.ParseString("""
-            contacts = ["127.0.0.1:1"]
-            operation-timeout = 100ms
-            ping-interval = 20ms
-            """).WithFallback(PaxosExtension.DefaultConfig().GetConfig("paxos.client")));
-        var value = Give(system.ActorOf(PaxosClientActor.Props(settings)));
-        await Eventually.HoldsAsync(
-            () =>
-            {
-                GC.Collect();
-                return !value.TryGetTarget(out _);
-            },
-            () => "the call is kept");
-    }
+        await using var cluster = Simulated.Create();
+        cluster.StartApp();
+        var system = cluster.System("app");
+        var config = system.Settings.Config.WithFallback(PaxosExtension.DefaultConfig());
+        var client = system.ActorOf(PaxosClientActor.Props(new ClientSettings(system, config.GetConfig("paxos.client"))));
+        await VirtualTime.DelayAsync(Moment);
+        var value = Give(client);
+        await UntilAsync(OperationTimeout + PingInterval - Moment);
+        GC.Collect();
+        Assert.True(value.IsAlive);
+        await UntilAsync(OperationTimeout + PingInterval + Moment);
+        GC.Collect();
+        Assert.False(value.IsAlive);
+    });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_answer_that_was_not_asked_for_says_nothing_of_the_outcome(bool isOther)
+    public Task An_answer_that_was_not_asked_for_says_nothing_of_the_outcome(bool isOther) => VirtualTime.RunAsync(async () =>
     {
-        var a = Member();
-        var client = Client("", a);
+        await using var cluster = Simulated.Create();
+        var a = new FakeMember(cluster, "m1");
+        var client = Client(cluster, [a]);
         a.Answer = call => isOther ? new Proto.Reply { Id = call.Id, Events = new Proto.WatchPage() } : new Proto.Reply { Id = call.Id };
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Registers.WriteAsync("lamp", Blue));
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Registers.ReadAsync("lamp"));
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.DecideAsync("color", "blue"));
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.ReadDecisionAsync("color"));
-    }
+    });
 
     [Fact]
-    public async Task Replies_to_another_caller_and_to_no_call_are_left_out()
+    public Task Replies_to_another_caller_and_to_no_call_are_left_out() => VirtualTime.RunAsync(async () =>
     {
-        var a = Member();
-        var registers = Client("", a).Registers;
+        await using var cluster = Simulated.Create();
+        var a = new FakeMember(cluster, "m1");
+        var registers = Client(cluster, [a]).Registers;
         a.Answer = _ => null;
         var write = registers.WriteAsync("lamp", Blue);
         await GotAsync(a, 1);
-        var id = a.Got.First().Id;
+        var id = a.Got[0].Id;
         a.Say([new Proto.Reply { Id = id, Failed = new Proto.CallFailed { Failure = 100, Message = "not yours" } }], caller: 1);
         a.Say([new Proto.Reply { Id = id + 1000, Failed = new Proto.CallFailed { Failure = 100, Message = "no call" } }]);
-        a.Say([Succeed(a.Got.First()), Failed(a.Got.First(), new NotAppliedException(NotAppliedReason.Forming, "twice"))]);
+        a.Say([Succeed(a.Got[0]), Failed(a.Got[0], new NotAppliedException(NotAppliedReason.Forming, "twice"))]);
         Assert.True((await write).Happened);
-    }
+    });
 
     [Fact]
-    public async Task One_call_too_many_is_refused_and_the_next_one_is_not()
+    public Task One_call_too_many_is_refused_and_the_next_one_is_not() => VirtualTime.RunAsync(async () =>
     {
-        var a = Member();
-        var registers = Client("paxos.client.max-in-flight = 2", a).Registers;
+        await using var cluster = Simulated.Create();
+        var a = new FakeMember(cluster, "m1");
+        var registers = Client(cluster, [a], "paxos.client.max-in-flight = 2").Registers;
         a.Answer = _ => null;
         var first = registers.WriteAsync("lamp", Blue);
         var second = registers.WriteAsync("lamp", Blue);
@@ -200,77 +211,103 @@ public sealed class PaxosClientActorSpec : IAsyncLifetime
         a.Say([.. a.Got.Select(Succeed)]);
         await Task.WhenAll(first, second);
         Assert.True((await registers.WriteAsync("lamp", Blue)).Happened);
-    }
+    });
 
     [Fact]
-    public async Task Members_of_an_older_version_open_no_session()
+    public Task Members_of_an_older_version_open_no_session() => VirtualTime.RunAsync(async () =>
     {
-        var a = Member();
+        await using var cluster = Simulated.Create();
+        var a = new FakeMember(cluster, "m1");
         // An older version answers each call that it does not know like this.
         var failed = new Proto.CallFailed { Failure = 1, Message = "This node does not know this kind of call." };
         a.Answer = call => new Proto.Reply { Id = call.Id, Failed = failed };
-        var machine = Client("paxos.client.operation-timeout = 1s", a).StateMachine<string, string>("locks");
-        Exception? failure = null;
-        // On a busy machine, the call may time out before the member answers. Only this outcome is retried.
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                failure = await Assert.ThrowsAnyAsync<PaxosException>(() => machine.OpenSessionAsync(TimeSpan.FromSeconds(10)));
-                return !failure.Message.Contains("no answer came in time", StringComparison.Ordinal);
-            },
-            () => $"each call timed out: {failure}");
-        var refused = Assert.IsType<NotAppliedException>(failure);
+        var machine = Client(cluster, [a]).StateMachine<string, string>("locks");
+        var refused = await Assert.ThrowsAsync<NotAppliedException>(() => machine.OpenSessionAsync(TimeSpan.FromSeconds(10)));
         Assert.Contains("Upgrade all members", refused.Message, StringComparison.Ordinal);
         Assert.NotEmpty(a.Got);
-    }
+    });
 
     [Fact]
-    public async Task Calls_of_an_app_that_ends_are_answered()
+    public Task Calls_of_an_app_that_ends_are_answered() => VirtualTime.RunAsync(async () =>
     {
-        var a = Member();
-        var client = Client("", a);
+        await using var cluster = Simulated.Create();
+        var a = new FakeMember(cluster, "m1");
+        var client = Client(cluster, [a]);
         a.Answer = _ => null;
         var write = client.Registers.WriteAsync("lamp", Blue);
         var read = client.Registers.ReadAsync("lamp");
         await GotAsync(a, 2);
-        await systems[^1].Terminate();
+        await cluster.StopAsync("app");
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => write);
         await Assert.ThrowsAsync<NotAppliedException>(() => read);
         await Assert.ThrowsAsync<NotAppliedException>(() => client.Registers.WriteAsync("lamp", Blue));
-    }
+    });
 
     [Fact]
-    public async Task What_is_called_while_messages_are_under_way_gathers_and_goes_as_one()
+    public Task What_is_called_while_messages_are_under_way_gathers_and_goes_as_one() => VirtualTime.RunAsync(async () =>
     {
-        var (a, registers, calls) = await AllUnderWayAsync();
+        await using var cluster = Simulated.Create();
+        var (a, registers, calls) = await AllUnderWayAsync(cluster);
         var before = a.Messages;
         for (var i = 0; i < 20; i++)
             calls.Add(registers.WriteAsync("lamp", Blue));
+        await VirtualTime.DelayAsync(Moment);
+        Assert.Equal(before, a.Messages);
         a.Answer = Succeed;
         a.Say([.. a.Got.Select(Succeed)]);
         await Task.WhenAll(calls);
         Assert.Equal(before + 1, a.Messages);
-    }
+    });
 
     [Fact]
-    public async Task Messages_that_are_lost_hold_up_no_later_call()
+    public Task Messages_that_are_lost_hold_up_no_later_call() => VirtualTime.RunAsync(async () =>
     {
-        var (a, registers, _) = await AllUnderWayAsync();
+        await using var cluster = Simulated.Create();
+        var (a, registers, _) = await AllUnderWayAsync(cluster);
         a.Answer = Succeed;
         var held = registers.WriteAsync("lamp", Blue);
         // a only says that it is there.
         a.IsSilent = false;
-        Assert.True((await held.WaitAsync(TimeSpan.FromSeconds(30))).Happened);
-    }
+        Assert.True((await held).Happened);
+        AssertMessagesAfter(PingInterval, 4);
+    });
+
+    [Fact]
+    public Task A_message_with_calls_says_until_when_it_is_fresh_by_the_clock_of_the_member() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create();
+        var a = new FakeMember(cluster, "m1");
+        var registers = Client(cluster, [a]).Registers;
+        // The member has sent no clock.
+        await AssertFreshUntilAsync(0);
+        a.ClockMs = 50_000;
+        await UntilAsync(PingInterval + Moment);
+        // 1,125 ms is the mean of ping-interval and silent-after.
+        await AssertFreshUntilAsync(51_125);
+        // Neither the client's own clock nor the answer to a call moves the limit.
+        a.ClockMs = 70_000;
+        await UntilAsync(2 * PingInterval - Moment);
+        await AssertFreshUntilAsync(51_125);
+        await UntilAsync(2 * PingInterval + Moment);
+        await AssertFreshUntilAsync(71_125);
+
+        async Task AssertFreshUntilAsync(ulong expectedMs)
+        {
+            await registers.WriteAsync("lamp", Blue);
+            Assert.Equal(expectedMs, a.LastWithCalls!.FreshUntilMs);
+            Assert.Equal(2 * OperationTimeout, TimeSpan.FromMilliseconds(a.LastWithCalls.LateRepeatedWithinMs));
+        }
+    });
 
     // Sends as many messages as the client may send without an answer.
-    private async Task<(FakeMember Member, IRegisterStore Registers, List<Task<Written>> Calls)> AllUnderWayAsync()
+    private static async Task<(FakeMember Member, IRegisterStore Registers, List<Task<Written>> Calls)> AllUnderWayAsync(
+        SimulatedCluster cluster)
     {
         const int underWay = 16;
-        var a = Member();
+        var a = new FakeMember(cluster, "m1");
         a.Leader = a.Address;
-        var registers = Client("", a).Registers;
-        await CallsGoTo(registers, a);
+        var registers = Client(cluster, [a]).Registers;
+        await CallsGoToAsync(registers, a);
         a.IsSilent = true;
         a.Answer = _ => null;
         var before = a.Messages;
@@ -285,144 +322,42 @@ public sealed class PaxosClientActorSpec : IAsyncLifetime
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static WeakReference<byte[]> Give(IActorRef caller)
+    private static WeakReference Give(IActorRef caller)
     {
         var value = new byte[100_000];
         var call = new Proto.Call { Command = UnsafeByteOperations.UnsafeWrap(value) };
         caller.Tell(new PendingCall(call, mayRepeat: false), ActorRefs.NoSender);
-        return new WeakReference<byte[]>(value);
+        return new WeakReference(value);
     }
 
-    private static async Task CallsGoTo(IRegisterStore registers, FakeMember member) => await Eventually.HoldsAsync(
-        async () =>
-        {
-            member.Clear();
-            await registers.WriteAsync("probe", Blue);
-            var isThere = !member.Got.IsEmpty;
-            member.Clear();
-            return isThere;
-        },
-        () => "the calls go elsewhere");
+    private static async Task CallsGoToAsync(IRegisterStore registers, FakeMember member)
+    {
+        await VirtualTime.DelayAsync(Moment);
+        member.Clear();
+        await registers.WriteAsync("probe", Blue);
+        Assert.Single(member.Got);
+        member.Clear();
+    }
 
-    private static Task GotAsync(FakeMember member, int count) =>
-        Eventually.HoldsAsync(() => member.Got.Count == count, () => $"{member.Got.Count} calls have come");
+    private static async Task GotAsync(FakeMember member, int count)
+    {
+        await VirtualTime.DelayAsync(Moment);
+        Assert.Equal(count, member.Got.Count);
+    }
 
-    private static Proto.Reply Succeed(Proto.Call call) => new() { Id = call.Id, Result = Done };
+    // Rounds up, because a delay drops fractions of a millisecond.
+    private static Task UntilAsync(TimeSpan time) =>
+        VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(Math.Ceiling((time - VirtualTime.Elapsed).TotalMilliseconds)));
+
+    // Asserts that only the latency of these messages has passed since the given time.
+    private static void AssertMessagesAfter(TimeSpan time, int messages) =>
+        Assert.InRange(VirtualTime.Elapsed - time, messages * TimeSpan.FromMicroseconds(100), messages * TimeSpan.FromMilliseconds(1));
 
     private static Proto.Reply Failed(Proto.Call call, Exception why) => new() { Id = call.Id, Failed = CallFailure.ToProto(why) };
 
-    private PaxosClient Client(string settings, params FakeMember[] members) => PaxosClient.For(System($"""
-        paxos.client.contacts = [{string.Join(", ", members.Select(member => $"\"{member.Address}\""))}]
-        paxos.client.operation-timeout = 60s
-        paxos.client.silent-after = 60s
+    private static PaxosClient Client(SimulatedCluster cluster, FakeMember[] members, string settings = "") => cluster.StartApp("app", $"""
+        paxos.client.system = app
+        paxos.client.contacts = [{string.Join(", ", members.Select(member => $"\"{member.Name}:1\""))}]
         {settings}
-        """));
-
-    private FakeMember Member() => new(System());
-
-    private ActorSystem System(string settings = "")
-    {
-        var system = ActorSystem.Create("paxos", ConfigurationFactory.ParseString($$"""
-            akka.loglevel = WARNING
-            akka.stdout-loglevel = WARNING
-            akka.log-dead-letters = off
-            akka.actor.provider = remote
-            akka.remote.dot-netty.tcp.hostname = "127.0.0.1"
-            akka.remote.dot-netty.tcp.port = 0
-            akka.remote.retry-gate-closed-for = 200ms
-            akka.remote.dot-netty.tcp.maximum-frame-size = 2097152b
-            paxos.client.ping-interval = 50ms
-            {{settings}}
-            """).WithFallback(PaxosExtension.DefaultConfig()));
-        systems.Add(system);
-        return system;
-    }
-
-    private sealed class FakeMember
-    {
-        private IActorRef receptionist;
-        private volatile Func<Proto.Call, Proto.Reply?> answer = Succeed;
-        private volatile string leader = "";
-        private volatile bool isSilent;
-        private volatile Heard? last;
-
-        public FakeMember(ActorSystem system)
-        {
-            System = system;
-            Address = ((ExtendedActorSystem)system).Provider.DefaultAddress.ToString();
-            receptionist = Begin();
-        }
-
-        public ActorSystem System { get; }
-
-        public string Address { get; }
-
-        public ConcurrentQueue<Proto.Call> Got { get; } = [];
-
-        public ulong Messages => last?.Message ?? 0;
-
-        public int Pings { get; private set; }
-
-        public Func<Proto.Call, Proto.Reply?> Answer { set => answer = value; }
-
-        public string Leader { get => leader; set => leader = value; }
-
-        // True: the member does not answer pings.
-        public bool IsSilent { set => isSilent = value; }
-
-        public void Clear() => Got.Clear();
-
-        public async Task BeginAgainAsync(Func<Proto.Call, Proto.Reply?> newAnswer)
-        {
-            Assert.True(await receptionist.GracefulStop(TimeSpan.FromSeconds(30)));
-            answer = newAnswer;
-            // The name of a stopped actor may not be free yet.
-            await Eventually.HoldsAsync(
-                () =>
-                {
-                    try
-                    {
-                        receptionist = Begin();
-                        return true;
-                    }
-                    catch (InvalidActorNameException)
-                    {
-                        return false;
-                    }
-                },
-                () => "the name stays taken");
-        }
-
-        // The client does not expect these replies.
-        public void Say(Proto.Reply[] replies, ulong? caller = null) =>
-            last!.Caller.Tell(new Replies(new Proto.Replies { Caller = caller ?? last.Number, IsServing = true, Taken = last.Message, Items = { replies } }), receptionist);
-
-        private IActorRef Begin() => System.ActorOf(Props.Create(() => new FakeReceptionist(this)), ReceptionistActor.Name);
-
-        private sealed record Heard(IActorRef Caller, ulong Number, ulong Message);
-
-        private sealed class FakeReceptionist(FakeMember member) : UntypedActor
-        {
-            protected override void OnReceive(object message)
-            {
-                if (message is not Calls { Content: var calls })
-                    return;
-                member.last = new Heard(Sender, calls.Caller, Math.Max(calls.Number, member.Messages));
-                var replies = new Proto.Replies { Caller = calls.Caller, IsServing = true, Taken = calls.Number };
-                foreach (var call in calls.Items)
-                {
-                    member.Got.Enqueue(call);
-                    if (member.answer(call) is { } reply)
-                        replies.Items.Add(reply);
-                }
-                if (calls.Items.Count == 0)
-                {
-                    member.Pings++;
-                    replies.Leader = member.Leader;
-                }
-                if (replies.Items.Count > 0 || ((calls.Items.Count == 0 || calls.WantsReceipt) && !member.isSilent))
-                    Sender.Tell(new Replies(replies));
-            }
-        }
-    }
+        """);
 }

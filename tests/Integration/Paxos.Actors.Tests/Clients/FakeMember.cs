@@ -1,0 +1,104 @@
+using Akka.Actor;
+using Google.Protobuf;
+using Paxos.Actors.Clients;
+using Paxos.Actors.Wire;
+using Paxos.Protocol.Registers;
+using Paxos.TestKit.Clusters;
+using Proto = Paxos.Actors.Wire.Proto;
+
+namespace Paxos.Actors.Tests.Clients;
+
+/// <summary>
+/// A member whose answers the spec decides. It runs as an app of a cluster whose nodes stay down, so the app's own client reaches nobody.
+/// </summary>
+internal sealed class FakeMember
+{
+    private static readonly ByteString Done = ByteString.CopyFrom(new RegisterResult(true, true, 1).Encode().Bytes.Span);
+
+    private readonly ActorSystem system;
+    private IActorRef receptionist;
+    private Heard? last;
+
+    public FakeMember(SimulatedCluster cluster, string name)
+    {
+        Name = name;
+        cluster.StartApp(name);
+        system = cluster.System(name);
+        receptionist = Begin();
+    }
+
+    public string Name { get; }
+
+    public string Address => $"akka.tcp://app@{Name}:1";
+
+    public List<Proto.Call> Got { get; } = [];
+
+    public Proto.Calls? LastWithCalls { get; private set; }
+
+    public ulong Messages => last?.Message ?? 0;
+
+    public int Pings { get; private set; }
+
+    /// <summary>Returns the reply to a call, or null to leave the call open.</summary>
+    public Func<Proto.Call, Proto.Reply?> Answer { get; set; } = Succeed;
+
+    public string Leader { get; set; } = "";
+
+    /// <summary>The clock in the answers to pings. 0: the member sends no clock.</summary>
+    public ulong ClockMs { get; set; }
+
+    /// <summary>True: the member does not answer pings.</summary>
+    public bool IsSilent { get; set; }
+
+    public static Proto.Reply Succeed(Proto.Call call) => new() { Id = call.Id, Result = Done };
+
+    public void Clear() => Got.Clear();
+
+    /// <summary>Replaces the receptionist, and keeps the connections.</summary>
+    public async Task BeginAgainAsync(Func<Proto.Call, Proto.Reply?> answer)
+    {
+        system.Stop(receptionist);
+        // The name is free when the parent has handled the stop.
+        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(1));
+        Answer = answer;
+        receptionist = Begin();
+    }
+
+    /// <summary>Sends replies to the last caller, without a message from it.</summary>
+    public void Say(Proto.Reply[] replies, ulong? caller = null) => last!.Caller.Tell(
+        new Replies(new Proto.Replies { Caller = caller ?? last.Number, IsServing = true, Taken = last.Message, Items = { replies } }),
+        receptionist);
+
+    private IActorRef Begin() => system.ActorOf(Props.Create(() => new FakeReceptionist(this)), ReceptionistActor.Name);
+
+    private sealed record Heard(IActorRef Caller, ulong Number, ulong Message);
+
+    private sealed class FakeReceptionist(FakeMember member) : UntypedActor
+    {
+        protected override void OnReceive(object message)
+        {
+            if (message is not Calls { Content: var calls })
+                return;
+            member.last = new Heard(Sender, calls.Caller, Math.Max(calls.Number, member.Messages));
+            var replies = new Proto.Replies { Caller = calls.Caller, IsServing = true, Taken = calls.Number };
+            foreach (var call in calls.Items)
+            {
+                member.Got.Add(call);
+                if (member.Answer(call) is { } reply)
+                    replies.Items.Add(reply);
+            }
+            if (calls.Items.Count == 0)
+            {
+                member.Pings++;
+                replies.Leader = member.Leader;
+                replies.ClockMs = member.ClockMs;
+            }
+            else
+            {
+                member.LastWithCalls = calls;
+            }
+            if (replies.Items.Count > 0 || ((calls.Items.Count == 0 || calls.WantsReceipt) && !member.IsSilent))
+                Sender.Tell(new Replies(replies));
+        }
+    }
+}
