@@ -30,6 +30,7 @@ internal sealed class ServerCertificates
         this.server = server;
         this.credentials = credentials;
         failures = new LogThrottle(LogThrottle.TenMinutes, log);
+        MachineAuthorities.Load();
     }
 
     /// <summary>Returns the certificates of an actor system.</summary>

@@ -29,7 +29,7 @@ internal sealed class NodeClient : IDisposable
             SslOptions = ClientTls.OptionsFor(tls ?? TlsFiles.None),
         };
         // The callers set the timeouts.
-        http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+        http = new HttpClient(new MachineAuthoritiesFirst(handler)) { Timeout = Timeout.InfiniteTimeSpan };
         if (token is not null)
             http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
     }
