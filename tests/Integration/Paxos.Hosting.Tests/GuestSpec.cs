@@ -91,6 +91,7 @@ public sealed class GuestSpec : IAsyncLifetime
         var plain = await StartAsync(akka => WithShards(akka.WithRemoting("127.0.0.1", ports[1])));
         var breaks = Breaks(node);
         await Task.WhenAll(new[] { node, plain }.Select(UpAsync)).WaitAsync(Bound, Ct);
+        await PaxosExtension.For(node).ReadyAsync(Ct);
 
         HashSet<string> hosts = [];
         for (var entity = 0; entity < 20 || hosts.Count < 2; entity++)
