@@ -90,7 +90,7 @@ public sealed class MachineSessionsSpec
         var setup = Setup.WithListener((paxos, ct) => LockServer.StartAsync(port, paxos.StateMachine<Acquire, Owner>("locks")));
         await using (var cluster = await PaxosCluster.StartAsync(nodes: 1, setup: setup))
         {
-            await cluster["a"].ReadyAsync();
+            await cluster["a"].ListeningAsync();
             using var second = new TcpClient("127.0.0.1", port);
             string owner;
             using (var first = new TcpClient("127.0.0.1", port))

@@ -32,9 +32,10 @@ internal sealed class Client(Stream stream, ConnectResponse session) : IDisposab
         return null;
     }
 
-    /// <summary>Waits until the node has a leader. Before that, it closes connections.</summary>
+    /// <summary>Waits until the node listens and has a leader. Without a leader, it closes connections.</summary>
     public static async Task<Client> ConnectAsync(PaxosCluster cluster, int port)
     {
+        await Task.WhenAll(cluster.Up.Select(node => cluster[node].ListeningAsync()));
         Client? client = null;
         await cluster.UntilAsync(async () => (client = await ConnectAsync(port, 0, new byte[16])) is not null, "the node serves clients");
         return client!;

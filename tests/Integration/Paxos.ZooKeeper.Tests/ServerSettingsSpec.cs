@@ -210,6 +210,10 @@ public sealed class ServerSettingsSpec
 
     private static AuthRequest LongUser(char letter) => new(0, AccessRules.Digest, Requests.Bytes(new string(letter, 8000) + ":secret"));
 
-    private Task<PaxosCluster> StartAsync(ZooKeeperOptions options) =>
-        PaxosCluster.StartAsync(nodes: 1, setup: PaxosSetup.Empty.WithZooKeeper(options with { Address = $"127.0.0.1:{port}" }));
+    private async Task<PaxosCluster> StartAsync(ZooKeeperOptions options)
+    {
+        var cluster = await PaxosCluster.StartAsync(nodes: 1, setup: PaxosSetup.Empty.WithZooKeeper(options with { Address = $"127.0.0.1:{port}" }));
+        await cluster["a"].ListeningAsync();
+        return cluster;
+    }
 }

@@ -24,7 +24,7 @@ internal sealed class SampleTree : ISampleData
 
     public async Task WriteAsync(PaxosExtension paxos, string stage)
     {
-        using var client = await ConnectAsync();
+        using var client = await ConnectAsync(paxos);
         await CreateAsync(client, $"/{stage}", Persistent, AllPermissions);
         await CallAsync(client, SetData, $"/{stage}", "changed", 0);
         await CreateAsync(client, $"/{stage}/deleted", Persistent, AllPermissions);
@@ -34,11 +34,11 @@ internal sealed class SampleTree : ISampleData
     }
 
     // A new session takes a slot.
-    public async Task PadAsync(PaxosExtension paxos) => (await ConnectAsync()).Dispose();
+    public async Task PadAsync(PaxosExtension paxos) => (await ConnectAsync(paxos)).Dispose();
 
     public async Task<List<string>> ReadAsync(PaxosExtension paxos, string stage)
     {
-        using var client = await ConnectAsync();
+        using var client = await ConnectAsync(paxos);
         List<string> lines = [];
         await ReadAsync($"/{stage}");
         return lines;
@@ -54,8 +54,9 @@ internal sealed class SampleTree : ISampleData
         }
     }
 
-    private async Task<TcpClient> ConnectAsync()
+    private async Task<TcpClient> ConnectAsync(PaxosExtension paxos)
     {
+        await paxos.ListeningAsync();
         TcpClient client = null!;
         // The server closes connections until it knows the leader.
         await Eventually.HoldsAsync(
