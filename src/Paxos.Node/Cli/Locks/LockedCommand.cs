@@ -18,26 +18,10 @@ internal sealed class LockedCommand : IDisposable
 
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
 
-    // Kills the command if this process is killed. The first line that it reads is the command's process id, and the second one says that
-    // the command has ended. If the pipe is closed before that, this process is dead. A process is stopped before its children are listed,
-    // so that it starts no more of them.
-    private const string Guard = """
-        # This process kills the command of 'paxos lock' if 'paxos lock' is killed.
-        exec >/dev/null 2>&1
-        trap '' HUP INT QUIT TERM
-        read -r command && ! read -r ended || exit
-        end() {
-          kill -STOP "$1"
-          for child in $(cat /proc/"$1"/task/*/children); do end "$child"; done
-          kill -KILL "$1"
-        }
-        end "$command"
-        """;
-
-    private readonly Process? guard;
+    private readonly CommandGuard? guard;
     private readonly Process process;
 
-    private LockedCommand(Process? guard, Process process) => (this.guard, this.process) = (guard, process);
+    private LockedCommand(CommandGuard? guard, Process process) => (this.guard, this.process) = (guard, process);
 
     /// <param name="program">The path of the program.</param>
     /// <exception cref="CommandNotStartedException">The program cannot be executed.</exception>
@@ -48,21 +32,21 @@ internal sealed class LockedCommand : IDisposable
         start.Environment["PAXOS_LOCK_TOKEN"] = token.ToString(CultureInfo.InvariantCulture);
         if (!OperatingSystem.IsWindows())
             UnixSignals.RestoreBrokenPipeForChildren();
-        Process? guard = null;
+        CommandGuard? guard = null;
         if (OperatingSystem.IsLinux())
         {
             ProcessTree.KeepOrphans();
-            guard = StartGuard();
+            guard = CommandGuard.TryStart();
         }
         try
         {
             var process = StartProgram(start);
-            guard?.StandardInput.WriteLine(process.Id);
+            guard?.Watch(process.Id);
             return new LockedCommand(guard, process);
         }
         catch (Win32Exception e)
         {
-            guard?.StandardInput.Dispose();
+            guard?.Dispose();
             var code = e.NativeErrorCode == NoSuchFile ? ExitCode.CommandNotFound : ExitCode.CannotExecute;
             throw new CommandNotStartedException(code, e.Message);
         }
@@ -87,7 +71,7 @@ internal sealed class LockedCommand : IDisposable
             if (isGuarded && process.HasExited)
             {
                 isGuarded = false;
-                guard?.StandardInput.WriteLine();
+                guard?.Dismiss();
             }
             if (OperatingSystem.IsLinux())
                 ProcessTree.ReapOrphans(process.Id, guard?.Id);
@@ -111,7 +95,7 @@ internal sealed class LockedCommand : IDisposable
             await (process.HasExited ? Task.Delay(pause) : Task.WhenAny(exited, Task.Delay(pause)));
         }
         if (isGuarded)
-            guard?.StandardInput.WriteLine();
+            guard?.Dismiss();
         return held.IsHeld ? process.ExitCode : null;
     }
 
@@ -120,22 +104,8 @@ internal sealed class LockedCommand : IDisposable
 
     public void Dispose()
     {
-        guard?.StandardInput.Dispose();
         guard?.Dispose();
         process.Dispose();
-    }
-
-    // Without a shell, there is no guard.
-    private static Process? StartGuard()
-    {
-        try
-        {
-            return Process.Start(new ProcessStartInfo("/bin/sh", ["-c", Guard]) { RedirectStandardInput = true });
-        }
-        catch (Win32Exception)
-        {
-            return null;
-        }
     }
 
     // A shell runs a script without a #! line itself, and so does flock.

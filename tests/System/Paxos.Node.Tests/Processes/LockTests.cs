@@ -114,6 +114,18 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
         await ShellAsync("""setsid -w bash -c 'for n in 1 2; do paxos lock loop --timeout 60 -- sh -c "echo $n; kill -INT 0; sleep 1000"; done'"""));
 
     [Fact]
+    public async Task The_exit_code_of_a_command_counts_even_if_its_guard_is_dead() => Assert.Equal(
+        "killed\n7\n",
+        await ShellAsync("""
+            paxos lock guardless --timeout 60 -- sh -c '
+              for child in $(cat /proc/$PPID/task/*/children); do
+                [ $child = $$ ] || { kill -KILL $child; echo killed; while [ -e /proc/$child/fd/0 ]; do sleep 0.1; done; }
+              done
+              exit 7'
+            echo $?
+            """));
+
+    [Fact]
     public async Task Background_processes_are_reported_or_awaited()
     {
         await using var careless = Lock("children", "sleep 1000 >/dev/null 2>&1 & echo \"processes $!\"");
