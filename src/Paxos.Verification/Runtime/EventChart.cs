@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.TestKit.Charts;
@@ -12,18 +11,20 @@ internal static class EventChart
     private const int Spacing = 8;
     private const int MaxNote = 300;
 
-    public static string Render(IReadOnlyList<RunEvent> events)
+    public static string Render(IReadOnlyList<RunEvent> earlier, IReadOnlyList<RunEvent> latest)
     {
-        List<string> lanes = [.. events.SelectMany(each => (string[])[each.From, each.To ?? each.From]).Distinct().Order(StringComparer.Ordinal)];
-        var chart = new StringBuilder().Append("  time in s  ").Append(string.Concat(lanes.Select(Heading)).TrimEnd()).Append('\n');
-        foreach (var each in events)
+        List<string> lanes =
+            [.. earlier.Concat(latest).SelectMany(each => (string[])[each.From, each.To ?? each.From]).Distinct().Order(StringComparer.Ordinal)];
+        var heading = $"  time in s  {string.Concat(lanes.Select(Heading)).TrimEnd()}\n";
+        var gap = earlier.Count == 0 ? "" : "          ⋮  above this line, messages that arrived are left out\n";
+        return heading + string.Concat(earlier.Select(Row)) + gap + string.Concat(latest.Select(Row));
+
+        string Row(RunEvent each)
         {
             var line = string.Concat(lanes.Select(_ => "│".PadRight(Spacing))).ToCharArray();
             Draw(line, lanes.IndexOf(each.From) * Spacing, lanes.IndexOf(each.To ?? each.From) * Spacing, each);
-            chart.Append(TimeOf(each)).Append("  ").Append(line.AsSpan()[..^(Spacing - 3)]).Append(TextOf(each)).Append('\n');
+            return $"{TimeOf(each)}  {line.AsSpan()[..^(Spacing - 3)]}{TextOf(each)}\n";
         }
-
-        return chart.ToString();
     }
 
     /// <summary>Returns the event as one line without lanes.</summary>

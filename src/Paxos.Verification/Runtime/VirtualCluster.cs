@@ -164,7 +164,7 @@ internal sealed class VirtualCluster : IRunPart
             machine.Log.Dequeue();
         machine.Log.Enqueue(entry);
         if (entry.LogLevel() >= LogLevel.InfoLevel)
-            run.Events.Note(machine.Name, $"{entry.Message}{(entry.Cause is { } cause ? $" {cause.GetType().Name}: {cause.Message}" : "")}");
+            run.Events.Note(machine.Name, entry.Cause is { } cause ? $"{entry.LogSource}: {entry.Message} {cause.GetType().Name}: {cause.Message}" : $"{entry.Message}");
     }
 
     private async Task EndAllAsync()

@@ -136,8 +136,7 @@ internal sealed class VirtualRun
 
     private string Report()
     {
-        var events = Events.All.ToList();
-        var chart = events.Count == 0 ? "" : $"\nThe last events, without heartbeats:\n{EventChart.Render(events)}";
+        var chart = Events.Latest.Count == 0 ? "" : $"\nThe last events, without heartbeats:\n{EventChart.Render(Events.Earlier, Events.Latest)}";
         return string.Concat(parts.Select(part => $"{part.Describe()}\n")) + chart;
     }
 

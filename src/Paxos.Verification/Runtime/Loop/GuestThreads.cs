@@ -6,6 +6,9 @@ namespace Paxos.TestKit.Runtime;
 /// </summary>
 internal sealed class GuestThreads(bool areExpected, Action<string> onEscape)
 {
+    private const string Advice = "Use Task.Run, actors and fakes. New threads, ThreadPool.QueueUserWorkItem, Task.Yield, channels and "
+        + "asynchronous I/O can leave the simulation.";
+
     private readonly Thread own = Thread.CurrentThread;
     private long visits;
 
@@ -17,7 +20,7 @@ internal sealed class GuestThreads(bool areExpected, Action<string> onEscape)
     {
         if (areExpected || Thread.CurrentThread == own)
             return true;
-        onEscape($"The real thread '{Thread.CurrentThread.Name}' has used the simulation:\n{CallStack.Here()}");
+        onEscape($"The simulation was used by {CurrentThread()}:\n{CallStack.Here()}\n{Advice}");
         return false;
     }
 
@@ -27,9 +30,7 @@ internal sealed class GuestThreads(bool areExpected, Action<string> onEscape)
             return;
         if (!areExpected)
         {
-            onEscape(
-                $"Work that was started by {origin} runs on the real thread '{Thread.CurrentThread.Name}'. Task.Run stays in the simulation. "
-                + "New threads, ThreadPool.QueueUserWorkItem, Task.Yield, channels and asynchronous I/O do not.");
+            onEscape($"Work that was started by {origin} runs on {CurrentThread()}. {Advice}");
             return;
         }
 
@@ -56,6 +57,8 @@ internal sealed class GuestThreads(bool areExpected, Action<string> onEscape)
             quiet = Visits() == before ? quiet + 1 : 0;
         }
     }
+
+    private static string CurrentThread() => Thread.CurrentThread.Name is { } name ? $"the real thread '{name}'" : "a real thread";
 
     private long Visits()
     {

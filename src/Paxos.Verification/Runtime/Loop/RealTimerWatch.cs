@@ -32,6 +32,6 @@ internal sealed class RealTimerWatch : EventListener
             return;
         step.Process.Loop.Fail(new SimulationException(
             $"A real timer was started by {step}:\n{CallStack.Here()}\nPass VirtualTime.Clock or the node's clock to Task.Delay, WaitAsync "
-            + "and CancellationTokenSource, or use Akka's scheduler. Call Ask without a timeout."));
+            + "and CancellationTokenSource, or use Akka's scheduler. Instead of a timeout for Ask, use Ask(...).WaitAsync(timeout, clock)."));
     }
 }

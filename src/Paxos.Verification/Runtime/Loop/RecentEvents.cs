@@ -8,29 +8,43 @@ internal readonly record struct RunEvent(TimeSpan At, string From, string? To, o
 /// <summary>Keeps the last messages and notes of a run, for the report of a failure.</summary>
 internal sealed class RecentEvents(VirtualLoop loop)
 {
-    private const int MaxMessages = 30;
-    private const int MaxNotes = 30;
+    private const int MaxLatest = 30;
+    private const int MaxEarlierNotes = 30;
+    private const int MaxEarlierLosses = 10;
 
-    private readonly Queue<(long Number, RunEvent Event)> messages = new();
+    private readonly Queue<RunEvent> latest = new();
     private readonly Queue<(long Number, RunEvent Event)> notes = new();
-    private long last;
+    private readonly Queue<(long Number, RunEvent Event)> losses = new();
+    private long earlier;
 
     /// <summary>Gets every event, or is null.</summary>
     public Action<RunEvent>? Observer { get; init; }
 
-    /// <summary>In the order of their times. Notes are rare, so they may reach further back than the messages.</summary>
-    public IEnumerable<RunEvent> All => messages.Concat(notes).OrderBy(each => each.Number).Select(each => each.Event);
+    /// <summary>The last events, without a gap.</summary>
+    public IReadOnlyList<RunEvent> Latest => [.. latest];
 
-    public void OnMessage(string from, string to, object message, bool isLost) =>
-        Add(messages, MaxMessages, new RunEvent(loop.Now, from, to, message, isLost));
+    /// <summary>The last notes and lost messages before <see cref="Latest"/>. They are rare, and often explain a failure.</summary>
+    public IReadOnlyList<RunEvent> Earlier => [.. notes.Concat(losses).OrderBy(each => each.Number).Select(each => each.Event)];
 
-    public void Note(string process, string text) => Add(notes, MaxNotes, new RunEvent(loop.Now, process, null, text));
+    public void OnMessage(string from, string to, object message, bool isLost) => Add(new RunEvent(loop.Now, from, to, message, isLost));
 
-    private void Add(Queue<(long Number, RunEvent Event)> events, int max, RunEvent next)
+    public void Note(string process, string text) => Add(new RunEvent(loop.Now, process, null, text));
+
+    private void Add(RunEvent next)
     {
-        if (events.Count == max)
-            events.Dequeue();
-        events.Enqueue((++last, next));
+        if (latest.Count == MaxLatest)
+            Retire(latest.Dequeue());
+        latest.Enqueue(next);
         Observer?.Invoke(next);
+    }
+
+    private void Retire(RunEvent old)
+    {
+        if (old is { To: not null, IsLost: false })
+            return;
+        var (kept, max) = old.IsLost ? (losses, MaxEarlierLosses) : (notes, MaxEarlierNotes);
+        if (kept.Count == max)
+            kept.Dequeue();
+        kept.Enqueue((++earlier, old));
     }
 }

@@ -12,8 +12,12 @@ public sealed class DocumentTests
     [InlineData("ReportWriter.cs")]
     [InlineData("PausedHolderSpec.cs")]
     [InlineData("DeadLeaderSpec.cs")]
-    public void The_page_on_specs_shows_them_as_they_stand(string file) =>
-        Assert.Contains($"```csharp\n{Code(file)}```", Page, StringComparison.Ordinal);
+    public void The_page_on_specs_shows_them_as_they_stand(string file)
+    {
+        // The reader runs the spec with the writer that has the bug.
+        var shown = Code(file).Replace(nameof(FencedReportWriter), nameof(ReportWriter), StringComparison.Ordinal);
+        Assert.Contains($"```csharp\n{shown}```", Page, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void The_README_of_the_package_shows_the_first_spec() => Assert.Contains(

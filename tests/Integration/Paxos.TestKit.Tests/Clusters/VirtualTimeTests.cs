@@ -35,6 +35,23 @@ public sealed class VirtualTimeTests
     }
 
     [Fact]
+    public async Task The_chart_keeps_early_losses_and_exceptions_and_marks_the_gap()
+    {
+        var failed = await FailureOfAsync(new VirtualTimeOptions(), async () =>
+        {
+            await using var cluster = await SimulatedCluster.StartAsync(nodes: 2);
+            cluster.Network.Lose<DecisionPromise>(from: "b", times: 1);
+            await cluster["a"].DecideAsync("color", "blue");
+            cluster.System("a").ActorOf(Props.Create<Escaper>(), "thrower").Tell("throw");
+            for (var i = 0; i < 20; i++)
+                await cluster["a"].Register<int>("n").WriteAsync(i);
+            throw new InvalidOperationException();
+        });
+
+        Assert.Matches("(?s)✗╌+│ +Promise.* for 'color'.*/user/thrower.*FormatException: Oops.*⋮  above this line.*Accept", failed.Message);
+    }
+
+    [Fact]
     public async Task The_seeds_count_up_until_one_fails()
     {
         // PAXOS_SEED replaces the seeds of every spec.
@@ -208,7 +225,10 @@ public sealed class VirtualTimeTests
             Receive<string>(escape => escape == "thread", _ => RunAndWait(work => new Thread(() => work()) { Name = "own" }.Start()));
             Receive<string>(escape => escape == "pool", _ => RunAndWait(work => ThreadPool.QueueUserWorkItem(_ => work())));
             Receive<string>(escape => escape == "wait", _ => VirtualTime.DelayAsync(Minute).Wait());
+            Receive<string>(escape => escape == "throw", Throw);
         }
+
+        private static void Throw(string message) => throw new FormatException("Oops");
 
         // Without the wait, the run could end before the real thread has started.
         private static void RunAndWait(Action<Action> start)
