@@ -8,6 +8,7 @@ public sealed class TrimmingSpec
     [Theory]
     [Trait("Protocol", "paxos")]
     [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task What_was_accepted_and_is_in_no_snapshot_stays_when_a_journal_that_was_read_back_shrinks(string journal) =>
         VirtualTime.RunAsync(async () =>
     {

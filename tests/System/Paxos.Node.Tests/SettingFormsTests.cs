@@ -15,6 +15,7 @@ using Paxos.ZooKeeper;
 namespace Paxos.Node.Tests;
 
 /// <summary>Each setting has a row with its kind. All ordinary forms of that kind give the result of the clean form, and wrong ones are named.</summary>
+[Trait("Tier", "ci")]
 public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : IClassFixture<SettingFormsTests.ClientSystem>
 {
     private const string Needed = """

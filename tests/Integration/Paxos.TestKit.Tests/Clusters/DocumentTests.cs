@@ -36,6 +36,7 @@ public sealed class DocumentTests
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task The_writer_without_a_token_fails_for_few_seeds()
     {
         List<RunResult> failed = [];

@@ -11,6 +11,7 @@ using Paxos.ZooKeeper;
 namespace Paxos.Node.Tests.Http;
 
 /// <summary>Common spellings of a request give the same result as the documented one, and no input is silently ignored.</summary>
+[Trait("Tier", "ci")]
 public sealed class RequestFormsTests
 {
     private const string Hash = "abababababababababababababababababababababababababababababababab";

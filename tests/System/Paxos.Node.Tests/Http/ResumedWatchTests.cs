@@ -6,6 +6,7 @@ using Paxos.TestKit.Clusters;
 
 namespace Paxos.Node.Tests.Http;
 
+[Trait("Tier", "ci")]
 public sealed class ResumedWatchTests : RegisterServer
 {
     // More events than any stream here has.

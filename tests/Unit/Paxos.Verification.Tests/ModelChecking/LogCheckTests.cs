@@ -36,6 +36,7 @@ public sealed class LogCheckTests(ITestOutputHelper output)
     [Theory]
     [InlineData(2, 1, 78_090, 25)]
     [InlineData(1, 2, 64_456, 24)]
+    [Trait("Tier", "ci")]
     public void Every_invariant_holds_in_every_state_of_a_log_with_Raft(int candidates, int elections, int states, int depth) =>
         Every_invariant_holds_in_every_state_of_the_log(
             LogCheckOptions.For("raft") with { Proposers = candidates, Ballots = elections }, states, depth);
