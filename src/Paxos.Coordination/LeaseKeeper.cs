@@ -15,6 +15,7 @@ internal sealed class LeaseKeeper
 {
     // How soon a failed call is repeated.
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RefusedRetryAfter = TimeSpan.FromSeconds(1);
     private static readonly ConditionalWeakTable<IPaxos, LeaseKeeper> Keepers = [];
 
     private readonly IMachineCalls calls;
@@ -111,7 +112,7 @@ internal sealed class LeaseKeeper
     public async Task ReleaseAsync(KeptLease lease, CancellationToken ct)
     {
         lease.End(null);
-        await CallAsync(new LeaseCommand.Release(lease.Ticket), null, ct).ConfigureAwait(false);
+        await GiveBackAsync(new LeaseCommand.Release(lease.Ticket), null, ct).ConfigureAwait(false);
     }
 
     /// <summary>Ends the lease here, and retries its release for at most the lease's timeout. The task never fails.</summary>
@@ -145,7 +146,7 @@ internal sealed class LeaseKeeper
     public async Task ReleaseAsync(string name, string owner, CancellationToken ct)
     {
         if (await GetAsync(name, ct).ConfigureAwait(false) is { Ticket: > 0 } state && state.Owner == owner)
-            await CallAsync(new LeaseCommand.Release(state.Ticket), null, ct).ConfigureAwait(false);
+            await GiveBackAsync(new LeaseCommand.Release(state.Ticket), null, ct).ConfigureAwait(false);
     }
 
     /// <exception cref="OperationCanceledException">There was no answer.</exception>
@@ -208,11 +209,11 @@ internal sealed class LeaseKeeper
         try
         {
             using var asking = new CancellationTokenSource(within, clock.Time);
-            var answer = LeaseAnswer.Decode(await CallAsync(command, LeaseMachine.TopicOf(command.Process), asking.Token).ConfigureAwait(false));
+            var answer = LeaseAnswer.Decode(await GiveBackAsync(command, LeaseMachine.TopicOf(command.Process), asking.Token).ConfigureAwait(false));
             if (answer.Ticket == 0)
                 return;
             using var releasing = new CancellationTokenSource(within, clock.Time);
-            await CallAsync(new LeaseCommand.Release(answer.Ticket), null, releasing.Token).ConfigureAwait(false);
+            await GiveBackAsync(new LeaseCommand.Release(answer.Ticket), null, releasing.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is PaxosException or OperationCanceledException)
         {
@@ -227,6 +228,22 @@ internal sealed class LeaseKeeper
     {
         var encoded = command.Encode();
         return RetryAsync(() => calls.ApplyAsync(encoded, key, ct), ct);
+    }
+
+    // An app may have failed over to a member that has no leases yet. It refuses the command, but the lease is still taken at the others.
+    private async Task<Value> GiveBackAsync(LeaseCommand command, string? key, CancellationToken ct)
+    {
+        while (true)
+        {
+            try
+            {
+                return await CallAsync(command, key, ct).ConfigureAwait(false);
+            }
+            catch (ArgumentException) when (!calls.Sessions.Stopped.IsCancellationRequested)
+            {
+                await Task.Delay(RefusedRetryAfter, clock.Time, ct).ConfigureAwait(false);
+            }
+        }
     }
 
     private async Task<T> RetryAsync<T>(Func<Task<T>> call, CancellationToken ct)

@@ -1,0 +1,44 @@
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.Coordination.Tests;
+
+/// <summary>While leases are switched on node by node, an app can fail over to a member that does not have them yet.</summary>
+public sealed class MemberWithoutLeasesSpec
+{
+    private static readonly LockOptions Lasting = new() { Timeout = TimeSpan.FromHours(1) };
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_lock_is_given_back_although_that_member_refuses_it(bool isCancelled) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = SimulatedCluster.Create();
+        cluster.Start("a");
+        cluster.Start("b");
+        cluster.Start("c", "paxos.leases = off");
+        await cluster.ReadyAsync();
+        var app = cluster.StartApp();
+        cluster.Network.Cut("app", "c");
+        var held = await app.Lock("job", Lasting).AcquireAsync();
+        if (isCancelled)
+            await held.DisposeAsync();
+
+        cluster.Network.Heal();
+        cluster.Network.CutOneWay("a", "app");
+        cluster.Network.CutOneWay("b", "app");
+        if (isCancelled)
+        {
+            using var impatient = new CancellationTokenSource(TimeSpan.FromMilliseconds(100), VirtualTime.Clock);
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => app.Lock("job", Lasting).AcquireAsync(impatient.Token));
+        }
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(20));
+        await Assert.ThrowsAsync<ArgumentException>(() => app.Lock("other").TryAcquireAsync());
+        if (!isCancelled)
+            await held.DisposeAsync();
+        Assert.Null(await cluster["a"].Lock("job").TryAcquireAsync());
+
+        await cluster.RestartAsync("c");
+
+        await cluster.UntilAsync(async () => await cluster["a"].Lock("job").TryAcquireAsync() is not null, "the lock is free");
+    });
+}
