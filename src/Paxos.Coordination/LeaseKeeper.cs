@@ -15,6 +15,8 @@ internal sealed class LeaseKeeper
 {
     // How soon a failed call is repeated.
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
+
+    // A member without leases gets them only with a restart, so a release that it has refused is repeated less often.
     private static readonly TimeSpan RefusedRetryAfter = TimeSpan.FromSeconds(1);
     private static readonly ConditionalWeakTable<IPaxos, LeaseKeeper> Keepers = [];
 

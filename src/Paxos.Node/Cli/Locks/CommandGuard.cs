@@ -8,8 +8,8 @@ namespace Paxos.Node.Locks;
 /// <summary>A shell that kills a command and its descendants if this process is killed. Only for Linux.</summary>
 internal sealed class CommandGuard : IDisposable
 {
-    // The first line that it reads is the command's process id, and the second one says that the command has ended. If the pipe is closed
-    // before that, this process is dead. A process is stopped before its children are listed, so that it starts no more of them.
+    // The script reads two lines: the command's process id, and an empty line when the command has ended. If its input closes between them,
+    // 'paxos lock' has died. The script stops each process before it lists the children, so that no new child can appear.
     private const string Script = """
         # This process kills the command of 'paxos lock' if 'paxos lock' is killed.
         trap '' HUP INT QUIT TERM
@@ -31,7 +31,7 @@ internal sealed class CommandGuard : IDisposable
 
     public int Id => shell.Id;
 
-    /// <summary>Returns when the guard ignores the signals that a terminal sends to the command. Null: there is no shell.</summary>
+    /// <summary>Starts the guard, and waits until Ctrl-C can no longer kill it. Returns null if /bin/sh cannot be started.</summary>
     public static CommandGuard? TryStart()
     {
         try
@@ -49,7 +49,7 @@ internal sealed class CommandGuard : IDisposable
 
     public void Watch(int command) => Tell(command.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Says that the command has ended.</summary>
+    /// <summary>Tells the guard that the command has ended, so that it exits without killing anything.</summary>
     public void Dismiss() => Tell("");
 
     public void Dispose()
@@ -66,7 +66,7 @@ internal sealed class CommandGuard : IDisposable
         }
         catch (IOException)
         {
-            // Somebody has killed the guard. The command still has the lock.
+            // The guard was killed. The lock is still held, so the command can go on unguarded.
         }
     }
 }

@@ -20,10 +20,10 @@ internal sealed class RecentEvents(VirtualLoop loop)
     /// <summary>Gets every event, or is null.</summary>
     public Action<RunEvent>? Observer { get; init; }
 
-    /// <summary>The last events, without a gap.</summary>
+    /// <summary>The most recent events. None between them is left out.</summary>
     public IReadOnlyList<RunEvent> Latest => [.. latest];
 
-    /// <summary>The last notes and lost messages before <see cref="Latest"/>. They are rare, and often explain a failure.</summary>
+    /// <summary>Log lines, faults and lost messages from before <see cref="Latest"/>. They often explain a failure.</summary>
     public IReadOnlyList<RunEvent> Earlier => [.. notes.Concat(losses).OrderBy(each => each.Number).Select(each => each.Event)];
 
     public void OnMessage(string from, string to, object message, bool isLost) => Add(new RunEvent(loop.Now, from, to, message, isLost));

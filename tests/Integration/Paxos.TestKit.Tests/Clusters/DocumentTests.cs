@@ -14,7 +14,7 @@ public sealed class DocumentTests
     [InlineData("DeadLeaderSpec.cs")]
     public void The_page_on_specs_shows_them_as_they_stand(string file)
     {
-        // The reader runs the spec with the writer that has the bug.
+        // The page shows the spec with the faulty actor. The test suite runs it with the fixed one.
         var shown = Code(file).Replace(nameof(FencedReportWriter), nameof(ReportWriter), StringComparison.Ordinal);
         Assert.Contains($"```csharp\n{shown}```", Page, StringComparison.Ordinal);
     }

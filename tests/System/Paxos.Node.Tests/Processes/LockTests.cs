@@ -113,6 +113,7 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
         "1\n",
         await ShellAsync("""setsid -w bash -c 'for n in 1 2; do paxos lock loop --timeout 60 -- sh -c "echo $n; kill -INT 0; sleep 1000"; done'"""));
 
+    // The command kills the guard, and polls until the guard's input is closed. So the next write to the guard fails.
     [Fact]
     public async Task The_exit_code_of_a_command_counts_even_if_its_guard_is_dead() => Assert.Equal(
         "killed\n7\n",
