@@ -17,6 +17,9 @@ public sealed class PaxosSettings
     /// <summary>The names of the register groups begin with this, except the first, which is <see cref="GroupId.Default"/>.</summary>
     internal const string RegisterGroupPrefix = "registers-";
 
+    private static readonly Lazy<HoconValue> Reference =
+        new(() => ConfigurationFactory.FromResource<PaxosSettings>("Paxos.Actors.reference.conf").Root);
+
     private readonly IReadOnlyDictionary<string, string> protocols;
     private readonly List<string> warnings = [];
 
@@ -75,7 +78,8 @@ public sealed class PaxosSettings
         Buffers = new BufferLimits(paxos);
     }
 
-    public static Config Defaults() => ConfigurationFactory.FromResource<PaxosSettings>("Paxos.Actors.reference.conf");
+    // Each caller gets a Config of its own, because Akka refuses a Config as its own fallback.
+    public static Config Defaults() => new(new HoconRoot(Reference.Value));
 
     /// <summary>Values that are valid, but may not be what was meant. <see cref="SettingWarnings"/> finds more.</summary>
     internal IReadOnlyList<string> Warnings => warnings;
