@@ -74,6 +74,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
             platform: Settings.Platform);
         try
         {
+            directory.PrepareSnapshots();
             node = NodeSetup.Prepare(system, Settings, setup, directory, Ports);
         }
         catch

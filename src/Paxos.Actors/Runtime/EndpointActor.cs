@@ -89,7 +89,22 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         return Directive.Resume;
     });
 
+    // Akka must not restart this actor. Callers would keep the references of its stopped children, while the node says that it is ready.
     protected override void OnReceive(object message)
+    {
+        try
+        {
+            Handle(message);
+        }
+        catch (Exception e)
+        {
+            log.Error(e, "A message of type {0} could not be handled.", message.GetType().Name);
+            effects.Clear();
+            StopTakingPart(NodeState.Failed, $"The node has met an error that it cannot repair. Remove the cause, and restart the node: {e.Message}");
+        }
+    }
+
+    private void Handle(object message)
     {
         switch (message)
         {

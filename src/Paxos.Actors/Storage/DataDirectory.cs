@@ -90,6 +90,21 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
+    /// <summary>Makes the folder of the snapshots durable, once for all groups.</summary>
+    /// <exception cref="PaxosConfigurationException">The disk has failed.</exception>
+    public void PrepareSnapshots()
+    {
+        try
+        {
+            PrivateFiles.CreateDirectory(SnapshotDirectory);
+            files.SyncDirectory(path);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw Unusable(e);
+        }
+    }
+
     /// <summary>Called when <see cref="Born"/> is durable in the journal, before the node takes part.</summary>
     public void MarkFormed()
     {

@@ -54,13 +54,6 @@ internal sealed class SnapshotFiles : IDisposable
             File.Delete(PathOf(slot) + Unfinished);
     }
 
-    /// <summary>Called once for all groups, because it needs a sync.</summary>
-    public static void Prepare(string directory)
-    {
-        PrivateFiles.CreateDirectory(directory);
-        new DurableFile().SyncDirectory(Path.GetDirectoryName(directory)!);
-    }
-
     /// <summary>For an operator. It has no wildcard, because "stock-*" also matches the files of a group "stock-eu".</summary>
     public string Names => $"the files {Path.Combine(directory, $"{group}-N{Extension}")}, where N is a number";
 

@@ -22,8 +22,6 @@ internal sealed class HostedLogs(NodeContext node, DataDirectory directory, LogG
     public OpenLog Start(GroupStart start, Configuration genesis)
     {
         var (index, log) = all[start.Group];
-        if (snapshots.Count == 0)
-            SnapshotFiles.Prepare(directory.SnapshotDirectory);
         if (!snapshots.TryGetValue(log.Group, out var files))
             snapshots.Add(log.Group, files = new SnapshotFiles(directory.SnapshotDirectory, node.Settings.Cluster, log.Group, node.Self.Id, node.Time));
         var isPreferred = index % genesis.Voters.Length == genesis.IndexOfVoter(node.Self.Id);

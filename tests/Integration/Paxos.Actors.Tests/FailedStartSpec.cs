@@ -1,0 +1,51 @@
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.Actors.Tests;
+
+/// <summary>A node whose disk fails while it starts either serves later, or says that it does not. It is never ready in vain.</summary>
+public sealed class FailedStartSpec
+{
+    [Fact]
+    public Task A_node_does_not_start_while_its_directory_cannot_be_synced() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        await cluster.StopAsync("c");
+        var directory = cluster.DirectoryOf("c");
+        cluster.DiskOf("c").FailSyncs(file: Path.GetFileName(directory));
+
+        var refused = Assert.Throws<PaxosConfigurationException>(() => cluster.Start("c"));
+
+        Assert.Contains("could not be synced", refused.Message, StringComparison.Ordinal);
+        cluster.DiskOf("c").Heal();
+        await ServesAfterStartAsync(cluster);
+    });
+
+    [Fact]
+    public Task A_node_that_cannot_open_a_log_has_failed_and_names_the_cause() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        await cluster.StopAsync("c");
+        // The node deletes a file of this name when it opens the log.
+        var obstacle = Directory.CreateDirectory(Path.Combine(cluster.DirectoryOf("c"), "snapshots", "default.incoming"));
+
+        var node = cluster.Start("c");
+
+        await cluster.UntilAsync(() => node.Status.State == NodeState.Failed, "c has failed");
+        Assert.False(node.Status.IsReady);
+        Assert.Contains("default.incoming", node.Status.Reason, StringComparison.Ordinal);
+        var refused = await Assert.ThrowsAsync<NotAppliedException>(() => node.Registers.ReadAsync("lamp"));
+        Assert.Contains("default.incoming", refused.Message, StringComparison.Ordinal);
+        await cluster.StopAsync("c");
+        obstacle.Delete();
+        await ServesAfterStartAsync(cluster);
+    });
+
+    private static async Task ServesAfterStartAsync(SimulatedCluster cluster)
+    {
+        var node = cluster.Start("c");
+        await cluster.ReadyAsync();
+        Assert.True((await node.Registers.WriteAsync("lamp", new byte[1])).Happened);
+    }
+}
