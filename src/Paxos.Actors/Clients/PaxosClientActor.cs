@@ -132,7 +132,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
             var message = New();
             message.Certificate = certificate;
             message.Token = settings.Token;
-            // No call is repeated until the member has been silent for longer than this.
+            // While the connection lasts, no call is repeated until the member has been silent for longer than this.
             var fresh = (settings.PingInterval + settings.SilentAfter) / 2;
             message.FreshUntilMs = current.ClockMs == 0 ? 0 : current.ClockMs + (ulong)fresh.TotalMilliseconds;
             message.LateRepeatedWithinMs = RepeatedWithinMs;
@@ -157,7 +157,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         }
     }
 
-    // The member must know that the log may have applied the call, and forgotten its idempotency key since. The time covers this client's
+    // The log may have applied a repeated call within this time, and forgotten its idempotency key since. The time covers this client's
     // deadline and the member's.
     private ulong RepeatedWithinMs => 2 * (ulong)settings.OperationTimeout.TotalMilliseconds;
 
@@ -191,8 +191,12 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         var isPong = replies.Items.Count == 0;
         var named = isPong ? AkkaTransport.AddressIn(Context.System, replies.Leader) : null;
         // A member that knows no leader may be cut off from the others. A member that knows the leader is then the better choice.
-        if (current is null || (current.Address != address && (address == leader || (leader is null && named is not null))))
+        var isBetter = current is null || (current.Address != address && (address == leader || (leader is null && named is not null)));
+        // Only a pong has the member's clock, without which the member could not recognize a late message.
+        if (isPong && isBetter)
             current = new Member(address, receptionist, Monotonic, lastMessage);
+        if (current is null)
+            return;
         if (current.Address == address)
             current.ClockMs = Math.Max(current.ClockMs, replies.ClockMs);
         FlushSoon();
@@ -214,7 +218,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
     {
         if (call is { WasRepeated: true, Changes: true }
             && reply.Failed is { } failed
-            && CallFailure.FromProto(failed) is NotAppliedException or SessionExpiredException)
+            && CallFailure.FromProto(failed) is NotAppliedException or SessionExpiredException or ArgumentException)
             call.Fail(new OutcomeUnknownException($"The call was sent to two members. One did not apply it: {failed.Message} The other one may have applied it."));
         else
             call.Complete(reply);
@@ -337,7 +341,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
 
         public TimeSpan HeardAt { get; set; } = heardAt;
 
-        /// <summary>The member's clock in its last answer to a ping. 0: it has not said.</summary>
+        /// <summary>The member's clock in its last answer to a ping. 0: the member has an earlier version.</summary>
         public ulong ClockMs { get; set; }
 
         /// <summary>The number of the last message with calls that the member has confirmed.</summary>

@@ -179,12 +179,13 @@ internal sealed class ReceptionistActor(
         var box = BoxOf(Sender, calls.Caller);
         box.Open += calls.Items.Count;
         box.Taken = calls.Number;
-        var isLate = calls.FreshUntilMs > 0 && (ulong)node.Platform.NowMs > calls.FreshUntilMs;
+        var nowMs = (ulong)node.Platform.NowMs;
+        var isLate = calls.FreshUntilMs > 0 && nowMs > calls.FreshUntilMs;
         foreach (var call in calls.Items)
         {
             // This first copy may be behind its own repetition, whose idempotency key the log may have forgotten by now.
             if (isLate)
-                call.RepeatedWithinMs = calls.LateRepeatedWithinMs;
+                call.RepeatedWithinMs = calls.LateRepeatedWithinMs + (nowMs - calls.FreshUntilMs);
             try
             {
                 if (refusal is not null)

@@ -389,7 +389,7 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
         // Not final: another copy may find room or arrive in time.
         if (result.Kind is ResultKind.TooFarAhead or ResultKind.TooLate)
             return;
-        // This node has seen every slot since the call began, and none has used the key. So no copy was applied, and none of these will be.
+        // This node has seen every slot since the call began, and none has used the key. So no copy with this nonce is ever applied.
         if (result.Kind == ResultKind.Forgotten && Command.Decode(call.Encoded!.Value) is Command.Keyed { RepeatedWithinMs: 0 } keyed && !keys.WasUsed(keyed.Key))
         {
             byId.Remove(call.Id);

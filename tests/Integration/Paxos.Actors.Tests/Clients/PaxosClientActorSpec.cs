@@ -299,6 +299,27 @@ public sealed class PaxosClientActorSpec
         }
     });
 
+    [Fact]
+    public Task A_late_reply_does_not_select_a_member_before_its_clock_is_known() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create();
+        var a = new FakeMember(cluster, "m1") { ClockMs = 50_000 };
+        var registers = Client(cluster, [a]).Registers;
+        await CallsGoToAsync(registers, a);
+        a.Clear();
+        (a.Answer, a.IsSilent) = (_ => null, true);
+        var late = registers.WriteAsync("lamp", Blue);
+        await VirtualTime.DelayAsync(SilentAfter + (2 * PingInterval));
+        var next = registers.WriteAsync("lamp", Blue, idempotencyKey: "k");
+
+        a.Say([Succeed(Assert.Single(a.Got))]);
+        await late;
+        (a.Answer, a.IsSilent) = (Succeed, false);
+        await next;
+
+        Assert.Equal(51_125UL, a.LastWithCalls!.FreshUntilMs);
+    });
+
     // Sends as many messages as the client may send without an answer.
     private static async Task<(FakeMember Member, IRegisterStore Registers, List<Task<Written>> Calls)> AllUnderWayAsync(
         SimulatedCluster cluster)

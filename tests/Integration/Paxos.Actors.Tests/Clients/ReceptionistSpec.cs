@@ -164,9 +164,11 @@ public sealed class ReceptionistSpec
     });
 
     [Theory]
-    [InlineData(900, true)]
-    [InlineData(1100, false)]
-    public Task A_late_first_copy_is_not_applied_if_the_key_of_its_repetition_may_be_forgotten(int travelMs, bool isApplied) => VirtualTime.RunAsync(async () =>
+    [InlineData(900, 0, true)]
+    [InlineData(1100, 0, false)]
+    [InlineData(1100, 30_000, false)]
+    public Task A_late_first_copy_is_not_applied_if_the_key_of_its_repetition_may_be_forgotten(int travelMs, int laterMs, bool isApplied) =>
+        VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync("paxos.log.idempotency-max = 1", nodes: 1);
         using var inbox = Inbox.Create(cluster.System("a"));
@@ -174,6 +176,7 @@ public sealed class ReceptionistSpec
         await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(travelMs));
         foreach (var key in (string[])["first", "second"])
             await cluster["a"].Registers.WriteAsync("other", Blue.Bytes, idempotencyKey: key);
+        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(laterMs));
         var call = new Proto.Call { Command = Bytes(new RegisterCommand.Put("lamp", Blue).Encode()), IdempotencyKey = "first" };
 
         var answer = await AnswerAsync(new Proto.Calls { Items = { call }, FreshUntilMs = clockMs + 1000, LateRepeatedWithinMs = 12_000 });
