@@ -48,8 +48,8 @@ internal sealed class LeaseKeeper
     /// <param name="owner">The lease belongs to this name. If the same owner asks again, it takes over its own earlier lease.</param>
     /// <param name="waits">True: if the lease is taken, the result is a place in the queue. Await <see cref="KeptLease.Won"/>.</param>
     /// <param name="onWithdrawal">
-    /// If the caller stops waiting for the answer, the request is withdrawn in the background, and this action gets that task. The same owner
-    /// must await it before it asks again, because the withdrawal could otherwise end its next lease.
+    /// If the call fails although the request may be applied, the request is withdrawn in the background, and this action gets that task.
+    /// The same owner must await it before it asks again, because the withdrawal could otherwise end its next lease.
     /// </param>
     /// <returns>Null: another owner holds the lease.</returns>
     /// <exception cref="OperationCanceledException">There was no answer. The message has the last error.</exception>
@@ -64,13 +64,16 @@ internal sealed class LeaseKeeper
         // All copies have one idempotency key, so a late copy cannot get the lease again after it was released.
         var (startedAt, outcome) = (Platform.Time.GetTimestamp(), "failed");
         var sentMs = clock.NowMs;
+        var isInDoubt = false;
         LeaseAnswer answer;
         try
         {
-            answer = LeaseAnswer.Decode(await CallAsync(command, LeaseMachine.TopicOf(attempt), ct).ConfigureAwait(false));
+            var asking = CallAsync(command, LeaseMachine.TopicOf(attempt), ct, onFailure: failure => isInDoubt |= failure is OutcomeUnknownException);
+            answer = LeaseAnswer.Decode(await asking.ConfigureAwait(false));
             outcome = answer.Ticket == 0 ? "refused" : answer.Token == 0 ? "queued" : "acquired";
         }
-        catch (OperationCanceledException)
+        // The refusal of one copy says nothing about an earlier copy that got no answer.
+        catch (Exception e) when (e is OperationCanceledException || isInDoubt)
         {
             var withdrawal = WithdrawAsync(command, times.Timeout);
             onWithdrawal?.Invoke(withdrawal);
@@ -114,7 +117,7 @@ internal sealed class LeaseKeeper
     public async Task ReleaseAsync(KeptLease lease, CancellationToken ct)
     {
         lease.End(null);
-        await GiveBackAsync(new LeaseCommand.Release(lease.Ticket), null, ct).ConfigureAwait(false);
+        await CallUntilAcceptedAsync(new LeaseCommand.Release(lease.Ticket), null, ct).ConfigureAwait(false);
     }
 
     /// <summary>Ends the lease here, and retries its release for at most the lease's timeout. The task never fails.</summary>
@@ -125,7 +128,7 @@ internal sealed class LeaseKeeper
         {
             await ReleaseAsync(lease, limit.Token).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is PaxosException or OperationCanceledException)
+        catch (Exception e) when (e is PaxosException or OperationCanceledException or ArgumentException)
         {
             // The cluster ends the lease after its timeout.
         }
@@ -148,7 +151,7 @@ internal sealed class LeaseKeeper
     public async Task ReleaseAsync(string name, string owner, CancellationToken ct)
     {
         if (await GetAsync(name, ct).ConfigureAwait(false) is { Ticket: > 0 } state && state.Owner == owner)
-            await GiveBackAsync(new LeaseCommand.Release(state.Ticket), null, ct).ConfigureAwait(false);
+            await CallUntilAcceptedAsync(new LeaseCommand.Release(state.Ticket), null, ct).ConfigureAwait(false);
     }
 
     /// <exception cref="OperationCanceledException">There was no answer.</exception>
@@ -211,13 +214,14 @@ internal sealed class LeaseKeeper
         try
         {
             using var asking = new CancellationTokenSource(within, clock.Time);
-            var answer = LeaseAnswer.Decode(await GiveBackAsync(command, LeaseMachine.TopicOf(command.Process), asking.Token).ConfigureAwait(false));
+            var key = LeaseMachine.TopicOf(command.Process);
+            var answer = LeaseAnswer.Decode(await CallUntilAcceptedAsync(command, key, asking.Token).ConfigureAwait(false));
             if (answer.Ticket == 0)
                 return;
             using var releasing = new CancellationTokenSource(within, clock.Time);
-            await GiveBackAsync(new LeaseCommand.Release(answer.Ticket), null, releasing.Token).ConfigureAwait(false);
+            await CallUntilAcceptedAsync(new LeaseCommand.Release(answer.Ticket), null, releasing.Token).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is PaxosException or OperationCanceledException)
+        catch (Exception e) when (e is PaxosException or OperationCanceledException or ArgumentException)
         {
             // The cluster ends the ticket after its timeout, because nobody renews it.
         }
@@ -226,14 +230,14 @@ internal sealed class LeaseKeeper
     private Task<Value> QueryAsync(string name, CancellationToken ct) =>
         RetryAsync(() => calls.QueryAsync(LeaseMachine.Question(name), isLocal: false, ct), ct);
 
-    private Task<Value> CallAsync(LeaseCommand command, string? key, CancellationToken ct)
+    private Task<Value> CallAsync(LeaseCommand command, string? key, CancellationToken ct, Action<PaxosException>? onFailure = null)
     {
         var encoded = command.Encode();
-        return RetryAsync(() => calls.ApplyAsync(encoded, key, ct), ct);
+        return RetryAsync(() => calls.ApplyAsync(encoded, key, ct), ct, onFailure);
     }
 
     // An app may have failed over to a member that has no leases yet. It refuses the command, but the lease is still taken at the others.
-    private async Task<Value> GiveBackAsync(LeaseCommand command, string? key, CancellationToken ct)
+    private async Task<Value> CallUntilAcceptedAsync(LeaseCommand command, string? key, CancellationToken ct)
     {
         while (true)
         {
@@ -241,14 +245,16 @@ internal sealed class LeaseKeeper
             {
                 return await CallAsync(command, key, ct).ConfigureAwait(false);
             }
-            catch (ArgumentException) when (!calls.Sessions.Stopped.IsCancellationRequested)
+            catch (ArgumentException refusal) when (!calls.Sessions.Stopped.IsCancellationRequested)
             {
-                await Task.Delay(RefusedRetryAfter, clock.Time, ct).ConfigureAwait(false);
+                await Task.Delay(RefusedRetryAfter, clock.Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (ct.IsCancellationRequested)
+                    throw new OperationCanceledException(refusal.Message, refusal, ct);
             }
         }
     }
 
-    private async Task<T> RetryAsync<T>(Func<Task<T>> call, CancellationToken ct)
+    private async Task<T> RetryAsync<T>(Func<Task<T>> call, CancellationToken ct, Action<PaxosException>? onFailure = null)
     {
         PaxosException? failure = null;
         while (true)
@@ -262,6 +268,7 @@ internal sealed class LeaseKeeper
             catch (PaxosException e) when (MayPass(e) && !calls.Sessions.Stopped.IsCancellationRequested)
             {
                 failure = e;
+                onFailure?.Invoke(e);
             }
             catch (OperationCanceledException e)
             {
@@ -352,7 +359,7 @@ internal sealed class LeaseKeeper
                     await RenewAsync([lease], ending.Token).ConfigureAwait(false);
             }
         }
-        catch (Exception e) when (e is PaxosException or OperationCanceledException)
+        catch (Exception e) when (e is PaxosException or OperationCanceledException or ArgumentException)
         {
             // The lease is won or has ended, or the renewals will say so.
         }

@@ -41,4 +41,26 @@ public sealed class MemberWithoutLeasesSpec
 
         await cluster.UntilAsync(async () => await cluster["a"].Lock("job").TryAcquireAsync() is not null, "the lock is free");
     });
+
+    [Fact]
+    public Task A_request_that_one_member_has_applied_and_that_member_refuses_is_withdrawn() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = SimulatedCluster.Create();
+        cluster.Start("a");
+        cluster.Start("b");
+        cluster.Start("c", "paxos.leases = off");
+        await cluster.ReadyAsync();
+        var app = cluster.StartApp();
+        cluster.Network.Cut("app", "c");
+        await (await app.Lock("job", Lasting).AcquireAsync()).DisposeAsync();
+        cluster.Network.Heal();
+        cluster.Network.CutOneWay("a", "app");
+        cluster.Network.CutOneWay("b", "app");
+
+        await Assert.ThrowsAsync<ArgumentException>(() => app.Lock("job", Lasting).AcquireAsync());
+        Assert.Null(await cluster["a"].Lock("job").TryAcquireAsync());
+        await cluster.RestartAsync("c");
+
+        await cluster.UntilAsync(async () => await cluster["a"].Lock("job").TryAcquireAsync() is not null, "the lock is free");
+    });
 }
