@@ -100,8 +100,7 @@ internal static class LockCommand
             await using var held = await AcquireAsync(run, system, name, options, wait, interrupted.Token);
             if (held is null)
                 return ExitCode.NotAcquired;
-            interrupted.Token.ThrowIfCancellationRequested();
-            using var command = LockedCommand.Start(job.Program, job.Arguments, name, held.Token);
+            using var command = LockedCommand.Start(job.Program, job.Arguments, name, held.Token, interrupted.Token);
             if (await command.RunAsync(held, options.Times.Interval, signals, job.AwaitsChildren) is { } exitCode)
             {
                 if (command.IsAnyLeft())

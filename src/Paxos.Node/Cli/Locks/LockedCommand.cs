@@ -25,7 +25,8 @@ internal sealed class LockedCommand : IDisposable
 
     /// <param name="program">The path of the program.</param>
     /// <exception cref="CommandNotStartedException">The program cannot be executed.</exception>
-    public static LockedCommand Start(string program, IEnumerable<string> arguments, string name, ulong token)
+    /// <exception cref="OperationCanceledException">The caller was interrupted before the command started.</exception>
+    public static LockedCommand Start(string program, IEnumerable<string> arguments, string name, ulong token, CancellationToken ct)
     {
         var start = new ProcessStartInfo(program, arguments);
         start.Environment["PAXOS_LOCK_NAME"] = name;
@@ -37,6 +38,12 @@ internal sealed class LockedCommand : IDisposable
         {
             ProcessTree.KeepOrphans();
             guard = CommandGuard.TryStart();
+        }
+        // After the start of the guard, which takes time. The terminal does not repeat a Ctrl-C for a command that starts later.
+        if (ct.IsCancellationRequested)
+        {
+            guard?.Dispose();
+            throw new OperationCanceledException(ct);
         }
         try
         {
