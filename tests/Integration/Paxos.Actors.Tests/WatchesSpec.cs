@@ -24,6 +24,7 @@ public sealed class WatchesSpec : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void Who_begins_while_the_learner_comes_again_to_where_it_was_misses_nothing()
     {
         watches.Tell(new WatchesBegin(0));

@@ -71,6 +71,7 @@ public sealed class PaxosLeaseSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "ci")]
     public Task The_lease_of_a_dead_owner_ends_after_its_timeout_and_not_before(bool holderLeads) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await SimulatedCluster.StartAsync(settings: Settings);

@@ -74,6 +74,7 @@ public sealed class ThreeNodesSpec : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_node_without_a_majority_is_not_ready_but_alive()
     {
         var services = await StartNodeAsync("a");

@@ -21,6 +21,7 @@ public sealed class SnappyTests
         Assert.Equal(error, ErrorOf([.. Packed.AsSpan(0, 16), .. Convert.FromHexString(block)]));
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void No_damaged_byte_causes_another_error()
     {
         for (var at = 0; at < Packed.Length; at++)

@@ -156,6 +156,7 @@ public sealed class BenchTests : TwoServers
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_watch_that_breaks_goes_on_behind_what_it_was_told_and_is_counted()
     {
         var running = RunAsync(Servers[0], "--rate", "100", "--total", "200", "--keys", "2", "--watches", "2", "--json");
@@ -169,6 +170,7 @@ public sealed class BenchTests : TwoServers
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_watch_that_can_t_be_opened_again_without_a_gap_says_what_it_missed()
     {
         var running = RunAsync(Servers[0], "--rate", "100", "--total", "200", "--keys", "1", "--watches", "1");

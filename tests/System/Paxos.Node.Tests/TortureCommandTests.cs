@@ -8,6 +8,7 @@ public sealed class TortureCommandTests
     private const string Success = "No invariant was broken.";
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_run_that_misses_a_rare_event_fails_and_its_last_line_says_why()
     {
         var run = await CommandLineRun.Of("torture", "--steps", "1", "--cores", "1");

@@ -116,6 +116,7 @@ public sealed class TypedSettingsTests : IDisposable
     [Theory]
     [InlineData("paxos.sqlite-journal")]
     [InlineData("paxos.journal")]
+    [Trait("Tier", "ci")]
     public async Task The_name_of_the_data_directory_may_have_the_separators_of_a_connection_string(string journal)
     {
         var data = Path.Combine(root, OperatingSystem.IsWindows() ? "a;Mode='b" : "a;Mode='b\"c");

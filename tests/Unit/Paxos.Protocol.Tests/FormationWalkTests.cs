@@ -9,6 +9,7 @@ public sealed class FormationWalkTests
     private const int Steps = 250;
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void No_second_genesis_opens_while_a_directory_of_the_first_is_left()
     {
         var seen = new SortedDictionary<string, int>();

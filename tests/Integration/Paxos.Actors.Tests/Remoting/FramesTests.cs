@@ -8,6 +8,7 @@ public sealed class FramesTests
     private const int MaxFrameBytes = 1_000_000;
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void Frames_come_out_as_they_went_in_however_they_are_cut()
     {
         for (var seed = 0; seed < 60; seed++)

@@ -308,6 +308,7 @@ public sealed class SqliteJournalSpec : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_deletion_that_was_given_up_must_not_go_on()
     {
         await using (var host = new JournalHost(JournalHost.OfOurs, file))

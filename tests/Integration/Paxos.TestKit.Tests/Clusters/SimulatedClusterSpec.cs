@@ -10,6 +10,7 @@ public sealed class SimulatedClusterSpec
     [Theory]
     [InlineData("paxos.sqlite-journal")]
     [InlineData("paxos.journal")]
+    [Trait("Tier", "ci")]
     public Task What_was_acknowledged_survives_a_power_loss_of_all_nodes(string journal) => VirtualTime.RunAsync(seeds: 3, async () =>
     {
         await using var cluster = await SimulatedCluster.StartAsync(settings: $"paxos.journal-plugin = \"{journal}\"\npaxos.log.snapshot-every-slots = 10");

@@ -42,6 +42,7 @@ public sealed class ZooKeeperStormTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void The_same_seed_is_the_same_storm()
     {
         var (one, other) = (ZooKeeperStorm.Run(3, isTraced: true), ZooKeeperStorm.Run(3, isTraced: true));

@@ -94,6 +94,7 @@ public sealed class ClientLimitsTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_client_that_sends_its_body_too_slowly_is_disconnected()
     {
         await StartAsync("min-bytes-per-second = 1000000");

@@ -15,6 +15,7 @@ public sealed class UserDirectoryTests
     private bool isCutOff;
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_flood_of_wrong_tokens_causes_few_reads_of_the_log()
     {
         const int Requests = 2000;

@@ -410,6 +410,7 @@ public sealed class ReplicaTests
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void A_replica_restored_at_any_point_goes_on_as_the_first_one_does()
     {
         var keys = OneOf("a", "b", "c/d");

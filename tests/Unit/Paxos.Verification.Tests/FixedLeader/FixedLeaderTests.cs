@@ -17,6 +17,7 @@ public sealed class FixedLeaderTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void The_simulator_runs_another_protocol()
     {
         for (var seed = 1; seed <= 10; seed++)

@@ -5,6 +5,7 @@ namespace Paxos.Verification.Tests.Simulation;
 public sealed class RaftSimulationTests
 {
     [Fact]
+    [Trait("Tier", "ci")]
     public void The_leader_is_asked_about_a_change_of_the_members_that_is_in_force_but_not_done()
     {
         var result = Torture.Run(seed: 1, steps: 300_000, draw: Raft);
