@@ -17,7 +17,10 @@ public enum NodeState
     /// <summary>The node was removed, or its identity or data differs from what the other nodes remember.</summary>
     Refused,
 
-    /// <summary>The data are damaged or unreadable, the other members have quarantined the actor system, or it has stopped.</summary>
+    /// <summary>
+    /// The data are damaged or unreadable, the node has met an error that it cannot repair, the other members have quarantined the actor
+    /// system, or it has stopped.
+    /// </summary>
     Failed,
 }
 
