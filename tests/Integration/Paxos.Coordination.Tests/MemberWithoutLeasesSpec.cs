@@ -1,3 +1,4 @@
+using Paxos.Actors;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Coordination.Tests;
@@ -13,19 +14,12 @@ public sealed class MemberWithoutLeasesSpec
     public Task A_lock_is_given_back_although_that_member_refuses_it(bool isCancelled) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = SimulatedCluster.Create();
-        cluster.Start("a");
-        cluster.Start("b");
-        cluster.Start("c", "paxos.leases = off");
-        await cluster.ReadyAsync();
-        var app = cluster.StartApp();
-        cluster.Network.Cut("app", "c");
+        var app = await StartAsync(cluster);
         var held = await app.Lock("job", Lasting).AcquireAsync();
         if (isCancelled)
             await held.DisposeAsync();
 
-        cluster.Network.Heal();
-        cluster.Network.CutOneWay("a", "app");
-        cluster.Network.CutOneWay("b", "app");
+        ForceFailoverToC(cluster);
         if (isCancelled)
         {
             using var impatient = new CancellationTokenSource(TimeSpan.FromMilliseconds(100), VirtualTime.Clock);
@@ -46,16 +40,9 @@ public sealed class MemberWithoutLeasesSpec
     public Task A_request_that_one_member_has_applied_and_that_member_refuses_is_withdrawn() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = SimulatedCluster.Create();
-        cluster.Start("a");
-        cluster.Start("b");
-        cluster.Start("c", "paxos.leases = off");
-        await cluster.ReadyAsync();
-        var app = cluster.StartApp();
-        cluster.Network.Cut("app", "c");
+        var app = await StartAsync(cluster);
         await (await app.Lock("job", Lasting).AcquireAsync()).DisposeAsync();
-        cluster.Network.Heal();
-        cluster.Network.CutOneWay("a", "app");
-        cluster.Network.CutOneWay("b", "app");
+        ForceFailoverToC(cluster);
 
         await Assert.ThrowsAsync<ArgumentException>(() => app.Lock("job", Lasting).AcquireAsync());
         Assert.Null(await cluster["a"].Lock("job").TryAcquireAsync());
@@ -63,4 +50,24 @@ public sealed class MemberWithoutLeasesSpec
 
         await cluster.UntilAsync(async () => await cluster["a"].Lock("job").TryAcquireAsync() is not null, "the lock is free");
     });
+
+    // Node c has no leases, and the app cannot reach it yet.
+    private static async Task<PaxosClient> StartAsync(SimulatedCluster cluster)
+    {
+        cluster.Start("a");
+        cluster.Start("b");
+        cluster.Start("c", "paxos.leases = off");
+        await cluster.ReadyAsync();
+        var app = cluster.StartApp();
+        cluster.Network.Cut("app", "c");
+        return app;
+    }
+
+    // Nodes a and b still get the calls of the app, but their replies are lost.
+    private static void ForceFailoverToC(SimulatedCluster cluster)
+    {
+        cluster.Network.Heal();
+        cluster.Network.CutOneWay("a", "app");
+        cluster.Network.CutOneWay("b", "app");
+    }
 }
