@@ -49,7 +49,7 @@ internal sealed class LeaseKeeper
     /// <param name="waits">True: if the lease is taken, the result is a place in the queue. Await <see cref="KeptLease.Won"/>.</param>
     /// <param name="onWithdrawal">
     /// If the call fails although the request may be applied, the request is withdrawn in the background, and this action gets that task.
-    /// The same owner must await it before it asks again, because the withdrawal could otherwise end its next lease.
+    /// The owner must await the task before its next request. Otherwise the withdrawal could end the next lease.
     /// </param>
     /// <returns>Null: another owner holds the lease.</returns>
     /// <exception cref="OperationCanceledException">There was no answer. The message has the last error.</exception>
@@ -72,7 +72,7 @@ internal sealed class LeaseKeeper
             answer = LeaseAnswer.Decode(await asking.ConfigureAwait(false));
             outcome = answer.Ticket == 0 ? "refused" : answer.Token == 0 ? "queued" : "acquired";
         }
-        // The refusal of one copy says nothing about an earlier copy that got no answer.
+        // Even if a retry was refused, an earlier attempt that got no answer may have acquired the lease.
         catch (Exception e) when (e is OperationCanceledException || isInDoubt)
         {
             var withdrawal = WithdrawAsync(command, times.Timeout);
