@@ -16,6 +16,7 @@ internal static class FormationFormat
             Journal = hello.Journal,
             Process = hello.Process,
             Began = hello.Began,
+            Rules = hello.Rules,
             Heard = hello.Heard is { } heard
                 ? new Proto.Heard { Incarnation = heard.Incarnation.ToProto(), Journal = heard.Journal, Process = heard.Process }
                 : null,
@@ -40,7 +41,10 @@ internal static class FormationFormat
             proto.Heard is { } heard ? new Heard(heard.Incarnation.ToIncarnation(), heard.Journal, heard.Process) : null,
             proto.Current.IsEmpty ? null : Configuration.Decode(new Value(proto.Current.Memory)),
             proto.Process,
-            proto.Began),
+            proto.Began)
+        {
+            Rules = proto.Rules,
+        },
         proto.Http is "" ? null : proto.Http,
         Math.Max(1, (int)proto.RegisterGroups),
         proto.Address,
@@ -59,6 +63,7 @@ internal static class FormationFormat
         Phase1Quorum = (uint)configuration.Rule.Phase1,
         Phase2Quorum = (uint)configuration.Rule.Phase2,
         VoterEpoch = configuration.VoterEpoch,
+        FirstRules = configuration.FirstRules,
         Joining = { configuration.Joining.Select(node => node.ToString()) },
         Addresses = { ToProto(configuration.Addresses) },
         Succession = configuration.Succession is { IsNone: false } it
@@ -75,6 +80,7 @@ internal static class FormationFormat
             new QuorumRule((int)proto.Phase1Quorum, (int)proto.Phase2Quorum))
         {
             VoterEpoch = proto.VoterEpoch,
+            FirstRules = proto.FirstRules,
             Succession = proto.Succession is { Floor: > 0 } it ? new Succession(it.Floor, it.OffsetUs, it.GraceMs) : default,
         }
             .WithJoining(proto.Joining.Select(node => new NodeId(node)))

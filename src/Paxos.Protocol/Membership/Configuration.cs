@@ -64,6 +64,12 @@ public sealed class Configuration : IEquatable<Configuration>
     /// <summary>The same in all configurations of a cluster.</summary>
     internal Succession Succession { get; init; }
 
+    /// <summary>
+    /// The <see cref="Log.LogRules"/> that all founders supported, or 0. Each log uses them before its first command. The same in all
+    /// configurations of a cluster.
+    /// </summary>
+    internal ulong FirstRules { get; init; }
+
     /// <summary>Returns true if the old cluster was lost, and this configuration belongs to one that began with its data.</summary>
     internal bool IsOfClusterAfter(Configuration old) => Epoch / EpochsPerCluster > old.Epoch / EpochsPerCluster;
 
@@ -170,6 +176,7 @@ public sealed class Configuration : IEquatable<Configuration>
         {
             VoterEpoch = hasSameVoters && !isNewEpoch ? VoterEpoch : VoterEpoch + 1,
             Succession = Succession,
+            FirstRules = FirstRules,
             Joining = joining,
             Addresses = addresses,
         };
@@ -227,9 +234,11 @@ public sealed class Configuration : IEquatable<Configuration>
             writer.Text(address);
         }
         writer.Number(VoterEpoch);
-        // Optional, so that a cluster that began empty writes the same bytes in all versions.
-        if (!Succession.IsNone)
+        // Optional, so that a cluster in which an earlier version can take part writes the same bytes as that version.
+        if (!Succession.IsNone || FirstRules > 0)
             Succession.Write(writer);
+        if (FirstRules > 0)
+            writer.Number(FirstRules);
         return new Value(writer.Written.ToArray());
     }
 
@@ -266,6 +275,7 @@ public sealed class Configuration : IEquatable<Configuration>
             Addresses = addresses.ToImmutable(),
             VoterEpoch = (uint)reader.Number(),
             Succession = reader.Remaining > 0 ? Succession.Read(ref reader) : default,
+            FirstRules = reader.Remaining > 0 ? reader.Number() : 0,
         };
     }
 
@@ -274,6 +284,7 @@ public sealed class Configuration : IEquatable<Configuration>
     {
         VoterEpoch = other.VoterEpoch;
         Succession = other.Succession;
+        FirstRules = other.FirstRules;
     }
 
     private static void WriteMembers(CanonicalWriter writer, ImmutableArray<Member> members)
@@ -305,6 +316,7 @@ public sealed class Configuration : IEquatable<Configuration>
         && Epoch == other.Epoch
         && VoterEpoch == other.VoterEpoch
         && Succession == other.Succession
+        && FirstRules == other.FirstRules
         && Rule == other.Rule
         && Voters.SequenceEqual(other.Voters)
         && Learners.SequenceEqual(other.Learners)

@@ -1,3 +1,4 @@
+using Paxos.Protocol.Log;
 using static Paxos.Protocol.RefusalText;
 
 namespace Paxos.Protocol;
@@ -49,6 +50,9 @@ internal sealed class Formation
     private readonly Configuration settings;
 
     private readonly Dictionary<NodeId, Heard> heard = [];
+
+    // The log rules in the last Hello of each node.
+    private readonly Dictionary<NodeId, ulong> supported = [];
 
     // The members that hold this node's genesis.
     private readonly HashSet<NodeId> holders = [];
@@ -104,6 +108,9 @@ internal sealed class Formation
         settings = new Configuration(0, voters.Select(id => new Member(id, default)), learners.Select(id => new Member(id, default)), rule);
         this.joins = joins || !settings.Everyone.Contains(self.Node);
     }
+
+    /// <summary>The newest <see cref="LogRules"/> that this process supports.</summary>
+    public ulong Rules { get; init; }
 
     /// <summary>The first configuration that this node has adopted. Its epoch is above 1 if the node joined later.</summary>
     public Configuration? Genesis { get; private set; }
@@ -222,7 +229,9 @@ internal sealed class Formation
     {
         // A node that refuses is silent, so the others treat it as dead. But if two geneses exist, the other side must find out too.
         var isSilent = !isBorn || (Reason is not null && (Genesis is null || isOpen));
-        return isSilent ? null : new Hello(Genesis, isOpen, journal, heard.TryGetValue(peer, out var last) ? last : null, newest, process, began);
+        return isSilent
+            ? null
+            : new Hello(Genesis, isOpen, journal, heard.TryGetValue(peer, out var last) ? last : null, newest, process, began) { Rules = Rules };
     }
 
     /// <summary>Sets the configurations that the groups of this node have in force, the oldest first.</summary>
@@ -328,6 +337,11 @@ internal sealed class Formation
         {
             Refuse(text.SettingsDiffer(settings, theirs, from));
         }
+        else if (theirs.FirstRules > Rules)
+        {
+            // The genesis was built from the Hello of an earlier process of this node.
+            Refuse(text.RulesAreNewer(theirs.FirstRules, Rules));
+        }
         else
         {
             offered = theirs;
@@ -412,6 +426,7 @@ internal sealed class Formation
 
     private void Note(Member from, Hello hello, ulong journal)
     {
+        supported[from.Id] = hello.Rules;
         var isKnown = heard.TryGetValue(from.Id, out var last) && last.Incarnation == from.Incarnation;
         // Another process that began with fewer events runs on an old copy of the disk, or its Hello is late.
         if (!isKnown || hello.Process == last.Process || hello.Began >= last.Journal)
@@ -429,9 +444,12 @@ internal sealed class Formation
     {
         if (joins || settings.Voters[0].Id != self.Node || !Others(settings).All(heard.ContainsKey))
             return null;
+        var rules = Others(settings).Select(node => supported[node]).Append(Rules).Min();
         return new Configuration(Configuration.FirstEpoch, settings.Voters.Select(Alive), settings.Learners.Select(Alive), settings.Rule)
         {
             Succession = succession,
+            // A succession brings its own rules.
+            FirstRules = succession.IsNone && rules >= LogRules.GenesisHasRules ? rules : 0,
         };
 
         Member Alive(Member member) => member.Id == self.Node ? self.Member : new Member(member.Id, heard[member.Id].Incarnation);

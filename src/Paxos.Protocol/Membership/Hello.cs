@@ -15,6 +15,9 @@ internal readonly record struct Heard(Incarnation Incarnation, ulong Journal, ul
 internal sealed record Hello(
     Configuration? Genesis, bool IsOpen, ulong Journal, Heard? Heard, Configuration? Current = null, ulong Process = 0, ulong Began = 0) : Message
 {
+    /// <summary>The newest <see cref="Log.LogRules"/> that the sender supports, or 0.</summary>
+    public ulong Rules { get; init; }
+
     public Succession Succession => (Current ?? Genesis)?.Succession ?? default;
 }
 

@@ -62,6 +62,11 @@ internal sealed class RefusalText(Identity self)
         + "takes part until all name the same members, so nothing is decided yet. Name the same members on every node and start them "
         + $"again. If the list of {from.Id} is wrong, first delete the data directories of all nodes that were started with it.";
 
+    public string RulesAreNewer(ulong first, ulong supported) =>
+        $"Cluster '{self.Cluster}' is forming with log rules {first}, which this node ({self.Node}) supported when it first started. Now it "
+        + $"supports rules up to {supported}. Start it with its former version and paxos.log.newest-rules. Nothing is decided yet, so you "
+        + "can also stop all nodes, delete all their data directories and start them again with --bootstrap.";
+
     public string TwoGeneses(Configuration genesis, Configuration theirs, Member from) =>
         $"This node ({self.Node}) and node {from.Id} hold different beginnings of cluster '{self.Cluster}'. This node has the members "
         + $"{Describe(genesis, named: true)}, and node {from.Id} has {Describe(theirs, named: true)}. A data directory was deleted, or the "

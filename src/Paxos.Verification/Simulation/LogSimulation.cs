@@ -33,7 +33,10 @@ public sealed class LogSimulation
         var names = Enumerable.Range(0, options.Voters + options.Learners)
             .Select(i => new Member(new NodeId(((char)('a' + i)).ToString()), default))
             .ToImmutableArray();
-        Configuration = new Configuration(1, names[..options.Voters], names[options.Voters..], tested.HasFlexibleQuorums ? options.Rule : null);
+        Configuration = new Configuration(1, names[..options.Voters], names[options.Voters..], tested.HasFlexibleQuorums ? options.Rule : null)
+        {
+            FirstRules = options.FirstRules,
+        };
         Groups = [.. Enumerable.Range(0, options.Groups).Select(number => new SimulatedGroup(number, Configuration, Schedule, options, tested, Marks))];
         Decisions = new DecisionChecker(Invariants, Configuration, Marks);
         History = new RegisterHistory(Invariants, Schedule);

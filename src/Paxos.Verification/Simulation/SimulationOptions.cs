@@ -125,6 +125,9 @@ public sealed record SimulationOptions
     /// </summary>
     public TimeSpan? NewVersionFrom { get; init; }
 
+    /// <summary>The rules that the founders tell each other. They must support them from the beginning (<see cref="NewVersionFrom"/>).</summary>
+    internal ulong FirstRules { get; init; }
+
     /// <summary>True: <see cref="SimulationResult.Trace"/> records all events.</summary>
     public bool IsTraced { get; init; }
 

@@ -69,6 +69,22 @@ public sealed class RegisterHardCasesSpec
         Assert.True((await registers.WriteAsync("color", "blue"u8.ToArray(), Condition.OneOf([0]))).Created);
     });
 
+    [Theory]
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    public Task A_new_cluster_has_the_newest_rules_although_its_leader_never_hears_one_founder(string protocol) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create(protocol);
+        cluster.Network.Lose<Ping>(from: "c");
+        var unheard = cluster.Network.Lose<Pong>(from: "c");
+        foreach (var node in cluster.Names)
+            cluster.Start(node);
+        var registers = cluster[await cluster.LeaderAsync(except: "c")].Registers;
+        await registers.WriteAsync("size", "xl"u8.ToArray());
+
+        Assert.True((await registers.WriteAsync("color", "blue"u8.ToArray(), Condition.NoneOf([7]))).Created);
+        Assert.True(unheard.Fired > 0);
+    });
+
     [Fact]
     public Task A_key_with_a_time_to_live_goes_and_not_sooner() => VirtualTime.RunAsync(async () =>
     {

@@ -39,6 +39,7 @@ public sealed class CodecFuzzTests
         configuration => configuration.Encode(),
         Two,
         new Configuration(1, Two.Voters, []) { Succession = new Succession(1UL << 50, 7, 40_000) },
+        new Configuration(1, Two.Voters, []) { FirstRules = 5 },
         Two.Add(new Member(new NodeId("d"), new Incarnation(4)), "d.example:4053"),
         Two.Promote(new NodeId("c")).Add(new Member(new NodeId("e"), new Incarnation(5)), "[::1]:4053"));
 

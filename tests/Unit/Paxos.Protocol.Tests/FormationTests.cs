@@ -31,6 +31,43 @@ public sealed class FormationTests
         Assert.Equal((rule, nodes[2].Identity.Member), (genesis.Rule, Assert.Single(genesis.Learners)));
     }
 
+    // A version with rules 4 says no rules, but a node that is held back at them says 4.
+    [Theory]
+    [InlineData(5, 5, 5, 5)]
+    [InlineData(6, 6, 5, 5)]
+    [InlineData(5, 5, 0, 0)]
+    [InlineData(5, 4, 5, 0)]
+    [InlineData(4, 5, 5, 0)]
+    public void The_genesis_has_the_rules_that_all_founders_support(ulong first, ulong second, ulong learner, ulong expected)
+    {
+        FormingNode[] nodes = [.. new[] { first, second, learner }.Select((rules, i) => new FormingNode($"{"abc"[i]}", i, ["a", "b"], ["c"], rules: rules))];
+
+        Form(nodes);
+
+        Assert.All(nodes, node => Assert.Equal((FormationState.Open, expected), (node.Formation.State, node.Formation.Genesis!.FirstRules)));
+        var later = nodes[0].Formation.Genesis!.Promote(c.Id).WithAddresses([new(c.Id, "c:1")]);
+        Assert.Equal(expected, Configuration.Decode(later.Encode()).FirstRules);
+    }
+
+    [Fact]
+    public void A_founder_that_goes_back_to_older_rules_takes_no_part_until_it_has_the_newer_ones_again()
+    {
+        var (first, second) = (new FormingNode("a", 1, ["a", "b"], rules: 5), new FormingNode("b", 2, ["a", "b"], rules: 5));
+        Start([first, second]);
+        Say(second, first);
+        first.WriteAll();
+        second.Rules = 4;
+        second.Crash();
+
+        Say(first, second);
+
+        Assert.Contains("is forming with log rules 5", second.Formation.Reason, StringComparison.Ordinal);
+        second.Rules = 5;
+        second.Crash();
+        Form(first, second);
+        Assert.All([first, second], node => Assert.Equal(FormationState.Open, node.Formation.State));
+    }
+
     [Fact]
     public void A_single_node_opens_by_itself()
     {

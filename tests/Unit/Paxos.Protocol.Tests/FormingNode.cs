@@ -14,8 +14,10 @@ internal sealed class FormingNode
     private ulong process;
     private Event? writing;
 
-    public FormingNode(string id, int incarnation, string[]? voters = null, string[]? learners = null, QuorumRule? rule = null, bool joins = false)
+    public FormingNode(
+        string id, int incarnation, string[]? voters = null, string[]? learners = null, QuorumRule? rule = null, bool joins = false, ulong rules = 0)
     {
+        Rules = rules;
         this.joins = joins;
         this.voters = voters ?? Three;
         this.learners = learners ?? [];
@@ -25,6 +27,9 @@ internal sealed class FormingNode
     }
 
     public NodeId Id { get; }
+
+    /// <summary>The log rules that the next process supports.</summary>
+    public ulong Rules { get; set; }
 
     public Identity Identity { get; private set; } = null!;
 
@@ -94,7 +99,7 @@ internal sealed class FormingNode
     private Formation Start()
     {
         writing = null;
-        Formation = new Formation(Identity, isFormed, voters.Select(Node), learners.Select(Node), rule, joins, ++process, Number);
+        Formation = new Formation(Identity, isFormed, voters.Select(Node), learners.Select(Node), rule, joins, ++process, Number) { Rules = Rules };
         foreach (var @event in journal)
             Formation.Recover(@event);
         Continue();

@@ -38,7 +38,10 @@ internal sealed class FormationActor : JournaledActor
             process: node.Process,
             began: node.Journal.Began,
             beganAsCountedBy: node.Journal.BeganAsCountedBy,
-            succession: node.Succession);
+            succession: node.Succession)
+        {
+            Rules = node.Settings.NewestLogRules,
+        };
     }
 
     protected override void Recover(Event @event)

@@ -26,8 +26,10 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
     private PendingChange? change;
 
     private bool isChanging;
-    private bool isSuccessionDue = !context.Group.Configuration.Succession.IsNone;
-    private bool awaitsSuccession;
+
+    // The preamble is the entry that must precede all commands. It has the first rules, or the succession.
+    private bool isPreambleDue = rules < context.Group.Configuration.FirstRules || !context.Group.Configuration.Succession.IsNone;
+    private bool awaitsPreamble;
 
     public NodeId Successor { get; private set; }
 
@@ -55,16 +57,17 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         if (Successor != default)
             return null;
         // Before any command, because the log may still be as the old cluster left it, or empty.
-        if (isSuccessionDue)
+        if (isPreambleDue)
         {
-            (isSuccessionDue, awaitsSuccession) = (false, true);
-            rules = Math.Max(rules, LogRules.ClustersHaveSuccessors);
-            Command[] commands = [new Command.UseRules(rules), new Command.Succeed(group.Configuration.Succession)];
+            (isPreambleDue, awaitsPreamble) = (false, true);
+            var succession = group.Configuration.Succession;
+            rules = Math.Max(rules, succession.IsNone ? group.Configuration.FirstRules : LogRules.ClustersHaveSuccessors);
+            Command[] commands = succession.IsNone ? [new Command.UseRules(rules)] : [new Command.UseRules(rules), new Command.Succeed(succession)];
             return Entry.Of(new Batch(ballot, clock.Time(now), now.WallMs, new([.. commands.Select(command => command.Encode())])));
         }
         // With Multi-Paxos, the next leader could otherwise fill that slot with a no-op, and keep the commands after it.
-        awaitsSuccession &= inFlight > 0;
-        if (awaitsSuccession)
+        awaitsPreamble &= inFlight > 0;
+        if (awaitsPreamble)
             return null;
         if (change is { } next && MayBeProposed(next))
         {
@@ -217,8 +220,8 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         writer.Number(rules);
         PendingChange.Write(change, writer);
         writer.Flag(isChanging);
-        writer.Flag(isSuccessionDue);
-        writer.Flag(awaitsSuccession);
+        writer.Flag(isPreambleDue);
+        writer.Flag(awaitsPreamble);
         writer.Node(Successor);
     }
 
@@ -227,8 +230,8 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         rules = reader.Number();
         change = PendingChange.Read(ref reader);
         isChanging = reader.Flag();
-        isSuccessionDue = reader.Flag();
-        awaitsSuccession = reader.Flag();
+        isPreambleDue = reader.Flag();
+        awaitsPreamble = reader.Flag();
         Successor = reader.Node();
     }
 }

@@ -101,7 +101,10 @@ internal sealed class LogCast
 
     private void Hear(IJournaledRole role, int place) => (role as ILeadingRole)?.On(views[place], default, new Effects());
 
-    private Configuration Of(uint epoch, int[] voters) => new(epoch, voters.Select(voter => new Member(Nodes[voter], default)), []);
+    private Configuration Of(uint epoch, int[] voters) => new(epoch, voters.Select(voter => new Member(Nodes[voter], default)), [])
+    {
+        FirstRules = Options.HasFirstRules ? LogRules.GenesisHasRules : 0,
+    };
 
     private Connectivity View(NodeId self)
     {

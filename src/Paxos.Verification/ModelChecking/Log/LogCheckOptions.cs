@@ -43,6 +43,9 @@ public sealed record LogCheckOptions
     /// <summary>1: messages between a node's own proposer and acceptor may be late, like all others. 0: they arrive at once.</summary>
     public int SlowSelf { get; init; }
 
+    /// <summary>True: the genesis names log rules, which must precede every command.</summary>
+    internal bool HasFirstRules { get; init; }
+
     /// <summary>The check gives up after this many states.</summary>
     public int MaxStates { get; init; } = 10_000_000;
 

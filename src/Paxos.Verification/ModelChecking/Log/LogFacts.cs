@@ -58,7 +58,8 @@ internal sealed class LogFacts(Configuration genesis, int slots)
             ?? ChosenStaysChosen(all, chosen)
             ?? AcknowledgedIsDurable(learned, chosen)
             ?? Agreement(learned)
-            ?? Validity(all, [.. learned, .. chosen]);
+            ?? Validity(all, [.. learned, .. chosen])
+            ?? RulesComeFirst(chosen);
     }
 
     // A slot's configuration is the last one chosen before it.
@@ -150,11 +151,20 @@ internal sealed class LogFacts(Configuration genesis, int slots)
         return null;
     }
 
+    private BrokenInvariant? RulesComeFirst(List<Fact> chosen) =>
+        genesis.FirstRules > 0
+        && chosen.Find(fact => fact.Entry.Kind == EntryKind.Batch && Batch.Decode(fact.Entry.Value).Commands.Count > 0) is { Slot: > 0 } first
+        && Parts(first.Entry).Any()
+            ? new(Invariant.Validity, $"{first.Entry} was chosen in slot {first.Slot}, before the rules of the genesis")
+            : null;
+
     /// <summary>Returns what clients have asked for, one by one. A batch is split into its commands.</summary>
     private static IEnumerable<Entry> Parts(Entry entry) => entry.Kind switch
     {
         EntryKind.NoOp => [],
-        EntryKind.Batch => Batch.Decode(entry.Value).Commands.Select(command => new Entry(EntryKind.Batch, command)),
+        EntryKind.Batch => Batch.Decode(entry.Value).Commands
+            .Where(command => Command.Decode(command) is not Command.UseRules)
+            .Select(command => new Entry(EntryKind.Batch, command)),
         _ => [entry],
     };
 }

@@ -118,6 +118,8 @@ internal sealed partial class ScenarioParser(string fileName, TestedProtocol? pr
             configuration, nodes, LogMessageKinds.NamesIn(spoken), spoken.Protocol.Roles(votes: true), spoken.Protocol.Leading, Problem);
         language = new LogLanguage(vocabulary, spoken.HasTerms);
         log = ParseSetup(spoken, words, [.. nodes[configuration.Everyone.Length..]], vocabulary);
+        if (log.HasFirstRules)
+            configuration = new Configuration(1, configuration.Voters, configuration.Learners) { FirstRules = LogRules.GenesisHasRules };
     }
 
     private TestedProtocol ParseProtocol(string[] words)
@@ -143,12 +145,13 @@ internal sealed partial class ScenarioParser(string fileName, TestedProtocol? pr
                 "retain" => setup with { Options = setup.Options with { RetainSlots = vocabulary.Number(parts[1], 0) } },
                 "chunk" => setup with { ChunkBytes = vocabulary.Number(parts[1], 1) },
                 "protocol" => setup,
+                "first-rules" => setup with { HasFirstRules = IsOn(word) },
                 "sessions" => setup with { HasSessions = IsOn(word) },
                 "pre-vote" when spoken.WithoutPreVotes is not null => setup with { HasPreVotes = IsOn(word) },
                 "pre-vote" => throw Problem("only Raft has pre-votes: protocol=raft"),
                 _ => throw Problem(
                     $"'{parts[0]}' is no setting. The settings: protocol, window (slots), page (bytes), snapshot (every so many slots), "
-                    + "retain (slots), chunk (bytes), sessions (on or off), pre-vote (on or off)"),
+                    + "retain (slots), chunk (bytes), sessions (on or off), pre-vote (on or off), first-rules (on or off)"),
             };
         }
         return setup;

@@ -55,6 +55,8 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
         replica.Apply(slot, entry, effects);
         if (replica.Rules > rules)
             CheckRules(slot);
+        if (replica.Rules < world.Configuration.FirstRules && entry.Kind == EntryKind.Batch && Batch.Decode(entry.Value).Commands.Count > 0)
+            group.Invariants.Break(LogInvariant.Validity, $"slot {slot} has commands, and the log does not use the rules of the genesis yet");
         if (isFirst && entry.Kind == EntryKind.Batch)
             group.Machines.Applied(group.Invariants.ProposedMs(slot, entry), effects.Skip(before));
     }

@@ -73,7 +73,10 @@ internal sealed class SimulatedFormation
         admitted.Clear();
         strangers.Clear();
         formation = new Formation(
-            Identity, journal.Count > 0, settings.Voters.Select(voter => voter.Id), settings.Learners.Select(learner => learner.Id), settings.Rule, joins, process, began);
+            Identity, journal.Count > 0, settings.Voters.Select(voter => voter.Id), settings.Learners.Select(learner => learner.Id), settings.Rule, joins, process, began)
+        {
+            Rules = world.Options.FirstRules,
+        };
         foreach (var @event in journal)
             formation.Recover(@event);
         // The actor may have crashed before it wrote these configurations.

@@ -94,6 +94,7 @@ public sealed class LogFormatTests
         new RaftTrimmed(9, 6, 7, default, 12, Three, 0, 9),
         new ConfigurationKnown(Three.Add(new Member(new NodeId("d"), new Incarnation(4)), "d:4")),
         new ConfigurationKnown(new Configuration(1, Three.Voters, []) { Succession = new Succession(1UL << 50, 7, 40_000) }),
+        new ConfigurationKnown(new Configuration(1, Three.Voters, []) { FirstRules = 5 }),
         new RosterKept(GroupRoster.Empty.With(new GroupReport(Three.Voters[0], new(["a", "b"]), new(["a"]))).With([new("a", null), new("b", Three)])),
     ];
 

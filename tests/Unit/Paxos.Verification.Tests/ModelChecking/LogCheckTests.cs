@@ -41,6 +41,14 @@ public sealed class LogCheckTests(ITestOutputHelper output)
         Every_invariant_holds_in_every_state_of_the_log(
             LogCheckOptions.For("raft") with { Proposers = candidates, Ballots = elections }, states, depth);
 
+    [Theory]
+    [InlineData("paxos", 2_036_879, 27)]
+    [InlineData("raft", 2_000_110, 27)]
+    [Trait("Tier", "nightly")]
+    public void No_command_is_chosen_before_the_rules_of_the_genesis(string protocol, int states, int depth) =>
+        Every_invariant_holds_in_every_state_of_the_log(
+            new LogCheckOptions { Protocol = protocol, Slots = 3, Crashes = 0, HasFirstRules = true }, states, depth);
+
     [Fact]
     public void A_check_of_the_log_that_hits_its_cap_shows_nothing()
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Paxos.Protocol.Log;
 using Paxos.TestKit.Simulation;
 using Xunit.Abstractions;
 
@@ -31,4 +32,17 @@ public sealed class LogSimulationTests(ITestOutputHelper output)
         Assert.Empty(broken);
         Assert.DoesNotContain(sometimes, mark => mark.Value == 0);
     }
+
+    [Theory]
+    [InlineData("paxos")]
+    [InlineData("raft")]
+    public void No_command_precedes_the_rules_that_the_founders_have_agreed_on(string protocol) => Assert.All(
+        Enumerable.Range(Seeds.First, (Seeds.Last - Seeds.First) / 20 + 1),
+        seed =>
+        {
+            var options = SimulationOptions.Draw(seed) with { Protocol = protocol, NewVersionFrom = TimeSpan.Zero, FirstRules = LogRules.Newest };
+            var result = LogSimulation.Run(seed, options);
+            Assert.True(result.Broken is null, result.ToString());
+            Assert.True(result.Sometimes[LogMarks.RulesUsed] > 0);
+        });
 }
