@@ -12,21 +12,25 @@ internal sealed class JournalHost : IAsyncDisposable
     public const string OfAkka = "paxos.journal";
     public const string OfOurs = "paxos.sqlite-journal";
 
-    // The first write of a process takes long, because much code is loaded and compiled.
-    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
-
+    private readonly PooledSqlite pool;
     private readonly ActorSystem system;
 
-    public JournalHost(string plugin, string file, string more = "") => system = ActorSystem.Create("journal", ConfigurationFactory.ParseString($$"""
-        {{more}}
-        akka.loglevel = OFF
-        akka.stdout-loglevel = OFF
-        akka.persistence.journal.plugin = "{{plugin}}"
-        {{plugin}}.connection-string = "{{HoconPath.Of(SqliteFiles.ConnectionString(file))}}"
-        {{plugin}}.auto-initialize = on
-        akka.actor.serializers.refuse = "Paxos.Actors.Tests.Storage.UnwritableSerializer, Paxos.Actors.Tests"
-        akka.actor.serialization-bindings."Paxos.Actors.Tests.Storage.Unwritable, Paxos.Actors.Tests" = refuse
-        """).WithFallback(PaxosExtension.DefaultConfig()));
+    public JournalHost(string plugin, string file, string more = "")
+    {
+        pool = new PooledSqlite(SqliteFiles.ConnectionString(file), file: null);
+        system = ActorSystem.Create("journal", ConfigurationFactory.ParseString($$"""
+            {{more}}
+            akka.loglevel = OFF
+            akka.stdout-loglevel = OFF
+            akka.persistence.journal.plugin = "{{plugin}}"
+            {{plugin}}.connection-string = "{{HoconPath.Of(SqliteFiles.ConnectionString(file))}}"
+            {{plugin}}.auto-initialize = on
+            akka.actor.serializers.refuse = "Paxos.Actors.Tests.Storage.UnwritableSerializer, Paxos.Actors.Tests"
+            akka.actor.serialization-bindings."Paxos.Actors.Tests.Storage.Unwritable, Paxos.Actors.Tests" = refuse
+            """).WithFallback(PaxosExtension.DefaultConfig()));
+    }
+
+    public TimeSpan Bound { get; init; } = TimeSpan.FromSeconds(30);
 
     public IActorRef Journal => Persistence.Instance.Apply(system).JournalFor(null);
 
@@ -72,7 +76,11 @@ internal sealed class JournalHost : IAsyncDisposable
         return await reader.Read.WaitAsync(Bound);
     }
 
-    public async ValueTask DisposeAsync() => await system.Terminate();
+    public async ValueTask DisposeAsync()
+    {
+        await system.Terminate();
+        pool.Dispose();
+    }
 
     private IActorRef Actor(string id) => system.ActorOf(Props.Create(() => new Writer(id)));
 

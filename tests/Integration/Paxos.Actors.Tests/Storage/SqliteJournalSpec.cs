@@ -11,7 +11,7 @@ using Paxos.Actors.Storage;
 namespace Paxos.Actors.Tests.Storage;
 
 /// <summary>Tests Akka.Persistence.Sql and our own journal on a real file, also one after the other.</summary>
-public sealed class SqliteJournalSpec : IDisposable
+public sealed class SqliteJournalSpec : IClassFixture<CompiledSqlJournal>, IDisposable
 {
     // Without a filter, the reader runs in the journal's turn.
     private const string SmallSlices = """
@@ -39,11 +39,7 @@ public sealed class SqliteJournalSpec : IDisposable
         { JournalHost.OfOurs, JournalHost.OfAkka },
     };
 
-    public void Dispose()
-    {
-        SqliteConnection.ClearAllPools();
-        temporary.Dispose();
-    }
+    public void Dispose() => temporary.Dispose();
 
     [Theory]
     [MemberData(nameof(Plugins))]
