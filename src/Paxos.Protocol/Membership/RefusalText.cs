@@ -64,8 +64,8 @@ internal sealed class RefusalText(Identity self)
 
     public string RulesAreNewer(ulong first, ulong supported) =>
         $"Cluster '{self.Cluster}' is forming with log rules {first}, which this node ({self.Node}) supported when it first started. Now it "
-        + $"supports rules up to {supported}. Start it with its former version and paxos.log.newest-rules. Nothing is decided yet, so you "
-        + "can also stop all nodes, delete all their data directories and start them again with --bootstrap.";
+        + $"supports rules up to {supported}. Start it with the newer version, and without paxos.log.newest-rules. Nothing is decided "
+        + "yet, so you can also stop all nodes, delete all their data directories and start them again with --bootstrap.";
 
     public string TwoGeneses(Configuration genesis, Configuration theirs, Member from) =>
         $"This node ({self.Node}) and node {from.Id} hold different beginnings of cluster '{self.Cluster}'. This node has the members "
