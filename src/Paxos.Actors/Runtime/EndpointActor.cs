@@ -290,6 +290,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         groups?.OnApplied(applied.Group, applied.Configuration, applied.Configurations, effects);
         if (applied.Group != logs.Membership.Group)
             return;
+        node.Board.NoteMembers(applied.Configurations.Prepend(opened!).SelectMany(each => each.Voters.Concat(each.Learners)));
         members.Tell(applied);
         foreach (var configuration in applied.Configurations)
             roles.Tell(new ConfigurationInForce(configuration));

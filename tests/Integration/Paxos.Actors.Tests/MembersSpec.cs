@@ -195,6 +195,45 @@ public sealed class MembersSpec
         Assert.Equal("blue", (await cluster["a"].Register<string>("color").ReadAsync())!.Value);
     });
 
+    // The late heartbeat of the founder c shows its genesis. That of d is from the time when d waited to be added.
+    [Theory]
+    [InlineData("c")]
+    [InlineData("d")]
+    public Task A_repeated_replace_does_not_bring_back_the_old_node_whose_heartbeat_is_late(string name) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        await LeadsAsync(cluster, "a");
+        var (members, id) = (cluster["a"].Members, new NodeId(name));
+        if (id == D)
+            cluster.Join("d");
+        var late = cluster.Network.Hold<Heartbeat>(from: name, to: "a", times: 1);
+        if (id == D)
+            await BecomesVoterAsync(() => members.AddAsync(D));
+        await cluster.UntilAsync(() => late.Fired == 1, "a heartbeat is held");
+        await cluster.CrashAsync(name);
+        cluster.Wipe(name);
+        cluster.Start(name, Simulated.Joins);
+        await BecomesVoterAsync(() => members.ReplaceAsync(id));
+
+        cluster.Network.Release(late);
+        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(50));
+
+        await RefusedAsync(() => members.ReplaceAsync(id), "has been a member, so it cannot replace one");
+        Assert.True(Votes());
+
+        bool Votes() => cluster["a"].Status is { HasSettled: true } status
+            && status.Groups[0].Voters.Any(voter => voter.Incarnation == cluster[name].Status.Incarnation);
+
+        async Task BecomesVoterAsync(Func<Task<ConfigurationStatus>> change)
+        {
+            // The node's second heartbeat arrives, even if its first one is held.
+            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
+            await change();
+            await cluster.UntilAsync(Votes, $"{name} votes");
+            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+        }
+    });
+
     [Fact]
     public Task What_would_cost_the_quorum_or_makes_no_sense_is_refused() => VirtualTime.RunAsync(async () =>
     {

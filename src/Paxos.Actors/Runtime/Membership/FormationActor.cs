@@ -106,7 +106,7 @@ internal sealed class FormationActor : JournaledActor
             Node.Board.GroupsOfPeers[from] = heartbeat.Protocols?.Keys ?? [];
         }
         if (formation.Stranger(from.Id) == from)
-            Node.Board.Meet(from, heartbeat.Address);
+            Meet(from, heartbeat);
         // Another node may use the name of a member, but must not get its messages while the member is up.
         if ((formation.Current?.Find(from.Id) ?? from) == from || !Node.Board.IsHeard(from.Id))
             whereabouts.Hear(from.Id, heartbeat);
@@ -115,6 +115,14 @@ internal sealed class FormationActor : JournaledActor
         // A node that has just started accepts no messages before a heartbeat, so it gets one at once.
         if (heartbeat.Hello.Heard is null && formation.HelloTo(from.Id, Node.Journal.Current) is { Heard: not null } answer)
             Say(from.Id, answer);
+    }
+
+    private void Meet(Member stranger, Heartbeat heartbeat)
+    {
+        // Only a member gets a genesis. The log may not show that the sender was one, because it lacks the first configuration.
+        if (heartbeat.Hello.Genesis is not null && !formation.Current!.Names(stranger))
+            Node.Board.NoteMembers([stranger]);
+        Node.Board.Meet(stranger, heartbeat.Address);
     }
 
     // The sender stops when it hears this cluster. It must not take the address of a node of this cluster, nor be offered as a member.

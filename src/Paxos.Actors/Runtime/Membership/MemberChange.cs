@@ -69,6 +69,13 @@ internal abstract record MemberChange(NodeId Node)
                 throw new ArgumentException(
                     $"No other node of the name {Node} is heard here. Start the new node with an empty data directory and --join. When it says that it waits to be made a member, replace the old one.");
             }
+            // A former member may still run, or its heartbeat may be late. A repeated call must not put it in the place of its successor.
+            if (!current.Names(member) && board.HasBeenMember(member))
+            {
+                throw new ArgumentException(
+                    $"The other node {Node} that is heard here, incarnation {member.Incarnation}, has been a member, so it cannot replace one. Stop "
+                    + "it if it still runs. If the member must be replaced, start a node with an empty data directory and --join.");
+            }
             return current.Replace(member, Address(current, board, Node, address, Given));
         }
     }

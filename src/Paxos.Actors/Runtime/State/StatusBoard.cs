@@ -13,6 +13,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 {
     private readonly ConcurrentDictionary<NodeId, Heard> heard = new();
     private readonly ConcurrentDictionary<NodeId, Heard> strangers = new();
+    private ImmutableHashSet<Member> everNamed = [];
     private readonly ConcurrentDictionary<NodeId, string> problems = new();
     private readonly ConcurrentDictionary<NodeId, string?> conflicts = new();
     private readonly long startedAt = time.GetTimestamp();
@@ -120,6 +121,11 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     public (Member Member, string Address)? Stranger(NodeId node) =>
         strangers.TryGetValue(node, out var known) && IsRecent(known) ? (new Member(node, known.Incarnation), known.Address) : null;
+
+    public void NoteMembers(IEnumerable<Member> members) => ImmutableInterlocked.Update(ref everNamed, known => known.Union(members));
+
+    /// <summary>Returns true if this node knows that a configuration names this incarnation, or has named it.</summary>
+    public bool HasBeenMember(Member member) => Volatile.Read(ref everNamed).Contains(member);
 
     public IReadOnlyDictionary<NodeId, string> AddressesOf(Configuration configuration)
     {
