@@ -20,6 +20,9 @@ public sealed class Configuration : IEquatable<Configuration>
     /// <summary>The epoch of the first configuration, which has no entry in the log.</summary>
     public const uint FirstEpoch = 1;
 
+    /// <summary>Versions with older rules do not know <see cref="FirstRules"/>.</summary>
+    internal const ulong LowestFirstRules = 5;
+
     /// <exception cref="ArgumentException">There are no voters or too many, a node is named twice, or the rule does not fit.</exception>
     public Configuration(uint epoch, IEnumerable<Member> voters, IEnumerable<Member> learners, QuorumRule? rule = null)
     {

@@ -1,4 +1,3 @@
-using Paxos.Protocol.Log;
 using static Paxos.Protocol.RefusalText;
 
 namespace Paxos.Protocol;
@@ -109,7 +108,7 @@ internal sealed class Formation
         this.joins = joins || !settings.Everyone.Contains(self.Node);
     }
 
-    /// <summary>The newest <see cref="LogRules"/> that this process supports.</summary>
+    /// <summary>The newest <see cref="Log.LogRules"/> that this process supports.</summary>
     public ulong Rules { get; init; }
 
     /// <summary>The first configuration that this node has adopted. Its epoch is above 1 if the node joined later.</summary>
@@ -449,7 +448,7 @@ internal sealed class Formation
         {
             Succession = succession,
             // A succession brings its own rules.
-            FirstRules = succession.IsNone && rules >= LogRules.GenesisHasRules ? rules : 0,
+            FirstRules = succession.IsNone && rules >= Configuration.LowestFirstRules ? rules : 0,
         };
 
         Member Alive(Member member) => member.Id == self.Node ? self.Member : new Member(member.Id, heard[member.Id].Incarnation);
