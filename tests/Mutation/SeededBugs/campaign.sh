@@ -9,6 +9,8 @@
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_GCgen0size=0x4000000
+# In seconds, for each bug.
+patience=120
 
 fail() { echo "$1"; echo "0 passed, 1 failed"; exit 1; }
 
@@ -21,10 +23,10 @@ PAXOS_ACTORS_BUGS=$work dotnet test tests/Unit/Paxos.Verification.Tests --no-bui
 cp -R src/Paxos.Node/bin/Debug/net10.0 "$work/paxos" || fail "The CLI is not built."
 
 # Prints the line with the violation, if there is one.
-campaign() { # BUG OPTION...
+campaign() { # BUG SECONDS OPTION...
   # The assemblies without a bug are optimized, and they remove the previous bug.
   cp "$work"/right/Paxos.{Protocol,Actors,Coordination}.dll "$work/paxos/" && cp "$work/$1"/Paxos.*.dll "$work/paxos/" || return
-  "$work/paxos/paxos" torture --whole-nodes "${@:2}" >"$work/log" 2>&1
+  timeout "$2" "$work/paxos/paxos" torture --whole-nodes "${@:3}" >"$work/log" 2>&1
   grep -m 1 '^seed ' "$work/log"
 }
 
@@ -34,12 +36,16 @@ for file in tests/Mutation/SeededBugs/*.bug; do
   bug=$(basename "$file" .bug)
   for start in "${@:-}"; do
     [[ $bug == "$start"* ]] || continue
-    began=$SECONDS
-    finding=$(campaign "$bug" --seed "${SEED:-1}" --minutes 2)
-    took=$((SECONDS - began)) seed=$(cut -d' ' -f2 <<<"$finding")
-    if [ -n "$finding" ] && [ -n "$(campaign right --seed "$seed" --runs 1)" ]; then
-      fail "This run fails without a seeded bug too: $finding"
-    elif [[ $finding == *"$(sed -n 's/^Breaks: //p' "$file") is broken"* ]]; then
+    wanted="$(sed -n 's/^Breaks: //p' "$file") is broken" seed=$((${SEED:-1} - 1)) took=0 finding=
+    # A bug may break another invariant first. The campaign then goes on with the next seed.
+    while [[ $finding != *"$wanted"* ]] && [ "$took" -lt "$patience" ]; do
+      began=$SECONDS
+      finding=$(campaign "$bug" $((patience - took)) --seed $((seed + 1)) --minutes 2)
+      took=$((took + SECONDS - began)) seed=$(cut -d' ' -f2 <<<"$finding")
+      [ -n "$finding" ] || break
+      [ -z "$(campaign right "$patience" --seed "$seed" --runs 1)" ] || fail "This run fails without a seeded bug too: $finding"
+    done
+    if [[ $finding == *"$wanted"* ]]; then
       echo "found: $bug, in $took s: ${finding:0:300}"
       passed=$((passed + 1))
     else
