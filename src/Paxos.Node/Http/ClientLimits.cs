@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Threading.RateLimiting;
@@ -33,6 +34,9 @@ internal sealed class ClientLimits : ILoggerFactory
     private readonly PortCounts.Refusals overRate;
     private readonly LogThrottle failures;
     private readonly SharedBuffer buffered;
+
+    // The ids of the open connections that were not found too slow. Kestrel reports a slow one each second until it has ended.
+    private readonly ConcurrentDictionary<string, bool> unreported = new();
 
     public ClientLimits(HttpLimits settings, PortCounts counts, Action<string> warn)
     {
@@ -71,12 +75,14 @@ internal sealed class ClientLimits : ILoggerFactory
             return;
         }
         Client.Value = client;
+        unreported[connection.ConnectionId] = true;
         try
         {
             await next(connection);
         }
         finally
         {
+            unreported.TryRemove(connection.ConnectionId, out _);
             connections.Leave(client);
         }
     }
@@ -127,7 +133,7 @@ internal sealed class ClientLimits : ILoggerFactory
 
     private static IPAddress AddressOf(EndPoint? endpoint) => (endpoint as IPEndPoint)?.Address ?? IPAddress.None;
 
-    private void OnRefused(string kind, string message, Exception? reason)
+    private void OnRefused(string kind, string message, Exception? reason, string? connection)
     {
         var status = (reason as BadHttpRequestException)?.StatusCode;
         var limit = (kind, status) switch
@@ -137,6 +143,8 @@ internal sealed class ClientLimits : ILoggerFactory
             (_, StatusCodes.Status414UriTooLong or StatusCodes.Status431RequestHeaderFieldsTooLarge) => "max-header-bytes",
             _ => null,
         };
+        if (limit == "min-bytes-per-second" && connection is not null && !unreported.TryRemove(connection, out _))
+            return;
         if (limit is not null)
             counts.RefusalsOf(PortCounts.Http, limit).Add();
         // ServerCertificates has logged why.
@@ -164,7 +172,10 @@ internal sealed class ClientLimits : ILoggerFactory
             LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
             if (eventId.Name is { } name && Refusals.Contains(name))
-                limits.OnRefused(name, formatter(state, exception), exception);
+                limits.OnRefused(name, formatter(state, exception), exception, ConnectionOf(state));
         }
+
+        private static string? ConnectionOf(object? state) =>
+            (state as IEnumerable<KeyValuePair<string, object?>>)?.FirstOrDefault(part => part.Key == "ConnectionId").Value as string;
     }
 }

@@ -3,6 +3,8 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Akka.Configuration;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging;
 using Paxos.Actors;
 using Paxos.Actors.Settings;
 using Paxos.Node.Http;
@@ -102,6 +104,25 @@ public sealed class ClientLimitsTests : IAsyncLifetime
         var answer = await AskAsync(client, "PUT /v1/registers/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\nx");
         Assert.DoesNotContain("HTTP/1.1 20", answer);
         Assert.Equal(1, Refusals("min-bytes-per-second"));
+    }
+
+    [Fact]
+    public async Task A_slow_connection_counts_once_although_Kestrel_reports_it_again()
+    {
+        using var limits = new ClientLimits(new HttpLimits(PaxosExtension.DefaultConfig().GetConfig(HttpLimits.Path)), counts, warnings.Add);
+        var kestrel = limits.CreateLogger("Microsoft.AspNetCore.Server.Kestrel.BadRequests");
+        var report = LoggerMessage.Define<string>(LogLevel.Debug, new EventId(27, "RequestBodyMinimumDataRateNotSatisfied"), "{ConnectionId} is slow");
+        foreach (var id in (string[])["one", "two"])
+        {
+            await using var connection = new DefaultConnectionContext(id);
+            await limits.ServeAsync(connection, _ =>
+            {
+                report(kestrel, id, null);
+                report(kestrel, id, null);
+                return Task.CompletedTask;
+            });
+        }
+        Assert.Equal(2, Refusals("min-bytes-per-second"));
     }
 
     [Fact]
