@@ -141,7 +141,7 @@ internal sealed class LogFacts(Configuration genesis, int slots)
         return null;
     }
 
-    private static BrokenInvariant? Validity(List<Fact> all, List<Fact> known)
+    private BrokenInvariant? Validity(List<Fact> all, List<Fact> known)
     {
         foreach (var fact in known)
         {
@@ -159,11 +159,11 @@ internal sealed class LogFacts(Configuration genesis, int slots)
             : null;
 
     /// <summary>Returns what clients have asked for, one by one. A batch is split into its commands.</summary>
-    private static IEnumerable<Entry> Parts(Entry entry) => entry.Kind switch
+    private IEnumerable<Entry> Parts(Entry entry) => entry.Kind switch
     {
         EntryKind.NoOp => [],
         EntryKind.Batch => Batch.Decode(entry.Value).Commands
-            .Where(command => Command.Decode(command) is not Command.UseRules)
+            .Where(command => genesis.FirstRules == 0 || Command.Decode(command) is not Command.UseRules)
             .Select(command => new Entry(EntryKind.Batch, command)),
         _ => [entry],
     };

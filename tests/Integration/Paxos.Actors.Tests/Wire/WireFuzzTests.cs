@@ -52,6 +52,7 @@ public sealed class WireFuzzTests : IDisposable
             "b:4053",
             "localhost:4053",
             new Dictionary<string, string> { ["default"] = "raft" }),
+        new Heartbeat(new Hello(null, false, 0, null), null, 1, "", new Dictionary<NodeId, string>()),
         new Heartbeat(new Hello(null, false, 0, null) { Rules = 5 }, null, 1, "", new Dictionary<NodeId, string>()),
     ];
 
