@@ -35,7 +35,7 @@ internal sealed class ClientLimits : ILoggerFactory
     private readonly LogThrottle failures;
     private readonly SharedBuffer buffered;
 
-    // The ids of the open connections that were not found too slow. Kestrel reports a slow one each second until it has ended.
+    // Kestrel reports a slow connection every second until it closes. The first report removes the connection's id, so it counts once.
     private readonly ConcurrentDictionary<string, bool> unreported = new();
 
     public ClientLimits(HttpLimits settings, PortCounts counts, Action<string> warn)

@@ -47,9 +47,6 @@ internal static class LogRules
     /// <summary><see cref="Command.Succeed"/> has an effect.</summary>
     public const ulong ClustersHaveSuccessors = 5;
 
-    /// <summary>A configuration has <see cref="Configuration.FirstRules"/>. Replicas apply entries as before.</summary>
-    public const ulong GenesisHasRules = Configuration.LowestFirstRules;
-
     /// <summary><see cref="Command.Report"/> has an effect.</summary>
     public const ulong GroupsHaveRoster = 5;
 

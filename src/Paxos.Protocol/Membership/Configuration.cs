@@ -20,7 +20,7 @@ public sealed class Configuration : IEquatable<Configuration>
     /// <summary>The epoch of the first configuration, which has no entry in the log.</summary>
     public const uint FirstEpoch = 1;
 
-    /// <summary>Versions with older rules do not know <see cref="FirstRules"/>.</summary>
+    /// <summary>The log rules that introduced <see cref="FirstRules"/>. Earlier versions would drop that field.</summary>
     internal const ulong LowestFirstRules = 5;
 
     /// <exception cref="ArgumentException">There are no voters or too many, a node is named twice, or the rule does not fit.</exception>
@@ -237,7 +237,7 @@ public sealed class Configuration : IEquatable<Configuration>
             writer.Text(address);
         }
         writer.Number(VoterEpoch);
-        // Optional, so that a cluster in which an earlier version can take part writes the same bytes as that version.
+        // Omitted if unset, so that the bytes match those of earlier versions.
         if (!Succession.IsNone || FirstRules > 0)
             Succession.Write(writer);
         if (FirstRules > 0)

@@ -338,7 +338,7 @@ internal sealed class Formation
         }
         else if (theirs.FirstRules > Rules)
         {
-            // The genesis was built from the Hello of an earlier process of this node.
+            // This node announced newer rules, and was then restarted with an older version or a lower setting.
             Refuse(text.RulesAreNewer(theirs.FirstRules, Rules));
         }
         else
@@ -447,7 +447,7 @@ internal sealed class Formation
         return new Configuration(Configuration.FirstEpoch, settings.Voters.Select(Alive), settings.Learners.Select(Alive), settings.Rule)
         {
             Succession = succession,
-            // A succession brings its own rules.
+            // A restored or recovered cluster sets its rules in the entry of its succession.
             FirstRules = succession.IsNone && rules >= Configuration.LowestFirstRules ? rules : 0,
         };
 

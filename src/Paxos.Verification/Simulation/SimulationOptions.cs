@@ -125,7 +125,7 @@ public sealed record SimulationOptions
     /// </summary>
     public TimeSpan? NewVersionFrom { get; init; }
 
-    /// <summary>The rules that the founders tell each other. They must support them from the beginning (<see cref="NewVersionFrom"/>).</summary>
+    /// <summary>The log rules of the new cluster. If this is not 0, <see cref="NewVersionFrom"/> must be zero.</summary>
     internal ulong FirstRules { get; init; }
 
     /// <summary>True: <see cref="SimulationResult.Trace"/> records all events.</summary>

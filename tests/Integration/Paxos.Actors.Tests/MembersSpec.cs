@@ -195,7 +195,7 @@ public sealed class MembersSpec
         Assert.Equal("blue", (await cluster["a"].Register<string>("color").ReadAsync())!.Value);
     });
 
-    // The late heartbeat of the founder c shows its genesis. That of d is from the time when d waited to be added.
+    // Node c is a founder, and its late heartbeat has a genesis. Node d sent its late heartbeat before it was added, so that has none.
     [Theory]
     [InlineData("c")]
     [InlineData("d")]
@@ -216,6 +216,7 @@ public sealed class MembersSpec
         await BecomesVoterAsync(() => members.ReplaceAsync(id));
 
         cluster.Network.Release(late);
+        // Long enough for the late heartbeat to arrive, and shorter than the interval between heartbeats.
         await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(50));
 
         await RefusedAsync(() => members.ReplaceAsync(id), "has been a member, so it cannot replace one");
@@ -226,10 +227,11 @@ public sealed class MembersSpec
 
         async Task BecomesVoterAsync(Func<Task<ConfigurationStatus>> change)
         {
-            // The node's second heartbeat arrives, even if its first one is held.
+            // Wait for a second heartbeat, because the network may hold the first one.
             await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
             await change();
             await cluster.UntilAsync(Votes, $"{name} votes");
+            // Let the decisions move to the new voters, or the next change would be refused.
             await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
         }
     });

@@ -31,7 +31,7 @@ public sealed class FormationTests
         Assert.Equal((rule, nodes[2].Identity.Member), (genesis.Rule, Assert.Single(genesis.Learners)));
     }
 
-    // A version with rules 4 says no rules, but a node that is held back at them says 4.
+    // Earlier versions announce no rules (0). A node with paxos.log.newest-rules = 4 announces 4.
     [Theory]
     [InlineData(5, 5, 5, 5)]
     [InlineData(6, 6, 5, 5)]

@@ -28,7 +28,7 @@ internal sealed class FormingNode
 
     public NodeId Id { get; }
 
-    /// <summary>The log rules that the next process supports.</summary>
+    /// <summary>The newest log rules that the node supports. A change takes effect at its next start.</summary>
     public ulong Rules { get; set; }
 
     public Identity Identity { get; private set; } = null!;

@@ -119,7 +119,7 @@ internal sealed class FormationActor : JournaledActor
 
     private void Meet(Member stranger, Heartbeat heartbeat)
     {
-        // Only a member gets a genesis. The log may not show that the sender was one, because it lacks the first configuration.
+        // A sender with a genesis has been a member. A former founder may appear in no entry of the log, so note it here.
         if (heartbeat.Hello.Genesis is not null && !formation.Current!.Names(stranger))
             Node.Board.NoteMembers([stranger]);
         Node.Board.Meet(stranger, heartbeat.Address);

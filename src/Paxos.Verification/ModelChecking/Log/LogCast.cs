@@ -103,7 +103,7 @@ internal sealed class LogCast
 
     private Configuration Of(uint epoch, int[] voters) => new(epoch, voters.Select(voter => new Member(Nodes[voter], default)), [])
     {
-        FirstRules = Options.HasFirstRules ? LogRules.GenesisHasRules : 0,
+        FirstRules = Options.HasFirstRules ? Configuration.LowestFirstRules : 0,
     };
 
     private Connectivity View(NodeId self)

@@ -119,7 +119,7 @@ internal sealed partial class ScenarioParser(string fileName, TestedProtocol? pr
         language = new LogLanguage(vocabulary, spoken.HasTerms);
         log = ParseSetup(spoken, words, [.. nodes[configuration.Everyone.Length..]], vocabulary);
         if (log.HasFirstRules)
-            configuration = new Configuration(1, configuration.Voters, configuration.Learners) { FirstRules = LogRules.GenesisHasRules };
+            configuration = new Configuration(1, configuration.Voters, configuration.Learners) { FirstRules = Configuration.LowestFirstRules };
     }
 
     private TestedProtocol ParseProtocol(string[] words)
