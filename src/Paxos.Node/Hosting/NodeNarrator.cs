@@ -12,6 +12,9 @@ internal sealed class NodeNarrator(RunningNode node, NodeConfiguration configura
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
+    // Reading the status ten times a second would be a tenth of an idle node's work.
+    private static readonly TimeSpan IntervalWhenReady = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(2);
 
     private string? said;
@@ -36,6 +39,8 @@ internal sealed class NodeNarrator(RunningNode node, NodeConfiguration configura
                     (saidState, saidAt) = (state, Stopwatch.GetTimestamp());
                     log.Write(said = line);
                 }
+                if ((status.IsReady && line == said ? IntervalWhenReady : Interval) is var next && next != timer.Period)
+                    timer.Period = next;
             }
             while (await timer.WaitForNextTickAsync(ct));
         }

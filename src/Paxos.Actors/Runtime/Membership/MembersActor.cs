@@ -35,8 +35,6 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
 
     private GroupState Log => logs.Membership.State;
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval);
-
     protected override void PostStop()
     {
         foreach (var call in calls.Values)
@@ -72,10 +70,17 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
         }
         outbox.Add(effects, this);
         effects.Clear();
+        if (calls.Count == 0)
+            Timers.Cancel(Tick.Instance);
     }
 
-    private void Begin(Action succeed, Action<Exception> fail) =>
+    // The timer runs only while a call waits.
+    private void Begin(Action succeed, Action<Exception> fail)
+    {
+        if (calls.Count == 0)
+            Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TickInterval);
         calls.Add(++lastCall, new Call(Monotonic + node.Settings.OperationTimeout, succeed, fail));
+    }
 
     private static TimeSpan Monotonic => Context.System.Scheduler.MonotonicClock;
 

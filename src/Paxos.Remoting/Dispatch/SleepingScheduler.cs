@@ -1,0 +1,159 @@
+using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Dispatch;
+using Akka.Event;
+
+namespace Paxos.Remoting;
+
+/// <summary>
+/// A scheduler whose thread sleeps until a timer is due, and then runs the receivers itself. Akka's own scheduler wakes two threads with
+/// every tick. Like that one, it rounds times up to akka.scheduler.tick-duration, so that many timers share a wake-up.
+/// </summary>
+/// <remarks>It earns its place in tests/Benchmarks/idle-groups.sh with one group.</remarks>
+[SuppressMessage("Performance", "CA1812", Justification = "Akka makes it, by the name in the configuration.")]
+internal sealed class SleepingScheduler : SchedulerBase, IDisposable
+{
+    // Also the lock for all other fields. Ties keep the order in which the timers were set.
+    private readonly SortedSet<Alarm> alarms = new(Comparer<Alarm>.Create((left, right) => (left.Due, left.Number).CompareTo((right.Due, right.Number))));
+    private readonly long tick;
+    private long lastNumber;
+    private TimeSpan sleepsUntil;
+    private bool isDisposed;
+
+    public SleepingScheduler(Config config, ILoggingAdapter log)
+        : base(config, log)
+    {
+        tick = Math.Max(TimeSpan.TicksPerMillisecond, config.GetTimeSpan("akka.scheduler.tick-duration").Ticks);
+        StartThread();
+    }
+
+    public override TimeSpan MonotonicClock => HighResMonotonicClock;
+
+    public override TimeSpan HighResMonotonicClock => Stopwatch.GetElapsedTime(0);
+
+    protected override DateTimeOffset TimeNow => DateTimeOffset.Now;
+
+    /// <summary>Drops the timers that are not due yet.</summary>
+    public void Dispose()
+    {
+        lock (alarms)
+        {
+            isDisposed = true;
+            alarms.Clear();
+            Monitor.Pulse(alarms);
+        }
+    }
+
+    protected override void InternalScheduleTellOnce(TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
+        Schedule(delay, interval: null, () => receiver.Tell(message, sender), cancelable);
+
+    protected override void InternalScheduleTellRepeatedly(
+        TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
+        Schedule(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
+
+    protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable? cancelable) =>
+        Schedule(delay, interval: null, action, cancelable);
+
+    protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable? cancelable) =>
+        Schedule(delay, interval: null, action.Run, cancelable);
+
+    protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable? cancelable) =>
+        Schedule(initialDelay, interval, action, cancelable);
+
+    protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable? cancelable) =>
+        Schedule(initialDelay, interval, action.Run, cancelable);
+
+    private void Schedule(TimeSpan delay, TimeSpan? interval, Action action, ICancelable? cancelable)
+    {
+        var alarm = new Alarm(this, interval, action, cancelable?.Token ?? default);
+        lock (alarms)
+        {
+            // Akka's actors expect this exception while their system ends.
+            if (isDisposed)
+                throw new SchedulerException("The scheduler has ended.");
+            Add(alarm, HighResMonotonicClock, delay);
+        }
+        // A cancelled timer must neither wake the thread nor keep its message alive.
+        alarm.Cancelled.UnsafeRegister(static alarm => ((Alarm)alarm!).Remove(), alarm);
+    }
+
+    private void Add(Alarm alarm, TimeSpan from, TimeSpan delay)
+    {
+        var due = from.Ticks + Math.Min(delay.Ticks, long.MaxValue / 2);
+        (alarm.Due, alarm.Number) = (TimeSpan.FromTicks((due + tick - 1) / tick * tick), ++lastNumber);
+        alarms.Add(alarm);
+        if (alarm.Due >= sleepsUntil)
+            return;
+        sleepsUntil = TimeSpan.Zero;
+        Monitor.Pulse(alarms);
+    }
+
+    private void StartThread() => new Thread(Run) { IsBackground = true, Name = "paxos-timers" }.UnsafeStart();
+
+    private void Run()
+    {
+        // If a receiver blocks this thread, another thread takes over the timers.
+        var queue = new SameThreadQueue(onBroken: StartThread, mayBlock: false);
+        var due = new List<Alarm>();
+        while (TryAwait(due) && queue.Run(Fire))
+            due.Clear();
+
+        void Fire()
+        {
+            foreach (var alarm in due)
+                alarm.Fire();
+        }
+    }
+
+    private bool TryAwait(List<Alarm> due)
+    {
+        lock (alarms)
+        {
+            TimeSpan now;
+            while (!isDisposed && (sleepsUntil = alarms.Min?.Due ?? TimeSpan.MaxValue) > (now = HighResMonotonicClock))
+                Monitor.Wait(alarms, (int)Math.Min(Math.Ceiling((sleepsUntil - now).TotalMilliseconds), int.MaxValue));
+            (sleepsUntil, now) = (TimeSpan.Zero, HighResMonotonicClock);
+            while (alarms.Min is { } alarm && alarm.Due <= now)
+            {
+                alarms.Remove(alarm);
+                due.Add(alarm);
+                // After a pause of the process, a repeated timer fires once, and not once for each interval that has passed.
+                if (alarm.Interval is { } interval)
+                    Add(alarm, now - alarm.Due < interval ? alarm.Due : now, interval);
+            }
+            return !isDisposed;
+        }
+    }
+
+    private sealed class Alarm(SleepingScheduler owner, TimeSpan? interval, Action action, CancellationToken cancelled)
+    {
+        public TimeSpan Due { get; set; }
+
+        public long Number { get; set; }
+
+        public TimeSpan? Interval => interval;
+
+        public CancellationToken Cancelled => cancelled;
+
+        public void Remove()
+        {
+            lock (owner.alarms)
+                owner.alarms.Remove(this);
+        }
+
+        public void Fire()
+        {
+            try
+            {
+                if (!cancelled.IsCancellationRequested)
+                    action();
+            }
+            catch (Exception e)
+            {
+                owner.Log.Error(e, "A timer has failed.");
+            }
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+using Paxos.Remoting;
+
+namespace Paxos.Actors.Tests.Remoting;
+
+public sealed class SleepingSchedulerTests : IDisposable
+{
+    private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(30);
+    private static readonly TimeSpan Never = TimeSpan.MaxValue;
+
+    private readonly SleepingScheduler scheduler = new(ConfigurationFactory.ParseString("akka.scheduler.tick-duration = 10ms"), NoLogger.Instance);
+    private readonly BlockingCollection<string> fired = [];
+
+    private IAdvancedScheduler Actions => scheduler;
+
+    public void Dispose() => scheduler.Dispose();
+
+    [Fact]
+    public void A_timer_wakes_the_sleeping_thread_and_never_fires_early()
+    {
+        Actions.ScheduleOnce(Never, () => fired.Add("never"));
+        var began = scheduler.MonotonicClock;
+        Actions.ScheduleOnce(Soon, () => fired.Add(scheduler.MonotonicClock - began >= Soon ? "first" : "early"));
+        Actions.ScheduleOnce(Soon, () => fired.Add("second"));
+        Assert.Equal(("first", "second"), (Next(), Next()));
+    }
+
+    [Fact]
+    public void A_repeated_timer_outlives_its_exceptions_and_ends_when_it_is_cancelled()
+    {
+        using var cancelable = new Cancelable(Actions);
+        var count = 0;
+        Actions.ScheduleRepeatedly(TimeSpan.Zero, Soon, Tick, cancelable);
+        Assert.Equal(["1", "2", "3", "end"], [Next(), Next(), Next(), Next()]);
+
+        void Tick()
+        {
+            fired.Add($"{++count}");
+            if (count < 3)
+                throw new InvalidOperationException("The timer fails.");
+            cancelable.Cancel();
+            Actions.ScheduleOnce(Soon * 3, () => fired.Add("end"));
+        }
+    }
+
+    [Fact]
+    public void A_cancelled_timer_does_not_keep_its_message()
+    {
+        var message = ScheduleAndCancel();
+        GC.Collect();
+        Assert.False(message.IsAlive);
+    }
+
+    [Fact]
+    public void A_receiver_that_blocks_does_not_stop_other_timers()
+    {
+        var released = new TaskCompletionSource();
+        Actions.ScheduleOnce(TimeSpan.Zero, () => SameThreadQueue.Add(new Turn(() =>
+        {
+            Actions.ScheduleOnce(Soon, released.SetResult);
+            fired.Add(released.Task.Wait(Eventually.Bound) ? "released" : "stuck");
+        })));
+        Assert.Equal("released", Next());
+    }
+
+    [Fact]
+    public void A_scheduler_that_has_ended_refuses_timers()
+    {
+        scheduler.Dispose();
+        Assert.Throws<SchedulerException>(() => Actions.ScheduleOnce(Soon, () => fired.Add("late")));
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private WeakReference ScheduleAndCancel()
+    {
+        var message = new object();
+        scheduler.ScheduleTellOnceCancelable(Never, ActorRefs.Nobody, message, ActorRefs.NoSender).Cancel();
+        return new WeakReference(message);
+    }
+
+    private string Next() => fired.TryTake(out var next, Eventually.Bound) ? next : "nothing";
+}
