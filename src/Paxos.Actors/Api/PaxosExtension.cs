@@ -229,9 +229,9 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
             Logger.Warning("The backup lacks these groups, because this node does not host them, or they have not begun: {0}.", string.Join(", ", omitted));
     }
 
-    private Task<IReadOnlyCollection<string>> CollectNamesAsync(CancellationToken ct)
+    private Task<IReadOnlyDictionary<string, Value?>> CollectNamesAsync(CancellationToken ct)
     {
-        var names = new TaskCompletionSource<IReadOnlyCollection<string>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var names = new TaskCompletionSource<IReadOnlyDictionary<string, Value?>>(TaskCreationOptions.RunContinuationsAsynchronously);
         Decisions.Tell(new CollectNames(names));
         return names.Task.WaitAsync(ct);
     }

@@ -19,11 +19,11 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
     // How many decisions are read at the same time.
     private const int Reads = 64;
 
-    /// <param name="collect">Returns the names of all decisions. Names without a decision are skipped.</param>
+    /// <param name="collect">Returns the names of all decisions, with the values that are known. Names without a decision are skipped.</param>
     /// <param name="read">Reads a decision.</param>
     /// <param name="destination">Gets nothing if the cluster cannot be read.</param>
     public async Task WriteAsync(
-        Func<CancellationToken, Task<IReadOnlyCollection<string>>> collect,
+        Func<CancellationToken, Task<IReadOnlyDictionary<string, Value?>>> collect,
         Func<string, CancellationToken, Task<string?>> read,
         Stream destination,
         CancellationToken ct)
@@ -71,15 +71,15 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
 
     /// <summary>Returns the number of decisions.</summary>
     private async Task<int> WriteAsync(
-        ZipArchive archive, IReadOnlyCollection<string> names, Func<string, CancellationToken, Task<string?>> read, CancellationToken ct)
+        ZipArchive archive, IReadOnlyDictionary<string, Value?> names, Func<string, CancellationToken, Task<string?>> read, CancellationToken ct)
     {
         using var entry = archive.CreateEntry(BackupContents.DecisionsEntry, CompressionLevel.Fastest).Open();
         using var writer = Checksummed(entry, GroupId.Default, slot: 0, ct);
         var frame = new CanonicalWriter();
         var count = 0;
-        foreach (var chunk in names.Order(StringComparer.Ordinal).Chunk(Reads))
+        foreach (var chunk in names.Keys.Order(StringComparer.Ordinal).Chunk(Reads))
         {
-            var values = await Task.WhenAll(chunk.Select(name => read(name, ct))).ConfigureAwait(false);
+            var values = await Task.WhenAll(chunk.Select(name => names[name] is { } known ? Task.FromResult<string?>(known.ToString()) : read(name, ct))).ConfigureAwait(false);
             foreach (var (name, value) in chunk.Zip(values))
             {
                 if (value is null)

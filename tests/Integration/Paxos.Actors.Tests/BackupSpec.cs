@@ -12,6 +12,25 @@ public sealed class BackupSpec : IDisposable
 
     public void Dispose() => File.Delete(file);
 
+    // The first limit keeps no instance loaded. With the second one, the backup also keeps no value of the voters' pages.
+    [Theory]
+    [InlineData("paxos.decisions.max-loaded = 1")]
+    [InlineData("paxos.decisions.max-loaded-bytes = 1")]
+    public Task A_backup_has_the_decisions_that_are_only_in_the_journals(string limit) => VirtualTime.RunAsync(async () =>
+    {
+        await using (var old = await Simulated.StartAsync($"{limit}\npaxos.decisions.page-names = 7"))
+        {
+            for (var i = 0; i < 20; i++)
+                await old["a"].DecideAsync($"name/{i}", $"value {i}");
+            await old.RestartTogetherAsync();
+            var reads = old.Network.Watch<Protocol.SingleDecree.Query>(from: "b");
+            await BackUpAsync(old["b"]);
+            Assert.Equal(limit.Contains("bytes", StringComparison.Ordinal), reads.Fired > 10);
+        }
+        using var backup = Backups.BackupFile.Open(file);
+        Assert.Equal(Enumerable.Range(0, 20).Select(i => ($"name/{i}", $"value {i}")).Order(), backup.ReadDecisions().Order());
+    });
+
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
     public Task A_new_cluster_begins_with_the_registers_and_decisions_of_a_backup(string protocol) => VirtualTime.RunAsync(async () =>

@@ -26,7 +26,12 @@ internal sealed record WhenStill(PageWanted Page) : INoSerializationVerification
 
 internal sealed record Still(PageWanted Page) : INoSerializationVerificationNeeded;
 
-internal sealed record ReadInstance(string Name) : INoSerializationVerificationNeeded;
+/// <summary>Answered by <see cref="InstanceRead"/>, or by <see cref="NotLoaded"/>.</summary>
+/// <param name="MustLoad">True: only the instance's acceptor may answer, even if it must be started.</param>
+internal sealed record ReadInstance(string Name, bool MustLoad = false) : INoSerializationVerificationNeeded;
+
+/// <summary>The instance has no acceptor at the moment. So it has no write in progress, and the journal has all that it knows.</summary>
+internal sealed record NotLoaded(string Name) : INoSerializationVerificationNeeded;
 
 internal sealed record InstanceRead(string Name, InstanceCopy? Copy) : INoSerializationVerificationNeeded;
 

@@ -52,7 +52,7 @@ internal sealed class EpochsActor(GroupContext group) : RoleActor(group.Node, gr
                 epochs.OnRetry(Effects);
                 break;
             case Still still:
-                Context.ActorOf(PageReader.Props(group.Node.Settings, Context.Parent, still.Page));
+                Context.ActorOf(PageReader.Props(group, Context.Parent, still.Page));
                 return;
             case PageFailed page:
                 reading.Remove(page.Page);

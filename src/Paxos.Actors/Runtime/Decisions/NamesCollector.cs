@@ -6,8 +6,10 @@ using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.SingleDecree;
 
-/// <summary>Asks for the names of all decisions. There may be names without a decision among them.</summary>
-internal sealed record CollectNames(TaskCompletionSource<IReadOnlyCollection<string>> Done) : INoSerializationVerificationNeeded;
+/// <summary>
+/// Asks for the names of all decisions, each with its value if that is known already. There may be names without a decision among them.
+/// </summary>
+internal sealed record CollectNames(TaskCompletionSource<IReadOnlyDictionary<string, Value?>> Done) : INoSerializationVerificationNeeded;
 
 /// <summary>Asks all voters for the names of their instances, until a quorum has sent all of them.</summary>
 /// <remarks>
@@ -17,11 +19,12 @@ internal sealed record CollectNames(TaskCompletionSource<IReadOnlyCollection<str
 internal sealed class NamesCollector(GroupContext group, IActorRef roles, CollectNames request) : UntypedActor, IWithTimers
 {
     private readonly Configuration configuration = group.Configuration;
-    private readonly HashSet<string> names = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Value?> names = new(StringComparer.Ordinal);
 
     // The number after which the next page of each voter begins. The voters that are not in it have sent their last page.
     private readonly Dictionary<NodeId, ulong> next = group.Configuration.Voters.ToDictionary(voter => voter.Id, _ => 0UL);
     private TimeSpan deadline;
+    private long keptBytes;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -62,7 +65,8 @@ internal sealed class NamesCollector(GroupContext group, IActorRef roles, Collec
         if (opened != configuration.VoterEpoch)
             return;
         Wait();
-        names.UnionWith(page.Items.Select(copy => copy.Name));
+        foreach (var copy in page.Items)
+            Add(copy);
         if (page.IsLast)
         {
             next.Remove(from);
@@ -73,6 +77,16 @@ internal sealed class NamesCollector(GroupContext group, IActorRef roles, Collec
             next[from] = page.Next;
             Ask(from);
         }
+    }
+
+    // A chosen value never changes, so nobody has to read it again. Values beyond the memory limit are read later.
+    private void Add(InstanceCopy copy)
+    {
+        if (names.GetValueOrDefault(copy.Name) is not null)
+            return;
+        var kept = keptBytes < group.Node.Settings.Buffers.DecisionsLoaded ? copy.Chosen : null;
+        keptBytes += kept?.Bytes.Length ?? 0;
+        names[copy.Name] = kept;
     }
 
     private void Wait() => deadline = Context.System.Scheduler.MonotonicClock + (group.Node.Settings.OperationTimeout * 2);

@@ -1,15 +1,23 @@
 using Akka.Actor;
+using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.SingleDecree;
 
-internal sealed class PageReader(PaxosSettings settings, IActorRef roles, PageWanted page) : UntypedActor, IWithTimers
+internal sealed class PageReader(GroupContext group, IActorRef roles, PageWanted page) : UntypedActor, IWithTimers
 {
+    // A journal on another machine needs several reads at a time.
+    private const int MaxReaders = 16;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<string, InstanceCopy?> read = new(StringComparer.Ordinal);
     private readonly HashSet<string> awaited = new(StringComparer.Ordinal);
+    private readonly HashSet<string> stored = new(StringComparer.Ordinal);
+    private readonly HashSet<string> mustLoad = new(StringComparer.Ordinal);
+    private readonly IActorRef?[] readers = new IActorRef?[MaxReaders];
+    private readonly PaxosSettings settings = group.Node.Settings;
     private NamesRead? list;
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -35,6 +43,13 @@ internal sealed class PageReader(PaxosSettings settings, IActorRef roles, PageWa
                 read[instance.Name] = instance.Copy;
                 FinishWhenRead();
                 break;
+            case NotLoaded instance when stored.Add(instance.Name):
+                (readers[stored.Count % MaxReaders] ??= Context.ActorOf(StoredInstanceReader.Props(group))).Tell(instance);
+                break;
+            case ReadInstance again:
+                mustLoad.Add(again.Name);
+                roles.Tell(again);
+                break;
             case Again:
                 Ask();
                 break;
@@ -51,7 +66,7 @@ internal sealed class PageReader(PaxosSettings settings, IActorRef roles, PageWa
         if (list is null)
             roles.Tell(new ReadNames(page.After, settings.PageNames));
         foreach (var name in awaited)
-            roles.Tell(new ReadInstance(name));
+            roles.Tell(new ReadInstance(name, mustLoad.Contains(name)));
     }
 
     // The page takes as many instances as fit, but at least one.
@@ -90,6 +105,6 @@ internal sealed class PageReader(PaxosSettings settings, IActorRef roles, PageWa
         public static readonly GiveUp Instance = new();
     }
 
-    public static Props Props(PaxosSettings settings, IActorRef roles, PageWanted page) =>
-        Akka.Actor.Props.Create(() => new PageReader(settings, roles, page));
+    public static Props Props(GroupContext group, IActorRef roles, PageWanted page) =>
+        Akka.Actor.Props.Create(() => new PageReader(group, roles, page));
 }

@@ -88,6 +88,9 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
             case NameInstance or ReadNames:
                 ToRole((RoleNames.Names, ""), message);
                 break;
+            case ReadInstance { MustLoad: false } read when !entries.ContainsKey((RoleNames.Acceptor, read.Name)):
+                Sender.Tell(new NotLoaded(read.Name));
+                break;
             case ReadInstance read:
                 ToRole((RoleNames.Acceptor, read.Name), read);
                 break;
