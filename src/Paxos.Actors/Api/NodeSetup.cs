@@ -19,7 +19,7 @@ internal static class NodeSetup
     {
         var board = new StatusBoard(settings, settings.Time)
         {
-            JournalBytes = () => new FileInfo(directory.JournalFile) is { Exists: true } file ? file.Length : null,
+            JournalBytes = directory.JournalBytes,
             FreeBytes = () => FreeSpace(Path.GetFullPath(settings.DataDirectory)),
         };
         var meter = new PaxosMeter(settings, board, directory.Identity.Member);

@@ -108,16 +108,10 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     {
         switch (message)
         {
-            case NodeEnvelope envelope when Problem(envelope) is { } problem:
-                // Logged once, because a peer repeats its messages.
-                if (dropped.Count >= MaxDropped)
-                    dropped.Clear();
-                if (dropped.Add((envelope.From, problem)))
-                    log.Warning("Dropping messages from node {0} ({1}), because {2}.", envelope.From.Id, envelope.From.Incarnation, problem);
-                break;
             case NodeEnvelope envelope:
-                node.Meter.Received.Add();
-                OnEnvelope(envelope);
+                Check(envelope);
+                foreach (var next in envelope.More ?? [])
+                    Check(next);
                 break;
             case Decision.Request request:
                 decisions.Forward(request);
@@ -182,6 +176,21 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             CarryOut();
     }
 
+    private void Check(NodeEnvelope envelope)
+    {
+        if (Problem(envelope) is not { } problem)
+        {
+            node.Meter.Received.Add();
+            OnEnvelope(envelope);
+            return;
+        }
+        // Logged once, because a peer repeats its messages.
+        if (dropped.Count >= MaxDropped)
+            dropped.Clear();
+        if (dropped.Add((envelope.From, problem)))
+            log.Warning("Dropping messages from node {0} ({1}), because {2}.", envelope.From.Id, envelope.From.Incarnation, problem);
+    }
+
     private string? Problem(NodeEnvelope envelope)
     {
         if (envelope.Cluster != node.Settings.Cluster)
@@ -226,6 +235,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     {
         if (envelope.Message is Heartbeat)
         {
+            node.Remote?.OnHeartbeat(envelope);
             formation.Tell(envelope);
             return;
         }
@@ -241,7 +251,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         else if (envelope.Message is Ping or Pong)
             detector.Tell(delivery);
         else if (IsOfLog(envelope.Message))
-            Open.GetValueOrDefault(envelope.Group)?.Supervisor.Tell(delivery);
+            Open.GetValueOrDefault(envelope.Group)?.Deliver(delivery);
         else
             roles.Tell(delivery);
     }

@@ -16,6 +16,9 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>The name of the directory inside with the snapshots of all groups.</summary>
     public const string Snapshots = "snapshots";
 
+    /// <summary>The name of the directory inside with the records of the logs, if they are not in the SQLite file.</summary>
+    public const string Segments = "segments";
+
     public const string IdentityName = DataPath.IdentityName;
     public const string JournalName = DataPath.JournalName;
 
@@ -50,6 +53,11 @@ internal sealed class DataDirectory : IDisposable
     public IReadOnlyDictionary<string, string> Protocols { get; }
 
     public string SnapshotDirectory => Path.Combine(path, Snapshots);
+
+    public string SegmentDirectory => Path.Combine(path, Segments);
+
+    /// <summary>Returns the size of the journal's files, or null if the journal is elsewhere.</summary>
+    public long? JournalBytes() => new FileInfo(JournalFile) is { Exists: true } file ? file.Length + SegmentFiles.BytesIn(SegmentDirectory) : null;
 
     /// <summary>Returns all groups that the node has ever hosted.</summary>
     public IEnumerable<string> KnownGroups() => ProtocolsFile.Read(path)?.Keys ?? [];

@@ -21,16 +21,24 @@ internal static unsafe class FileSync
     // Looked up in the whole process, as for SQLite's calls. DllImport would bypass a library that LD_PRELOAD puts in front of the C library.
     private static readonly nint Fsync = OperatingSystem.IsWindows() ? 0 : NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "fsync");
 
+    private static readonly nint Fdatasync = OperatingSystem.IsLinux() ? NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "fdatasync") : Fsync;
+
     /// <exception cref="IOException">The data may not be on the disk.</exception>
-    public static void Sync(SafeFileHandle handle, string path)
+    public static void Sync(SafeFileHandle handle, string path) => Sync(handle, path, Fsync);
+
+    /// <summary>Syncs the content and the length of a file. On Linux, it saves the write of the modification time.</summary>
+    /// <exception cref="IOException">The data may not be on the disk.</exception>
+    public static void SyncData(SafeFileHandle handle, string path) => Sync(handle, path, Fdatasync);
+
+    private static void Sync(SafeFileHandle handle, string path, nint function)
     {
-        var error = IVirtualDisk.Find?.Invoke(path)?.Sync(handle, path) ?? ErrorOfSync(handle);
+        var error = IVirtualDisk.Find?.Invoke(path)?.Sync(handle, path) ?? ErrorOfSync(handle, function);
         // Some file systems cannot sync directories, and need not. PostgreSQL ignores this error too.
         if (error != 0 && !(IsUnsupported(error) && Directory.Exists(path)))
             throw new IOException($"{path} could not be synced to the disk: {Marshal.GetPInvokeErrorMessage(error)}.", error);
     }
 
-    private static int ErrorOfSync(SafeFileHandle handle)
+    private static int ErrorOfSync(SafeFileHandle handle, nint function)
     {
         if (OperatingSystem.IsWindows())
         {
@@ -39,7 +47,7 @@ internal static unsafe class FileSync
         }
 
         var error = OperatingSystem.IsMacOS() ? ErrorOf(() => Control(handle, FullSyncMac)) : Invalid;
-        return IsUnsupported(error) ? ErrorOf(() => Sync(handle)) : error;
+        return IsUnsupported(error) ? ErrorOf(() => Call(function, handle)) : error;
     }
 
     private static bool IsUnsupported(int error) => error is Invalid or NotATerminal or NotSupportedMac or NotSupportedLinux;
@@ -54,9 +62,9 @@ internal static unsafe class FileSync
         return 0;
     }
 
-    private static int Sync(SafeFileHandle file)
+    private static int Call(nint function, SafeFileHandle file)
     {
-        var result = ((delegate* unmanaged<int, int>)Fsync)((int)file.DangerousGetHandle());
+        var result = ((delegate* unmanaged<int, int>)function)((int)file.DangerousGetHandle());
         Marshal.SetLastPInvokeError(Marshal.GetLastSystemError());
         GC.KeepAlive(file);
         return result;

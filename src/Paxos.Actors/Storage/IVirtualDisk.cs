@@ -11,6 +11,10 @@ internal interface IVirtualDisk
     /// <summary>The name of the file system (VFS) through which SQLite reaches the disk.</summary>
     string SqliteFileSystem { get; }
 
+    /// <summary>Called before bytes of a segment are written.</summary>
+    /// <exception cref="IOException">The write must fail.</exception>
+    void BeforeWrite(SafeFileHandle handle, string path, long at, int count);
+
     /// <summary>Stands in for fsync on a file or a directory, and returns its error number, or 0.</summary>
     int Sync(SafeFileHandle handle, string path);
 }

@@ -24,6 +24,9 @@ internal sealed class JournalNumber(string name, ulong? start, PostgresSchema? s
     /// <summary>The path of the plugin's section.</summary>
     public required string Plugin { get; init; }
 
+    /// <summary>The plugin and the name of the journal of the logs. Null: their records are in the same journal as all others.</summary>
+    public (string Plugin, string Name)? OfLogs { get; init; }
+
     public PostgresSchema? Schema { get; } = schema;
 
     /// <summary>Null: the journal does not use the connection pool of SQLite.</summary>

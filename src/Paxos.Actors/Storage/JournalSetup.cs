@@ -18,13 +18,18 @@ internal static class JournalSetup
     {
         // This loads the defaults of Akka.Persistence, which may contain the plugin's section.
         Persistence.Instance.Apply(system);
-        var plugin = system.Settings.Config.GetConfig(settings.JournalPlugin)
-            ?? throw new PaxosConfigurationException(
-                $"The setting paxos.journal-plugin is '{settings.JournalPlugin}', but the configuration has no such section.");
+        // Segments hold only the logs.
+        var path = settings.JournalPlugin == SegmentJournal.Section ? SqliteJournal.Section : settings.JournalPlugin;
+        var plugin = system.Settings.Config.GetConfig(path)
+            ?? throw new PaxosConfigurationException($"The setting paxos.journal-plugin is '{path}', but the configuration has no such section.");
         var isOurPlugin = plugin.GetString("class", "").Split(',')[0].Trim() == typeof(SqliteJournal).FullName;
         // A wrong setting must stop the start of the node, and not the journal later.
         if (isOurPlugin)
-            _ = new SqliteJournalSettings(plugin, settings.JournalPlugin);
+            _ = new SqliteJournalSettings(plugin, path);
+        var isOurFile = (isOurPlugin || plugin.GetString("provider-name", "").StartsWith("SQLite", StringComparison.Ordinal))
+            && string.IsNullOrEmpty(plugin.GetString("connection-string", ""));
+        if (!isOurFile)
+            SegmentSetup.RefuseSegments(directory, path);
         if (plugin.GetString("provider-name", "").StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal)
             && !string.IsNullOrEmpty(plugin.GetString("connection-string", "")))
         {
@@ -38,14 +43,12 @@ internal static class JournalSetup
                 """).WithFallback(plugin.Root.AtKey(DurablePostgres)));
             return new JournalNumber(schema.Name, schema.Records, schema) { Plugin = DurablePostgres };
         }
-        var isOurFile = (isOurPlugin || plugin.GetString("provider-name", "").StartsWith("SQLite", StringComparison.Ordinal))
-            && string.IsNullOrEmpty(plugin.GetString("connection-string", ""));
         var isPooled = !isOurPlugin && plugin.GetString("provider-name", "") == ProviderName.SQLiteMS;
         if (!isOurFile)
         {
-            return new JournalNumber(settings.JournalPlugin, start: null)
+            return new JournalNumber(path, start: null)
             {
-                Plugin = settings.JournalPlugin,
+                Plugin = path,
                 Pool = isPooled ? new PooledSqlite(plugin.GetString("connection-string"), file: null) : null,
             };
         }
@@ -59,13 +62,15 @@ internal static class JournalSetup
             SqliteFiles.MakeJournal(file);
         var section = ConfigurationFactory.ParseString(
             $"""
-            {settings.JournalPlugin}.connection-string = {Quoted(SqliteFiles.ConnectionString(file))}
-            {settings.JournalPlugin}.auto-initialize = {(isDefaultTable ? "off" : "on")}
+            {path}.connection-string = {Quoted(SqliteFiles.ConnectionString(file))}
+            {path}.auto-initialize = {(isDefaultTable ? "off" : "on")}
             """);
         system.Settings.InjectTopLevelFallback(section);
-        return new JournalNumber(file, isDefaultTable ? SqliteFiles.HighestOrdering(file) : null)
+        var inSegments = SegmentSetup.Prepare(system, settings, directory);
+        return new JournalNumber(file, isDefaultTable ? SqliteFiles.HighestOrdering(file) + (inSegments ?? 0) : null)
         {
-            Plugin = settings.JournalPlugin,
+            Plugin = path,
+            OfLogs = inSegments is null ? null : (SegmentJournal.Section, directory.SegmentDirectory),
             Pool = isPooled ? new PooledSqlite(SqliteFiles.ConnectionString(file), file) : null,
         };
     }

@@ -6,13 +6,13 @@ using SQLitePCL;
 namespace Paxos.Actors.Storage;
 
 /// <summary>Reads and writes the journal's table on one connection. It is not thread-safe.</summary>
-internal sealed class JournalTable : IDisposable
+internal sealed class JournalTable : IJournalStore
 {
-    /// <summary>SQLite error: a row breaks a constraint, because its sequence number is taken.</summary>
-    public const int Constraint = 19;
+    // SQLite error: a row breaks a constraint, because its sequence number is taken.
+    private const int Constraint = 19;
 
-    /// <summary>SQLite error: a row has more than 10^9 bytes.</summary>
-    public const int TooBig = 18;
+    // SQLite error: a row has more than 10^9 bytes.
+    private const int TooBig = 18;
 
     // SQLite error: the disk is full.
     private const int Full = 13;
@@ -45,7 +45,6 @@ internal sealed class JournalTable : IDisposable
         """;
 
     private readonly SqliteConnection connection;
-    private readonly WalBuffer? buffer;
     private readonly SqliteCommand begin;
     private readonly SqliteCommand commit;
     private readonly SqliteCommand rollback;
@@ -56,10 +55,9 @@ internal sealed class JournalTable : IDisposable
     private readonly SqliteCommand mark;
     private readonly SqliteCommand delete;
 
-    private JournalTable(SqliteConnection connection, WalBuffer? buffer)
+    private JournalTable(SqliteConnection connection)
     {
         this.connection = connection;
-        this.buffer = buffer;
         begin = Prepare("BEGIN IMMEDIATE");
         commit = Prepare("COMMIT");
         rollback = Prepare("ROLLBACK");
@@ -87,6 +85,12 @@ internal sealed class JournalTable : IDisposable
         delete = Prepare("DELETE FROM journal WHERE persistence_id = $id AND sequence_number < $to", "$id", "$to");
     }
 
+    /// <summary>The most that one call of <see cref="DeleteSome"/> deletes.</summary>
+    public (int Rows, int Bytes) DeleteLimit { get; set; } = (int.MaxValue, int.MaxValue);
+
+    /// <summary>For statements on the whole file.</summary>
+    public SqliteConnection Connection => connection;
+
     public static void Make(SqliteConnection connection)
     {
         using var command = connection.CreateCommand();
@@ -112,9 +116,7 @@ internal sealed class JournalTable : IDisposable
             SqliteFiles.SyncName(connection);
             if (mayInitialize)
                 Make(connection);
-            // A custom connection string could have options that the buffer does not work with, such as a shared cache.
-            var hasDefaultOptions = Path.IsPathRooted(options.DataSource) && connectionString == SqliteFiles.ConnectionString(options.DataSource);
-            return new JournalTable(connection, hasDefaultOptions ? WalBuffer.Attach(connection) : null);
+            return new JournalTable(connection);
         }
         catch
         {
@@ -136,10 +138,8 @@ internal sealed class JournalTable : IDisposable
         }
         if (!isOne)
             commit.ExecuteNonQuery();
-        CheckBuffer();
     }
 
-    /// <summary>Returns the actors that have records.</summary>
     public IReadOnlyList<string> PersistenceIds()
     {
         using var command = Prepare("SELECT DISTINCT persistence_id FROM journal ORDER BY persistence_id");
@@ -157,7 +157,6 @@ internal sealed class JournalTable : IDisposable
         return command.ExecuteScalar() as string is not "ok" and var mistake ? mistake : null;
     }
 
-    /// <summary>Returns 0 if the actor has never written a record.</summary>
     public long HighestSequenceNumber(string persistenceId)
     {
         highest.Parameters[0].Value = persistenceId;
@@ -175,13 +174,10 @@ internal sealed class JournalTable : IDisposable
             yield return ToRow(persistenceId, reader);
     }
 
-    /// <summary>
-    /// Deletes the oldest records up to <paramref name="to"/>. The last one is only marked as deleted, because its number must not be used
-    /// again.
-    /// </summary>
-    /// <returns>True if there are more records to delete.</returns>
-    public bool DeleteSome(string persistenceId, long to, int maxRows, int maxBytes)
+    /// <summary>The last record is only marked as deleted, because its number must not be used again.</summary>
+    public bool DeleteSome(string persistenceId, long to)
     {
+        var (maxRows, maxBytes) = DeleteLimit;
         begin.ExecuteNonQuery();
         slice.Parameters[0].Value = persistenceId;
         slice.Parameters[1].Value = to;
@@ -204,13 +200,14 @@ internal sealed class JournalTable : IDisposable
         if (count > 0)
             Execute(delete, persistenceId, end);
         commit.ExecuteNonQuery();
-        CheckBuffer();
         return hasMore;
     }
 
+    public bool IsRefusal(Exception failure) => failure is SqliteException { SqliteErrorCode: Constraint or TooBig };
+
     /// <summary>
     /// Returns true if this connection can still be used, because a row was refused or the disk was full. After any other failure, above
-    /// all a failed sync, nobody knows what the file holds.
+    /// all a failed sync, nobody knows what the file holds, and the next connection first syncs it.
     /// </summary>
     public bool TryGoOn(Exception failure)
     {
@@ -221,7 +218,7 @@ internal sealed class JournalTable : IDisposable
             // After some errors, SQLite has rolled back the transaction itself.
             if (raw.sqlite3_get_autocommit(connection.Handle) == 0)
                 rollback.ExecuteNonQuery();
-            return buffer is not { IsEmpty: false };
+            return true;
         }
         catch (SqliteException)
         {
@@ -236,14 +233,8 @@ internal sealed class JournalTable : IDisposable
         connection.Dispose();
     }
 
-    // If a later version of SQLite breaks the buffer's invariant, the write must fail.
-    private void CheckBuffer()
-    {
-        if (buffer is { IsEmpty: false })
-            throw new InvalidOperationException($"SQLite {connection.ServerVersion} has not synced all pages of a transaction.");
-    }
-
-    private void Insert(JournalRow row)
+    /// <summary>Inserts a row in the current transaction.</summary>
+    public void Insert(JournalRow row)
     {
         insert.Parameters[0].Value = row.Created;
         insert.Parameters[1].Value = row.PersistenceId;
@@ -254,6 +245,24 @@ internal sealed class JournalTable : IDisposable
         insert.Parameters[6].Value = row.Identifier;
         insert.Parameters[7].Value = row.Writer;
         insert.ExecuteNonQuery();
+    }
+
+    /// <summary>Takes a number of an actor that has no other record.</summary>
+    public void InsertDeleted(string persistenceId, long number)
+    {
+        Insert(new JournalRow(persistenceId, number, [], "", Identifier: 0, Created: 0, Tags: "", Writer: ""));
+        Execute(mark, persistenceId, number);
+    }
+
+    /// <summary>Deletes all records of an actor, and frees their numbers.</summary>
+    public void Erase(string persistenceId) => Execute(delete, persistenceId, long.MaxValue);
+
+    /// <summary>Raises <see cref="SqliteFiles.HighestOrdering(SqliteConnection)"/> to at least this number.</summary>
+    public void CountAtLeast(ulong records)
+    {
+        using var command = Prepare("UPDATE journal SET ordering = $to WHERE ordering = (SELECT MAX(ordering) FROM journal) AND ordering < $to", "$to");
+        command.Parameters[0].Value = (long)records;
+        command.ExecuteNonQuery();
     }
 
     private static void Execute(SqliteCommand command, string persistenceId, long to)

@@ -19,6 +19,9 @@ internal static class SqliteFiles
     // "Paxo", which marks the files of this program.
     private const long ApplicationId = 0x5061786F;
 
+    // "Pax2": the records of the logs are in segments. Earlier versions refuse such a file, because they would take the logs for empty.
+    private const long ApplicationIdWithSegments = 0x50617832;
+
     private const int Busy = 5;
 
     // PRAGMA synchronous = FULL: the log is synced at each commit.
@@ -68,12 +71,34 @@ internal static class SqliteFiles
     }
 
     /// <summary>Returns the number of the last event. It never falls, because the last record of each actor is never deleted.</summary>
-    public static ulong HighestOrdering(string file)
+    public static ulong HighestOrdering(string file) => With(file, HighestOrdering);
+
+    public static ulong HighestOrdering(SqliteConnection connection) =>
+        Convert.ToUInt64(Ask(connection, "SELECT IFNULL(MAX(ordering), 0) FROM journal"), CultureInfo.InvariantCulture);
+
+    /// <summary>Returns true if the records of the logs are in segments, and not in this file.</summary>
+    public static bool HasSegments(SqliteConnection connection) => Ask(connection, "PRAGMA application_id") is ApplicationIdWithSegments;
+
+    /// <summary>The mark is a part of the current transaction.</summary>
+    public static void MarkSegments(SqliteConnection connection, bool hasSegments) =>
+        Ask(connection, $"PRAGMA application_id = {(hasSegments ? ApplicationIdWithSegments : ApplicationId)}");
+
+    /// <summary>Returns the free pages of the file to the file system.</summary>
+    public static void Shrink(SqliteConnection connection)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = "PRAGMA incremental_vacuum";
+        // Each step frees one page.
+        command.ExecuteNonQuery();
+    }
+
+    /// <summary>Runs the work on a connection of its own.</summary>
+    public static T With<T>(string file, Func<SqliteConnection, T> work)
     {
         try
         {
             using var connection = Connect(Builder(file, SqliteOpenMode.ReadWrite));
-            return Convert.ToUInt64(Ask(connection, "SELECT IFNULL(MAX(ordering), 0) FROM journal"), CultureInfo.InvariantCulture);
+            return work(connection);
         }
         catch (SqliteException e)
         {
@@ -145,7 +170,7 @@ internal static class SqliteFiles
             // from the disk to delete it, and all writes wait meanwhile.
             Ask(connection, "PRAGMA auto_vacuum = INCREMENTAL");
         }
-        if (Ask(connection, "PRAGMA application_id") is not ApplicationId)
+        if (Ask(connection, "PRAGMA application_id") is not (ApplicationId or ApplicationIdWithSegments))
         {
             // A process may have crashed before it marked its new file.
             if (!mayCreate || Ask(connection, "SELECT COUNT(*) FROM sqlite_master") is not 0L)
@@ -205,7 +230,7 @@ internal static class SqliteFiles
         }
     }
 
-    private static PaxosConfigurationException Explain(string file, Exception e) => e switch
+    public static PaxosConfigurationException Explain(string file, Exception e) => e switch
     {
         _ when StorageFault.IsDamage(e) => Wrong(file, $"is damaged ({e.Message})", e),
         _ when StorageFault.IsDiskFull(e) =>

@@ -1,242 +1,28 @@
-using System.Collections.Immutable;
-using Akka.Actor;
 using Akka.Configuration;
-using Akka.Persistence;
-using Akka.Persistence.Journal;
-using Microsoft.Data.Sqlite;
-using Paxos.Actors.Platforms;
 
 namespace Paxos.Actors.Storage;
 
 /// <summary>
-/// A journal plugin for SQLite. It uses the file and the table of Akka.Persistence.Sql, so a node can change from one plugin to the other.
-/// Events that several actors write at the same time share one transaction and one sync.
+/// The plugin paxos.sqlite-journal. It uses the file and the table of Akka.Persistence.Sql, so a node can change from one plugin to the other.
 /// </summary>
-/// <remarks>
-/// <see cref="CommitNow"/> arrives behind all writes that are already in the mailbox, so they share a transaction. Reads and deletions also
-/// go through the mailbox. Otherwise an actor that restarts could get a sequence number that is already taken.
-/// </remarks>
-internal sealed class SqliteJournal : AsyncWriteJournal
+internal sealed class SqliteJournal : BatchingJournal<JournalTable>
 {
-    private readonly IActorRef self;
-    private readonly Platform platform = Platform.Of(Context.System);
-    private readonly JournalRows rows;
+    public const string Section = "paxos.sqlite-journal";
+
     private readonly SqliteJournalSettings settings;
 
-    // Replays that will read another slice. Their records must not be deleted, because missing ones would look like damage.
-    private readonly Dictionary<Task, string> replays = [];
-    private List<PendingWrite> pending = [];
-    private long pendingBytes;
-    private List<PendingWrite> committing = [];
-    private JournalTable? table;
-    private bool isStopped;
-
     public SqliteJournal(Config section)
+        : this(new SqliteJournalSettings(section, SectionPath))
     {
-        self = Self;
-        rows = new JournalRows(((ExtendedActorSystem)Context.System).Serialization, platform);
-        // Akka names the actor after the section of its settings.
-        settings = new SqliteJournalSettings(section, Self.Path.Name);
     }
 
-    protected override void PostStop()
+    private SqliteJournal(SqliteJournalSettings settings)
+        : base(settings) => this.settings = settings;
+
+    protected override JournalTable OpenStore()
     {
-        // Waiting writes get no answer, because the child that sends Akka's answers has already stopped.
-        isStopped = true;
-        Close();
-        base.PostStop();
+        var table = JournalTable.Open(settings.ConnectionString, settings.MayInitialize, Platform);
+        table.DeleteLimit = (settings.DeleteRows, settings.DeleteBytes);
+        return table;
     }
-
-    protected override Task<IImmutableList<Exception>> WriteMessagesAsync(IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
-    {
-        var write = rows.Encode(messages);
-        if (write.Rows.Count == 0)
-            return Task.FromResult(write.Rejections!);
-        pending.Add(write);
-        pendingBytes += write.Bytes;
-        if (pending.Count == 1)
-            self.Tell(CommitNow.Instance, ActorRefs.NoSender);
-        if (pendingBytes >= settings.CommitBytes)
-            Commit();
-        return write.Done.Task;
-    }
-
-    public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
-        InTurn(() => Open().HighestSequenceNumber(persistenceId));
-
-    public override Task ReplayMessagesAsync(
-        IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max, Action<IPersistentRepresentation> recoveryCallback)
-    {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        ReadNext(fromSequenceNr, max);
-        return done.Task;
-
-        // Other actors have their turn between two slices. The replay uses no other thread, because all are busy when a node starts.
-        void ReadNext(long from, long left) => self.Tell(new Work(() => Read(from, left)), ActorRefs.NoSender);
-
-        void Read(long from, long left)
-        {
-            replays.Remove(done.Task);
-            try
-            {
-                var (count, last) = ReplaySlice(persistenceId, from, toSequenceNr, Math.Min(left, settings.ReplayRows), recoveryCallback);
-                if (count == 0 || count == left || last >= toSequenceNr)
-                {
-                    done.SetResult();
-                    return;
-                }
-                replays.Add(done.Task, persistenceId);
-                ReadNext(last + 1, left - count);
-            }
-            catch (Exception e)
-            {
-                RecoverFrom(e);
-                done.SetException(e);
-            }
-        }
-    }
-
-    protected override async Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
-    {
-        // A cancelled deletion was reported as failed, and the caller may ask again.
-        while (!cancellationToken.IsCancellationRequested)
-        {
-            var (hasMore, replay) = await InTurn(() => DeleteSlice(persistenceId, toSequenceNr)).ConfigureAwait(false);
-            if (!hasMore)
-                return;
-            await replay.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    protected override bool ReceivePluginInternal(object message)
-    {
-        switch (message)
-        {
-            case CommitNow:
-                Commit();
-                return true;
-            case Work work:
-                work.Run();
-                return true;
-            default:
-                return false;
-        }
-    }
-
-    /// <returns>Whether there is more to delete, and the replay that must end first.</returns>
-    private (bool HasMore, Task Replay) DeleteSlice(string persistenceId, long to)
-    {
-        foreach (var (replay, reader) in replays)
-        {
-            if (reader == persistenceId)
-                return (true, replay);
-        }
-        return (Open().DeleteSome(persistenceId, to, settings.DeleteRows, settings.DeleteBytes), Task.CompletedTask);
-    }
-
-    private (long Count, long Last) ReplaySlice(
-        string persistenceId, long from, long to, long limit, Action<IPersistentRepresentation> recoveryCallback)
-    {
-        var (count, last, bytes) = (0L, 0L, 0L);
-        foreach (var row in Open().Read(persistenceId, from, to, limit))
-        {
-            recoveryCallback(rows.Decode(row));
-            count++;
-            last = row.SequenceNumber;
-            bytes += row.Message.Length;
-            if (bytes >= settings.ReplayBytes)
-                break;
-        }
-        return (count, last);
-    }
-
-    // Runs the work in this actor, because the base class continues on other threads after its first await.
-    private Task<T> InTurn<T>(Func<T> work)
-    {
-        var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        self.Tell(new Work(Run), ActorRefs.NoSender);
-        return done.Task;
-
-        void Run()
-        {
-            try
-            {
-                done.SetResult(work());
-            }
-            catch (Exception e)
-            {
-                RecoverFrom(e);
-                done.SetException(e);
-            }
-        }
-    }
-
-    private void Commit()
-    {
-        if (pending.Count == 0)
-            return;
-        (pending, committing, pendingBytes) = (committing, pending, 0);
-        if (TryCommit(committing) is { } mistake)
-        {
-            // If the table refused a row, only the write with that row must fail, so each write is tried alone.
-            var isOfOne = committing.Count > 1 && mistake is SqliteException { SqliteErrorCode: JournalTable.Constraint or JournalTable.TooBig };
-            foreach (var write in committing)
-            {
-                if (!isOfOne)
-                    write.Done.TrySetException(mistake);
-                else if (TryCommit([write]) is { } own)
-                    write.Done.TrySetException(own);
-                else
-                    write.Done.TrySetResult(write.Rejections!);
-            }
-        }
-        else
-        {
-            foreach (var write in committing)
-                write.Done.TrySetResult(write.Rejections!);
-        }
-        committing.Clear();
-    }
-
-    // Returns null if the writes are durable.
-    private Exception? TryCommit(List<PendingWrite> writes)
-    {
-        try
-        {
-            Open().Insert(writes);
-            return null;
-        }
-        catch (Exception e)
-        {
-            RecoverFrom(e);
-            return e;
-        }
-    }
-
-    // Opened lazily, so that the next write retries after a failed open. Work of a stopped actor must not open the file again.
-    private JournalTable Open()
-    {
-        ObjectDisposedException.ThrowIf(isStopped, this);
-        return table ??= JournalTable.Open(settings.ConnectionString, settings.MayInitialize, platform);
-    }
-
-    // After most failures, the connection is closed. The next one first syncs what the file holds.
-    private void RecoverFrom(Exception failure)
-    {
-        if (table?.TryGoOn(failure) != true)
-            Close();
-    }
-
-    private void Close()
-    {
-        table?.Dispose();
-        table = null;
-    }
-
-    private sealed class CommitNow : INoSerializationVerificationNeeded
-    {
-        public static readonly CommitNow Instance = new();
-    }
-
-    private sealed record Work(Action Run) : INoSerializationVerificationNeeded;
 }

@@ -26,7 +26,7 @@ internal sealed class AkkaTransport : ITransport
     private const string QueueLimit = "max-queued-bytes";
 
     private readonly ConcurrentDictionary<NodeId, Place> places = [];
-    private readonly ConcurrentDictionary<Address, SendQueue> queues = [];
+    private readonly ConcurrentDictionary<Address, Bundler> bundlers = [];
     private readonly ExtendedActorSystem system;
     private readonly Platform platform;
     private readonly PeerLinks links;
@@ -69,7 +69,15 @@ internal sealed class AkkaTransport : ITransport
         var link = links.To(parsed);
         if (isItsWord)
             link.OnAnswer();
-        places[node] = new Place(link, queues.GetOrAdd(parsed, static _ => new SendQueue()), isItsWord ? platform.NowMs : null);
+        var bundler = bundlers.GetOrAdd(parsed, static (_, link) => new Bundler(bundle => link.Tell(bundle, ActorRefs.NoSender)), link);
+        places[node] = new Place(link, bundler, isItsWord ? platform.NowMs : null);
+    }
+
+    /// <summary>Notes whether the sender of a heartbeat reads bundles.</summary>
+    public void OnHeartbeat(NodeEnvelope heartbeat)
+    {
+        if (places.TryGetValue(heartbeat.From.Id, out var place))
+            place.Bundler.IsUnderstood = heartbeat.TakesBundles;
     }
 
     public string? ProblemAt(string address) => AddressIn(system, address) is { } parsed ? links.To(parsed).Problem : "not an address";
@@ -88,17 +96,17 @@ internal sealed class AkkaTransport : ITransport
         if (!place.Link.IsOpen)
         {
             // Akka.Remote drops its queue when the connection ends.
-            place.Queue.Clear();
+            place.Bundler.Queue.Clear();
+            place.Bundler.IsUnderstood = false;
             place.Link.Tell(envelope, ActorRefs.NoSender);
             return;
         }
-        // This copies no values.
-        var bytes = EnvelopeFormat.ToProto(envelope).CalculateSize();
+        var bytes = EnvelopeFormat.SizeOf(envelope);
         // Small messages have extra room, so that large values cause no election. Heartbeats always pass, because only a message that is
         // sent shows that earlier ones were lost.
-        if (envelope.Message is Heartbeat || place.Queue.Bytes < (bytes <= SendQueue.SmallBytes ? 2 * maxQueuedBytes : maxQueuedBytes))
+        if (envelope.Message is Heartbeat || place.Bundler.Queue.Bytes < (bytes <= SendQueue.SmallBytes ? 2 * maxQueuedBytes : maxQueuedBytes))
         {
-            place.Link.Tell(envelope with { Position = place.Queue.Add(bytes) }, ActorRefs.NoSender);
+            place.Bundler.Send(envelope, bytes);
             return;
         }
         PortCounts.Of(system).RefusalsOf(PortCounts.Nodes, QueueLimit).Add();
@@ -218,5 +226,5 @@ internal sealed class AkkaTransport : ITransport
     }
 
     /// <param name="HeardAtMs">When the node last gave this address itself. Null: it has not.</param>
-    private sealed record Place(PeerLink Link, SendQueue Queue, long? HeardAtMs);
+    private sealed record Place(PeerLink Link, Bundler Bundler, long? HeardAtMs);
 }

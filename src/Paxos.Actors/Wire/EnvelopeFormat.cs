@@ -7,15 +7,40 @@ namespace Paxos.Actors.Wire;
 
 internal static class EnvelopeFormat
 {
+    // The cluster, the sender and the receiver, with short names.
+    private const int AddressBytes = 64;
+
     public static Proto.Envelope ToProto(NodeEnvelope envelope)
+    {
+        var proto = ToPart(envelope);
+        (proto.Cluster, proto.From, proto.To, proto.TakesBundles) = (envelope.Cluster, envelope.From.ToProto(), envelope.To.ToProto(), envelope.TakesBundles);
+        foreach (var next in envelope.More ?? [])
+            proto.More.Add(ToPart(next));
+        return proto;
+    }
+
+    /// <summary>Returns about the size of one message on the wire. This copies no values.</summary>
+    public static int SizeOf(NodeEnvelope envelope) => AddressBytes + ToPart(envelope).CalculateSize();
+
+    /// <exception cref="InvalidProtocolBufferException">The bytes are not an envelope.</exception>
+    public static NodeEnvelope FromProto(Proto.Envelope proto)
+    {
+        var (from, to) = (proto.From.FromProto(), proto.To.FromProto());
+        var first = FromPart(proto, proto.Cluster, from, to);
+        if (proto.More.Count == 0)
+            return proto.TakesBundles ? first with { TakesBundles = true } : first;
+        var more = new NodeEnvelope[proto.More.Count];
+        for (var i = 0; i < more.Length; i++)
+            more[i] = FromPart(proto.More[i], proto.Cluster, from, to);
+        return first with { More = more };
+    }
+
+    private static Proto.Envelope ToPart(NodeEnvelope envelope)
     {
         var proto = new Proto.Envelope
         {
-            Cluster = envelope.Cluster,
             Group = envelope.Group.ToString(),
             Epoch = envelope.Epoch,
-            From = envelope.From.ToProto(),
-            To = envelope.To.ToProto(),
             Name = envelope.Name,
             TraceParent = envelope.TraceParent ?? "",
         };
@@ -72,8 +97,7 @@ internal static class EnvelopeFormat
         return proto;
     }
 
-    /// <exception cref="InvalidProtocolBufferException">The bytes are not an envelope.</exception>
-    public static NodeEnvelope FromProto(Proto.Envelope proto)
+    private static NodeEnvelope FromPart(Proto.Envelope proto, string cluster, Member from, Member to)
     {
         Message message = proto.MessageCase switch
         {
@@ -95,8 +119,7 @@ internal static class EnvelopeFormat
             _ => LogFormat.TryRead(proto) ?? ReadOfProtocol(proto) ?? ConnectivityFormat.TryRead(proto)
                 ?? throw new FormatException("the envelope holds no message that this version knows"),
         };
-        return new NodeEnvelope(
-            proto.Cluster, new GroupId(proto.Group), proto.Epoch, proto.From.FromProto(), proto.To.FromProto(), proto.Name, message)
+        return new NodeEnvelope(cluster, new GroupId(proto.Group), proto.Epoch, from, to, proto.Name, message)
         {
             TraceParent = proto.TraceParent is "" ? null : proto.TraceParent,
         };

@@ -17,6 +17,12 @@ public sealed record NodeEnvelope(string Cluster, GroupId Group, uint Epoch, Mem
     /// </summary>
     public string? TraceParent { get; init; }
 
+    /// <summary>The messages that follow in the same frame, with the same cluster, sender and receiver. Null: there are none.</summary>
+    internal IReadOnlyList<NodeEnvelope>? More { get; init; }
+
+    /// <summary>In a heartbeat: the sender understands <see cref="More"/>.</summary>
+    internal bool TakesBundles { get; init; }
+
     /// <summary>Only the sender's process knows it.</summary>
     internal SendQueue.Position Position { get; init; }
 }

@@ -9,7 +9,7 @@ namespace Paxos.Protocol.MultiPaxos;
 /// </summary>
 internal sealed class Acceptor(NodeId self, LogOptions options) : IJournaledRole, IStoredLog
 {
-    private readonly SortedDictionary<ulong, Slotted> entries = [];
+    private readonly Dictionary<ulong, Slotted> entries = [];
     private Ballot promised;
     private ulong trimmedThrough;
 
@@ -275,8 +275,11 @@ internal sealed class Acceptor(NodeId self, LogOptions options) : IJournaledRole
 
     private void Forget(ulong through)
     {
-        while (entries.Count > 0 && entries.First().Key is var slot && slot <= through)
-            entries.Remove(slot);
+        foreach (var slot in entries.Keys)
+        {
+            if (slot <= through)
+                entries.Remove(slot);
+        }
         trimmedThrough = through;
         chosenThrough = Math.Max(chosenThrough, through);
     }
@@ -353,8 +356,11 @@ internal sealed class Acceptor(NodeId self, LogOptions options) : IJournaledRole
         writer.Number(trimmedThrough);
         writer.Number(chosenThrough);
         writer.Number((ulong)entries.Count);
-        foreach (var (slot, accepted) in entries)
+        var slots = entries.Keys.ToArray();
+        Array.Sort(slots);
+        foreach (var slot in slots)
         {
+            var accepted = entries[slot];
             writer.Number(slot);
             writer.Ballot(accepted.Ballot);
             accepted.Entry.Write(writer);

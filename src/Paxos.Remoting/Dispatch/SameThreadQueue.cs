@@ -26,6 +26,7 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
 
     private readonly Lock gate = new();
     private readonly Queue<IRunnable> turns = new();
+    private readonly Queue<IRunnable> late = new();
     private readonly Queue<(IRunnable Turn, BlockingWork Of)> last = new();
     private readonly List<Connection> written = [];
     private long turn;
@@ -111,6 +112,17 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
         }
     }
 
+    /// <summary>Adds a turn that runs when the ordinary ones have ended, before any that may block. It waits in the queue at most once.</summary>
+    public bool TryAddLate(IRunnable next)
+    {
+        lock (gate)
+        {
+            if (!isBroken && !late.Contains(next))
+                late.Enqueue(next);
+            return !isBroken;
+        }
+    }
+
     /// <summary>Adds a turn that may block. It runs after all others, when their messages have been sent.</summary>
     /// <returns>False: the queue is broken, or its owner needs the thread.</returns>
     public bool TryAddLast(IRunnable next, BlockingWork of)
@@ -148,7 +160,7 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
 
     private void PassOn()
     {
-        while (turns.TryDequeue(out var waiting))
+        while (turns.TryDequeue(out var waiting) || late.TryDequeue(out waiting))
             Start(waiting);
         while (last.TryDequeue(out var waiting))
             waiting.Of.AddHere(waiting.Turn);
@@ -161,7 +173,7 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
             (next, of) = (null, null);
             if (isBroken)
                 return false;
-            if (!turns.TryDequeue(out next))
+            if (!turns.TryDequeue(out next) && !late.TryDequeue(out next))
             {
                 if (!takesBlocking || !last.TryDequeue(out var waiting))
                     return false;

@@ -1,4 +1,5 @@
 using Paxos.Actors.Settings;
+using Paxos.Actors.Storage;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Campaign;
@@ -41,14 +42,15 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
             paxos.log.watch-buffer = {random.Pick([2, 1000])}
             paxos.decisions.idle-after = {random.Pick(["2s", "30s"])}
             """;
-        return new RunPlan(
-            protocol ?? drawn,
-            random.Pick([1, 3, 3, 3, 3, 3, 3, 5]),
-            groups,
-            random.Pick([LateGroup.None, LateGroup.None, LateGroup.Ledger, LateGroup.Leases]),
-            random.Pick([Disaster.None, Disaster.None, Disaster.None, Disaster.None, Disaster.Restore, Disaster.Recover]),
-            forgetsKeys,
-            settings);
+        var founders = random.Pick([1, 3, 3, 3, 3, 3, 3, 5]);
+        var late = random.Pick([LateGroup.None, LateGroup.None, LateGroup.Ledger, LateGroup.Leases]);
+        var disaster = random.Pick([Disaster.None, Disaster.None, Disaster.None, Disaster.None, Disaster.Restore, Disaster.Recover]);
+        var journal = $"""
+            paxos.journal-plugin = "{random.Pick([SqliteJournal.Section, SegmentJournal.Section, SegmentJournal.Section])}"
+            paxos.segment-journal.segment-bytes = {random.Pick([5000, 20000])}
+            paxos.segment-journal.move-bytes = {random.Pick([500, 1048576])}
+            """;
+        return new RunPlan(protocol ?? drawn, founders, groups, late, disaster, forgetsKeys, $"{settings}\n{journal}");
     }
 
     public override string ToString() =>

@@ -24,7 +24,7 @@ acknowledged() { awk -v from="$1" -v to="$2" '$5 == "ack" && $1 * 1000 >= from &
 
 until_it_says() { # ID
   local deadline=$((SECONDS + held))
-  until curl -s --max-time 2 "$(http "$1")/health/ready" | grep -q 'journal.db could not be written'; do
+  until curl -s --max-time 2 "$(http "$1")/health/ready" | grep -qE '(journal.db|segments) could not be written'; do
     ((SECONDS < deadline)) || return 1
     sleep 0.1
   done

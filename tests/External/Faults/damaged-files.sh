@@ -5,7 +5,7 @@
 # - the node refuses to serve, and names the damaged file
 # - the others know that the node has an older copy. The node itself cannot detect that the end of journal.db-wal is missing.
 # usage: [VERBOSE=1] damaged-files.sh [TRIES=40] [SEED=1] [FILE]
-#   FILE  identity, journal.db, journal.db-wal or snapshot. Default: all.
+#   FILE  identity, journal.db, journal.db-wal, journal (the newest segment) or snapshot. Default: all.
 . "$(dirname "$0")/inside.sh"
 faults=$(cd "$(dirname "$0")" && pwd)
 options=(--config "$faults/small-snapshots.conf")
@@ -89,6 +89,7 @@ for ((try = 0; try < tries; try++)); do
   cp -r "$work/whole" "$work/c"
   : >"$work/c.log"
   files=("$work"/c/identity "$work"/c/journal.db "$work"/c/journal.db-wal "$(ls "$work"/c/snapshots/*.snapshot | sort -V | tail -1)")
+  [[ ! -d $work/c/segments ]] || files+=("$(printf '%s\n' "$work"/c/segments/*.journal | tail -1)")
   [[ -z ${3:-} ]] || files=("$(printf '%s\n' "${files[@]}" | grep -E "/$3\$|\.$3\$")")
   file=${files[try % ${#files[@]}]}
   kind=flip
@@ -96,6 +97,7 @@ for ((try = 0; try < tries; try++)); do
   name=$(basename "$file")
   column=$name
   [[ $name != *.snapshot ]] || column=snapshot
+  [[ $name != *.journal ]] || column=segment
   cp "$file" "$work/undamaged"
   where=$(python3 "$faults/damage.py" "$file" "$kind" "$seed-$try")
   start c
@@ -127,7 +129,7 @@ for ((try = 0; try < tries; try++)); do
 done
 
 printf '%-16s %6s %9s %20s %20s %8s\n' "damaged file" tried harmless "refused, file named" "refused, older copy" failure
-for column in identity journal.db journal.db-wal snapshot; do
+for column in identity journal.db journal.db-wal segment snapshot; do
   printf '%-16s %6d %9d %20d %20d %8d\n' "$column" "${tried[$column]:-0}" "${harmless[$column]:-0}" "${refused[$column]:-0}" \
     "${old[$column]:-0}" "${failed[$column]:-0}"
 done

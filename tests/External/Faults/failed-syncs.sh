@@ -44,7 +44,7 @@ stop() {
   node=''
 }
 
-for pattern in '*/new/identity.new' '*/new/protocols.new' '*/new' "$work"; do
+for pattern in '*/new/identity.new' '*/new/protocols.new' '*.journal.new' '*.journal' '*/new/segments' '*/new' "$work"; do
   is_refused "$pattern" "${alone[@]}" --data new
   judge "a new node starts although $pattern is not synced" $?
   rm -rf new

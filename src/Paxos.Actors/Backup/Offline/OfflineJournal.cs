@@ -5,17 +5,15 @@ using Paxos.Protocol;
 
 namespace Paxos.Actors.Offline;
 
-/// <summary>
-/// Reads the journal of a node that is not running. It works on a copy, because SQLite changes the files of a journal when it opens them.
-/// </summary>
-internal sealed class OfflineJournal : IDisposable
+/// <summary>Reads the SQLite file or the segments of a node that is not running.</summary>
+internal sealed class OfflineJournal(IJournalReader reader) : IDisposable
 {
-    private readonly JournalTable table;
-
-    private OfflineJournal(JournalTable table) => this.table = table;
-
     public long Records { get; private set; }
 
+    /// <summary>True if this is the SQLite file, and it says that the logs are in segments.</summary>
+    public bool HasSegments => reader is JournalTable table && SqliteFiles.HasSegments(table.Connection);
+
+    /// <summary>Opens a copy, because SQLite changes the files of a journal when it opens them.</summary>
     /// <param name="scratch">A directory for the copy. It needs as much space as the journal has.</param>
     /// <exception cref="SqliteException">The file is damaged.</exception>
     public static OfflineJournal Open(string file, string scratch)
@@ -28,14 +26,14 @@ internal sealed class OfflineJournal : IDisposable
         return new OfflineJournal(JournalTable.Open(SqliteFiles.ConnectionString(copy), mayInitialize: false));
     }
 
-    public IReadOnlyList<string> PersistenceIds() => table.PersistenceIds();
+    public IReadOnlyList<string> PersistenceIds() => reader.PersistenceIds();
 
     /// <summary>Checks all pages of the file. Returns the first mistake, or null.</summary>
     public string? Mistake()
     {
         try
         {
-            return table.Mistake();
+            return (reader as JournalTable)?.Mistake();
         }
         catch (SqliteException e)
         {
@@ -49,7 +47,7 @@ internal sealed class OfflineJournal : IDisposable
         var records = new RecordSequence();
         try
         {
-            foreach (var row in table.Read(persistenceId, 1, long.MaxValue, long.MaxValue))
+            foreach (var row in reader.Read(persistenceId, 1, long.MaxValue, long.MaxValue))
             {
                 if (records.Add(row.SequenceNumber) is { } gap)
                     throw gap;
@@ -60,7 +58,7 @@ internal sealed class OfflineJournal : IDisposable
                     take(@event);
                 Records++;
             }
-            return records.End(table.HighestSequenceNumber(persistenceId))?.Message;
+            return records.End(reader.HighestSequenceNumber(persistenceId))?.Message;
         }
         catch (Exception e) when (StorageFault.IsDamage(e) || e is SqliteException)
         {
@@ -68,7 +66,7 @@ internal sealed class OfflineJournal : IDisposable
         }
     }
 
-    public void Dispose() => table.Dispose();
+    public void Dispose() => reader.Dispose();
 
     private static StoredEvent Stored(JournalRow row) =>
         row.Identifier == PaxosSerializer.Id && row.Manifest.StartsWith(PaxosSerializer.EventPrefix, StringComparison.Ordinal)

@@ -85,20 +85,30 @@ internal sealed class OfflineNode : IDisposable
         if (!File.Exists(identityFile) && !File.Exists(journalFile))
             throw new PaxosConfigurationException($"The directory {directory} is not the data directory of a node: it has neither an identity nor a journal.");
         held = DirectoryLock.Hold(directory);
-        JournalBytes = new[] { journalFile, $"{journalFile}-wal" }.Where(File.Exists).Sum(file => new FileInfo(file).Length);
+        var folder = Path.Combine(directory, DataDirectory.Segments);
+        JournalBytes = new[] { journalFile, $"{journalFile}-wal" }.Where(File.Exists).Sum(file => new FileInfo(file).Length) + SegmentFiles.BytesIn(folder);
         using var journal = OpenJournal(journalFile);
         var ids = ReadIds(journal, journalFile);
+        HasJournal = journal is not null && problems.TrueForAll(problem => problem.Loses is null);
+        using var segments = (journal?.HasSegments ?? Directory.Exists(folder)) ? OpenSegments(folder) : null;
+        foreach (var (key, id) in ReadIds(segments, folder))
+            ids[key] = id;
         ReadIdentity(identityFile, ids);
+        if (segments is not null && ids.Values.Where(id => id.IsOfLog).ToList() is [_, ..] logs && logs.TrueForAll(id => id.Member != Identity.Member))
+            Add($"The journal {folder} belongs to another node", StorageFault.WayBack("that directory"), "everything that is newer than the snapshots");
         ReadMembers(journal);
         ReadSettings(ids.Values);
-        ReadLogs(journal, ids.Values);
+        ReadLogs(segments ?? journal, ids.Values);
+        if (segments is not null)
+            ReadOthers(segments, ids, folder);
+        Records = segments?.Records ?? 0;
         if (journal is null)
             return;
         Decisions = new OfflineDecisions(Identity, journal, ids);
         foreach (var damage in Decisions.Damages)
             Add($"The journal {journalFile} is damaged: {damage}", StorageFault.WayBack("the journal"), "at least one decision");
         ReadOthers(journal, ids, journalFile);
-        Records = journal.Records;
+        Records += journal.Records;
         if (problems.Count == 0 && journal.Mistake() is { } mistake)
             Add($"The journal {journalFile} is damaged ({mistake}), although all records can be read", StorageFault.WayBack("the journal"));
     }
@@ -130,6 +140,14 @@ internal sealed class OfflineNode : IDisposable
         return null;
     }
 
+    private OfflineJournal OpenSegments(string folder)
+    {
+        var reader = new SegmentReader(folder);
+        foreach (var damage in reader.Damages)
+            Add($"The journal {folder} is damaged: {damage}", StorageFault.WayBack("that directory"), "the entries of the logs in that part of the file");
+        return new OfflineJournal(reader);
+    }
+
     private Dictionary<string, PersistenceId> ReadIds(OfflineJournal? journal, string file)
     {
         var ids = new Dictionary<string, PersistenceId>(StringComparer.Ordinal);
@@ -142,7 +160,6 @@ internal sealed class OfflineNode : IDisposable
                 else
                     Add($"The journal {file} has records that no node has written ({id})", "Nothing has to be done, because the node ignores them.");
             }
-            HasJournal = journal is not null;
         }
         catch (SqliteException e)
         {
@@ -213,7 +230,7 @@ internal sealed class OfflineNode : IDisposable
         var protocols = ProtocolsFile.Read(directory) ?? new Dictionary<string, string>();
         var snapshots = SnapshotFiles.Find(Path.Combine(directory, DataDirectory.Snapshots))
             .Select(found => OfflineSnapshot.Read(Identity.Cluster, found.Group, found.Slot, found.Path)).ToLookup(snapshot => snapshot.Group);
-        var roles = ids.Where(id => id.Role.StartsWith(RoleNames.LogPrefix, StringComparison.Ordinal)).ToLookup(id => new GroupId(id.Group), id => id.Role);
+        var roles = ids.Where(id => id.IsOfLog).ToLookup(id => new GroupId(id.Group), id => id.Role);
         Logs =
         [
             .. roles.Select(group => group.Key).Union(snapshots.Select(group => group.Key))

@@ -243,7 +243,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
             return;
         var traceParent = Spans.AreWanted && message is Submit submit ? TraceParentOf(submit) : null;
         if (to == node.Self.Id)
-            open.Supervisor.Tell(new Delivery(to, "", message) { TraceParent = traceParent });
+            open.Log.Router.Deliver(open.Log, new Delivery(to, "", message) { TraceParent = traceParent }, open.Supervisor);
         else
             open.Log.Group.Send(to, "", message, traceParent);
     }

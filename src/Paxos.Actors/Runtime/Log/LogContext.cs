@@ -33,6 +33,8 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
 
     public LogBoard Board => log.Board;
 
+    public LogRouter Router { get; } = new();
+
     public StageTimes Times { get; } = new(group.Node.Meter, log.Group);
 
     public ILogProtocol Protocol { get; } = IsRaft(group) ? new RaftProtocol() : new MultiPaxosProtocol();

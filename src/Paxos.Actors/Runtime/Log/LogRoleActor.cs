@@ -28,7 +28,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
     private bool triesToWrite;
 
     public LogRoleActor(LogContext log, Role role)
-        : base(log.Group.Node, log.Group.PersistenceId(RoleNames.OfLog(role), ""))
+        : base(log.Group.Node, log.Group.PersistenceId(RoleNames.OfLog(role), ""), isOfLog: true)
     {
         this.log = log;
         kind = role;
@@ -219,8 +219,8 @@ internal sealed class LogRoleActor : RoleActor, IHost
     {
         base.OnPersistFailure(cause, @event, sequenceNr);
         log.Board.Trouble = StorageFault.IsDiskFull(cause)
-            ? $"The disk of the journal {Node.Journal.Name} is full. This node does not vote until there is space."
-            : $"The journal {Node.Journal.Name} could not be written. This node does not vote until the journal can be written again. {cause.Message}";
+            ? $"The disk of the journal {JournalName} is full. This node does not vote until there is space."
+            : $"The journal {JournalName} could not be written. This node does not vote until the journal can be written again. {cause.Message}";
     }
 
     void IHost.Persist(Event @event)
@@ -233,7 +233,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
     {
         var traceParent = proposing?.TraceParentOf(to, message);
         if (to == Node.Self.Id)
-            Context.Parent.Tell(new Delivery(to, "", message) { TraceParent = traceParent });
+            log.Router.Deliver(log, new Delivery(to, "", message) { TraceParent = traceParent }, Context.Parent);
         else
             log.Group.Send(to, "", message, traceParent);
     }

@@ -10,7 +10,7 @@ using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Log;
 
-/// <summary>Passes messages to the roles of one log on this node, restarts roles that fail, and hosts the <see cref="GroupLife"/>.</summary>
+/// <summary>Starts the roles of one log on this node, restarts roles that fail, and hosts the <see cref="GroupLife"/>.</summary>
 internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
 {
     private readonly ILoggingAdapter logger = Context.GetLogger();
@@ -44,6 +44,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
 
     private void StartRoles()
     {
+        using var starting = log.Router.Gate.EnterScope();
         log.Votes = life.Votes;
         foreach (var role in log.Protocol.Roles(log.Votes))
         {
@@ -53,6 +54,8 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
             children.Add(role, new Child(role, props, log.Group.Node.Settings));
             if (role != Role.Learner || life.State.Fault is null)
                 Start(children[role]);
+            else
+                log.Router.Set(role, ActorRefs.Nobody);
         }
     }
 
@@ -69,6 +72,9 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         {
             case Delivery delivery:
                 OnDelivery(delivery);
+                break;
+            case LogRouter.Noted { Delivery: var noted }:
+                life.On(noted.From, noted.Message, effects);
                 break;
             case LocalQuery query when life.State.Fault is { } fault:
                 query.Question.Fail(new NotAppliedException(NotAppliedReason.NotMember, fault));
@@ -141,22 +147,11 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
 
     private void OnDelivery(Delivery delivery)
     {
-        if (life.On(delivery.From, delivery.Message, effects))
+        if (life.On(delivery.From, delivery.Message, effects) || log.Router.TryDeliver(log, delivery))
             return;
-        if (delivery.Message is StateDigest)
-        {
-            Learner.Tell(delivery);
-            return;
-        }
-        if (log.Protocol.ChosenIn(delivery.Message) is { } chosen)
-            log.Board.OnChosen(chosen, isFromPeer: delivery.From != self);
-        if (log.ServesSnapshot && (delivery.Message is Fetch fetch ? fetch.From - 1 : log.Protocol.HeldThrough(delivery.Message)) is { } reached)
-            Learner.Tell(new PeerReached(delivery.From, reached));
         if (delivery.Message is LeaderIs leader)
             OnLeader(leader);
-        if (log.Protocol.ReceiverOf(delivery.Message, isOwn: delivery.From == self, life.Votes) is { } role)
-            children.GetValueOrDefault(role)?.Actor.Tell(delivery);
-        else if (delivery.Message is Refused refused && RequestIds.IsOfChange(refused.Id))
+        if (delivery.Message is Refused refused && RequestIds.IsOfChange(refused.Id))
             Context.Parent.Tell(new ChangeRefused(refused));
         else
             client.Tell(delivery);
@@ -238,18 +233,20 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
 
     private void Start(Child child)
     {
+        using var starting = log.Router.Gate.EnterScope();
         child.Actor = Context.Watch(Context.ActorOf(child.Props, $"{child.Name}-{++started}"));
         if (child.Role == log.Protocol.Leading && life.State.Fault is not null)
             child.Actor.Tell(new Delivery(self, "", new Resign()));
         if (child.Role == log.Protocol.Leading || child.Role == Role.Learner)
             child.Actor.Tell(new ConnectivityChanged(life.Connectivity));
+        log.Router.Set(child.Role, child.Actor);
     }
 
     private void OnStopped(IActorRef actor)
     {
         if (children.Values.FirstOrDefault(one => actor.Equals(one.Actor)) is not { } child)
             return;
-        child.Actor = ActorRefs.Nobody;
+        log.Router.Set(child.Role, child.Actor = ActorRefs.Nobody);
         if (child.Role == Role.Learner)
             log.Board.OnLearnerStopped();
         // Without this role, the node does not know who leads.

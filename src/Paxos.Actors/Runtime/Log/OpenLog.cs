@@ -25,6 +25,8 @@ internal sealed record OpenLog(LogContext Log, IActorRef Supervisor)
         }
     }
 
+    public void Deliver(Delivery delivery) => Log.Router.Deliver(Log, delivery, Supervisor);
+
     /// <summary>Asks this node, which leads the log, to let another node lead.</summary>
     public void HandTo(NodeId successor) => Supervisor.Tell(new Delivery(Log.Group.Node.Self.Id, "", new Transfer(0, successor)));
 }

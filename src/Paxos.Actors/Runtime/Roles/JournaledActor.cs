@@ -22,12 +22,13 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     // The number of the last record that the journal has confirmed.
     private long durable;
 
-    protected JournaledActor(NodeContext node, string persistenceId)
+    /// <param name="isOfLog">True for the roles of a log, whose records may have a journal of their own.</param>
+    protected JournaledActor(NodeContext node, string persistenceId, bool isOfLog = false)
     {
         Node = node;
         PersistenceId = persistenceId;
         role = RoleOf(node.Meter, persistenceId);
-        JournalPluginId = node.Journal.Plugin;
+        (JournalPluginId, JournalName) = (isOfLog ? node.Journal.OfLogs : null) ?? (node.Journal.Plugin, node.Journal.Name);
         // Roles that need snapshots have their own files.
         SnapshotPluginId = "akka.persistence.no-snapshot-store";
     }
@@ -37,6 +38,9 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     protected NodeContext Node { get; }
+
+    /// <summary>Names the journal of this actor in messages.</summary>
+    protected string JournalName { get; }
 
     /// <summary>False if the actor only adds events.</summary>
     protected virtual bool ReadsBack => true;
@@ -84,7 +88,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
                 break;
             case RecoveryCompleted when Node.Journal.HasLost(PersistenceId, durable = LastSequenceNr):
                 Context.Parent.Tell(new Damaged(
-                    $"The journal {Node.Journal.Name} has lost the last records of {PersistenceId}, although it had confirmed them. The node does not "
+                    $"The journal {JournalName} has lost the last records of {PersistenceId}, although it had confirmed them. The node does not "
                     + $"know what it promised. {StorageFault.WayBack("the journal")}"));
                 Context.Stop(Self);
                 break;
@@ -119,7 +123,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         if (StorageFault.IsDamage(reason) && Node.Suspected.IsConfirmed(PersistenceId, records.Missing))
         {
             Context.Parent.Tell(new Damaged(
-                $"The journal {Node.Journal.Name} is damaged at record {LastSequenceNr} of {PersistenceId}: {reason.Message}. It was read twice. "
+                $"The journal {JournalName} is damaged at record {LastSequenceNr} of {PersistenceId}: {reason.Message}. It was read twice. "
                 + $"Without this record the node does not know what it promised. {StorageFault.WayBack("the journal")}"));
         }
         else
@@ -134,7 +138,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         Node.Journal.OnWriteFailed(PersistenceId, durable);
         Log.Warning(
             "{0} could not write record {1} to the journal {2}; it starts again from what is there. {3}",
-            PersistenceId, sequenceNr, Node.Journal.Name, StorageFault.IsDiskFull(cause) ? "The disk is full. Free some space." : cause.Message);
+            PersistenceId, sequenceNr, JournalName, StorageFault.IsDiskFull(cause) ? "The disk is full. Free some space." : cause.Message);
     }
 
     // Akka would let the actor go on, with a state that contains the rejected event.

@@ -24,6 +24,9 @@ internal sealed class NodeContext(
 
     public ITransport Transport { get; } = new CountingTransport(transport, self.Id, meter.Sent);
 
+    /// <summary>Null: the app has a transport of its own.</summary>
+    public AkkaTransport? Remote { get; } = transport as AkkaTransport;
+
     public JournalNumber Journal { get; } = journal;
 
     public SuspectedDamage Suspected { get; } = new();

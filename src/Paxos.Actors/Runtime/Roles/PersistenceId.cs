@@ -11,6 +11,8 @@ internal sealed record PersistenceId(string Cluster, string Group, Member Member
     // The column has this length in SQL journals.
     private const int MaxLength = 255;
 
+    public bool IsOfLog => Role.StartsWith(RoleNames.LogPrefix, StringComparison.Ordinal);
+
     public static string Of(string cluster, string group, Member member, string role) =>
         $"paxos/{cluster}/{group}/{member.Id}/{member.Incarnation}/{role}";
 

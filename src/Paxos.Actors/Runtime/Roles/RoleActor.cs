@@ -7,7 +7,7 @@ namespace Paxos.Actors.Roles;
 /// Hosts a role of the core. During a write, the role's state is ahead of the journal, so its messages wait. Each actor creates its own
 /// role object, so that it never gets the state of a failed one.
 /// </summary>
-internal abstract class RoleActor(NodeContext node, string persistenceId) : JournaledActor(node, persistenceId)
+internal abstract class RoleActor(NodeContext node, string persistenceId, bool isOfLog = false) : JournaledActor(node, persistenceId, isOfLog)
 {
     private readonly Outbox outbox = new();
     private bool lettingGo;

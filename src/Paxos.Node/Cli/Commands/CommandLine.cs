@@ -99,6 +99,7 @@ internal static class CommandLine
         BackupCommands.Restore(),
         RecoverCommand.Create(),
         DoctorCommand.Create(),
+        JournalCommand.Create(),
         ScenarioCommand.Create(),
         CheckCommand.Create(),
         TortureCommand.Create(),

@@ -43,6 +43,7 @@ internal sealed class NodeConfiguration
           # This process has only our actors, so it needs no further threads.
           actor.default-dispatcher.executor = "Paxos.Remoting.SameThreadExecutor, Paxos.Remoting"
           actor.internal-dispatcher.executor = "Paxos.Remoting.SameThreadExecutor, Paxos.Remoting"
+          scheduler.implementation = "Paxos.Remoting.SleepingScheduler, Paxos.Remoting"
 
           # Other systems can send messages to these actors. They can neither stop actors here nor start their own.
           remote.untrusted-mode = on
@@ -58,8 +59,8 @@ internal sealed class NodeConfiguration
             }
           }
         }
-        # With this journal, a node needs a third less CPU time to start than with Akka.Persistence.Sql.
-        paxos.journal-plugin = "paxos.sqlite-journal"
+        # An existing node keeps its logs in paxos.sqlite-journal.
+        paxos.journal-plugin = "paxos.segment-journal"
         """;
 
     public static Config Defaults => ConfigurationFactory.ParseString(ProgramDefaults).WithFallback(PaxosExtension.RemotingConfig());

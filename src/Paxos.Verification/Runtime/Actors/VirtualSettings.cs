@@ -21,7 +21,13 @@ internal static class VirtualSettings
 
     // A circuit breaker starts a real timer for each call.
     private static readonly string[] CircuitBreakers =
-        ["paxos.journal", "paxos.sqlite-journal", "akka.persistence.journal-plugin-fallback", "akka.persistence.snapshot-store-plugin-fallback"];
+    [
+        "paxos.journal",
+        "paxos.sqlite-journal",
+        "paxos.segment-journal",
+        "akka.persistence.journal-plugin-fallback",
+        "akka.persistence.snapshot-store-plugin-fallback",
+    ];
 
     private static readonly string Required = $"""
         akka.actor.provider = {NameOf<VirtualRefProvider>()}

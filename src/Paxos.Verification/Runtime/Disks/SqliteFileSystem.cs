@@ -25,7 +25,7 @@ internal static unsafe class SqliteFileSystem
 
     private static readonly Lazy<nint> Real = new(Register);
 
-    // By the address of SQLite's handle, because the journal puts methods of its own in front of these.
+    // By the address of SQLite's handle.
     private static readonly ConcurrentDictionary<nint, OpenFile> Files = [];
     private static readonly ConcurrentDictionary<nint, nint> Replacements = [];
 

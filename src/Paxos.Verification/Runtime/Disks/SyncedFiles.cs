@@ -6,7 +6,7 @@ namespace Paxos.TestKit.Runtime;
 
 /// <summary>
 /// Knows which names and contents below a directory are durable. A content is durable if a file with exactly these bytes was synced, so
-/// renames need no tracking. SQLite's files count only by their names, because <see cref="UnsyncedPages"/> tracks their content.
+/// renames need no tracking. The journal's files count only by their names, because <see cref="UnsyncedPages"/> tracks their content.
 /// </summary>
 internal sealed class SyncedFiles(string root)
 {
@@ -70,9 +70,9 @@ internal sealed class SyncedFiles(string root)
         return lost;
     }
 
-    // The content of a deleted SQLite file is unknown, and Windows has no sync for the names of new files.
+    // The content of a deleted journal file is unknown, and Windows has no sync for the names of new files.
     private static bool MayGoBack(string path, byte[]? now) =>
-        Directory.Exists(Path.GetDirectoryName(path)) && !(IsOfSqlite(path) && (now is null || OperatingSystem.IsWindows()));
+        Directory.Exists(Path.GetDirectoryName(path)) && !(IsOfJournal(path) && (now is null || OperatingSystem.IsWindows()));
 
     private static bool AreSame(byte[]? one, byte[]? other) => one is null || other is null ? one == other : one.AsSpan().SequenceEqual(other);
 
@@ -81,7 +81,8 @@ internal sealed class SyncedFiles(string root)
         .Where(path => Path.GetFileName(path) is not (DirectoryLock.Name or DirectoryLock.PidName or NewDirectory.Marker)
             && !path.EndsWith("-shm", StringComparison.Ordinal));
 
-    private static bool IsOfSqlite(string path) => Path.GetFileName(path).StartsWith(DataDirectory.JournalName, StringComparison.Ordinal);
+    private static bool IsOfJournal(string path) =>
+        Path.GetFileName(path).StartsWith(DataDirectory.JournalName, StringComparison.Ordinal) || path.EndsWith(SegmentFiles.Extension, StringComparison.Ordinal);
 
     // A spec may lock a file, as a backup program does. Only the node must notice that.
     private byte[] ReadUnlessLocked(string path)
@@ -98,7 +99,7 @@ internal sealed class SyncedFiles(string root)
 
     private static byte[] Read(string path)
     {
-        if (IsOfSqlite(path))
+        if (IsOfJournal(path))
             return [];
         using var file = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
         return TryRead(file)!;

@@ -92,8 +92,22 @@ internal sealed class VirtualDisk : IVirtualDisk, IDisposable
         return !fails;
     }
 
+    void IVirtualDisk.BeforeWrite(SafeFileHandle handle, string path, long at, int count)
+    {
+        if (IsDetached)
+            throw new IOException($"{path} could not be written.", InputOutputError);
+        var file = PagesOf(path);
+        file.Truncate(RandomAccess.GetLength(handle));
+        if (at + count > file.Length && !TryGrow())
+            throw new IOException($"{path} could not be written, because the disk is full.", NoSpace);
+        file.BeforeWrite(at, count, (page, offset) => RandomAccess.Read(handle, page, offset));
+    }
+
     int IVirtualDisk.Sync(SafeFileHandle handle, string path)
     {
+        // Windows syncs the name of a new segment through a handle of its own, before any write.
+        if (path.EndsWith(SegmentFiles.Extension, StringComparison.Ordinal) && pages.TryGetValue(path, out var segment))
+            return TrySync(segment, path) ? 0 : InputOutputError;
         BeforeSync?.Invoke();
         if (IsDetached || Fails(FailsSync?.Invoke(path) == true))
             return InputOutputError;

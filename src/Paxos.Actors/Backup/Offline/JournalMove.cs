@@ -1,0 +1,141 @@
+using Microsoft.Data.Sqlite;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
+using Paxos.Actors.Roles;
+using Paxos.Actors.Storage;
+using Paxos.Protocol;
+
+namespace Paxos.Actors.Offline;
+
+/// <summary>Moves the records of a stopped node's logs from its SQLite file to segments, or back.</summary>
+/// <remarks>
+/// Invariant: one SQLite transaction changes both the rows and the mark that says where the logs are. So after a crash, the logs are whole
+/// in one place, and the node ignores the other. The node's <see cref="JournalNumber"/> never falls.
+/// </remarks>
+internal static class JournalMove
+{
+    private const int CommitBytes = 4 * 1024 * 1024;
+
+    /// <returns>The number of records that were moved. Null: the logs are there already.</returns>
+    /// <exception cref="PaxosConfigurationException">The directory is in use, is damaged, or cannot be written.</exception>
+    /// <exception cref="IOException">A file cannot be read or written.</exception>
+    public static long? Run(string directory, bool toSegments, Platform platform)
+    {
+        directory = Path.GetFullPath(directory);
+        NewDirectory.RefuseUnfinished(directory);
+        var (file, folder) = (Path.Combine(directory, DataDirectory.JournalName), Path.Combine(directory, DataDirectory.Segments));
+        var owner = OwnerOf(directory);
+        if (!File.Exists(file))
+            throw new PaxosConfigurationException($"There is no file {file}. Only a node whose journal is in its data directory can use segments.");
+        using var held = DirectoryLock.Take(directory);
+        SqliteFiles.Prepare(file, mayCreate: false);
+        try
+        {
+            using var table = JournalTable.Open(SqliteFiles.ConnectionString(file), mayInitialize: false, platform);
+            long? moved = null;
+            if (SqliteFiles.HasSegments(table.Connection) != toSegments)
+                moved = toSegments ? ToSegments(table, folder, owner, platform.Random) : ToSqlite(table, folder, owner);
+            // Also after a crash between the transaction and this step.
+            if (toSegments)
+                SqliteFiles.Shrink(table.Connection);
+            else
+                Delete(folder);
+            return moved;
+        }
+        catch (Exception e) when (e is SqliteException || StorageFault.IsDamage(e))
+        {
+            throw SqliteFiles.Explain(file, e);
+        }
+    }
+
+    private static Incarnation OwnerOf(string directory)
+    {
+        var file = Path.Combine(directory, DataDirectory.IdentityName);
+        if (!File.Exists(file))
+            throw new PaxosConfigurationException($"The directory {directory} is not the data directory of a node: it has no file '{DataDirectory.IdentityName}'.");
+        return IdentityFile.Decode(File.ReadAllBytes(file)) is var (identity, _)
+            ? identity.Incarnation
+            : throw new PaxosConfigurationException($"The file {file} is damaged, or a newer version has written it. 'paxos doctor' says more.");
+    }
+
+    private static long ToSegments(JournalTable table, string folder, Incarnation owner, Random random)
+    {
+        var ids = table.PersistenceIds().Where(id => PersistenceId.Parse(id) is { IsOfLog: true }).ToList();
+        var before = SqliteFiles.HighestOrdering(table.Connection);
+        SegmentStore.Create(folder, owner, random);
+        long moved;
+        using (var segments = SegmentStore.Open(folder))
+        {
+            moved = Copy(table, ids, segments);
+            SqliteFiles.Ask(table.Connection, "BEGIN IMMEDIATE");
+            ids.ForEach(table.Erase);
+            segments.CountAtLeast(before - SqliteFiles.HighestOrdering(table.Connection));
+        }
+        SegmentSetup.Open(folder, owner).Dispose();
+        Commit(table, hasSegments: true);
+        return moved;
+    }
+
+    private static long Copy(JournalTable table, List<string> ids, SegmentStore segments)
+    {
+        var (write, moved) = (new PendingWrite(), 0L);
+        foreach (var id in ids)
+        {
+            var rows = table.Read(id, 1, long.MaxValue, long.MaxValue);
+            var highest = table.HighestSequenceNumber(id);
+            segments.Skip(id, rows.Select(row => row.SequenceNumber - 1).FirstOrDefault(highest));
+            var last = segments.HighestSequenceNumber(id);
+            foreach (var row in rows)
+            {
+                write.Rows.Add(row);
+                (moved, last) = (moved + 1, row.SequenceNumber);
+                if ((write.Bytes += row.Message.Length) < CommitBytes)
+                    continue;
+                segments.Insert([write]);
+                write = new PendingWrite();
+            }
+            // The segments would hide this damage.
+            if (last != highest)
+                throw new Wire.DamagedRecordException($"the records of {id} after number {last} are missing");
+        }
+        segments.Insert([write]);
+        return moved;
+    }
+
+    private static long ToSqlite(JournalTable table, string folder, Incarnation owner)
+    {
+        using var segments = SegmentSetup.Open(folder, owner);
+        var total = SqliteFiles.HighestOrdering(table.Connection) + segments.Records;
+        var moved = 0L;
+        SqliteFiles.Ask(table.Connection, "BEGIN IMMEDIATE");
+        foreach (var id in segments.PersistenceIds())
+        {
+            var before = moved;
+            foreach (var row in segments.Read(id, 1, long.MaxValue, long.MaxValue))
+            {
+                table.Insert(row);
+                moved++;
+            }
+            if (moved == before)
+                table.InsertDeleted(id, segments.HighestSequenceNumber(id));
+        }
+        table.CountAtLeast(total);
+        Commit(table, hasSegments: false);
+        return moved;
+    }
+
+    private static void Commit(JournalTable table, bool hasSegments)
+    {
+        SqliteFiles.MarkSegments(table.Connection, hasSegments);
+        SqliteFiles.Ask(table.Connection, "COMMIT");
+    }
+
+    private static void Delete(string folder)
+    {
+        using var files = new SegmentFiles(folder);
+        files.Numbers().ForEach(files.Delete);
+        // It may be a mount point or a link, or have files of the user.
+        if (new DirectoryInfo(folder) is { Exists: true, LinkTarget: null } empty && empty.GetFileSystemInfos().Length == 0)
+            empty.Delete();
+    }
+}

@@ -1,0 +1,100 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Settings;
+using Paxos.Protocol;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>Decides at the start of a node whether its logs are in segments, and checks the segments.</summary>
+/// <remarks>
+/// Invariant: the mark in the SQLite file alone says where the logs are (<see cref="SqliteFiles.HasSegments"/>). The settings choose only
+/// for a node that has never written a record.
+/// </remarks>
+internal static class SegmentSetup
+{
+    private const ulong FirstRulesWithSegments = 5;
+
+    /// <summary>Returns the number of records that were ever written to the segments. Null: the logs are in the SQLite file.</summary>
+    public static ulong? Prepare(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
+    {
+        var (file, folder) = (directory.JournalFile, directory.SegmentDirectory);
+        var isWanted = settings.JournalPlugin == SegmentJournal.Section;
+        // Lower rules keep the way back to a version that cannot read segments.
+        var mayCreate = isWanted && !directory.IsFormed && settings.NewestLogRules >= FirstRulesWithSegments;
+        var hasSegments = SqliteFiles.With(file, SqliteFiles.HasSegments);
+        if (hasSegments || isWanted)
+            _ = new SegmentJournalSettings(system.Settings.Config.GetConfig(SegmentJournal.Section), SegmentJournal.Section);
+        if (mayCreate && !hasSegments && SqliteFiles.HighestOrdering(file) == 0)
+        {
+            Explained(folder, () => SegmentStore.Create(folder, directory.Identity.Incarnation, settings.Platform.Random));
+            hasSegments = SqliteFiles.With(file, connection =>
+            {
+                SqliteFiles.MarkSegments(connection, hasSegments: true);
+                return true;
+            });
+        }
+        if (hasSegments != isWanted)
+        {
+            Logging.GetLogger(system, typeof(SegmentSetup)).Info(
+                "The logs stay in {0}. To move them, stop the node and run 'paxos journal move --to {1}' on its data directory.",
+                hasSegments ? folder : file,
+                hasSegments ? "sqlite" : "segments");
+        }
+        if (!hasSegments)
+            return null;
+        system.Settings.InjectTopLevelFallback(
+            ConfigurationFactory.ParseString($"{SegmentJournal.Section}.{SegmentJournal.DirectorySetting} = {JournalSetup.Quoted(folder)}"));
+        using var store = Open(folder, directory.Identity.Incarnation);
+        return store.Records;
+    }
+
+    /// <summary>Opens the segments of a node.</summary>
+    /// <exception cref="PaxosConfigurationException">They are damaged, unreadable, or of another node.</exception>
+    public static SegmentStore Open(string folder, Incarnation owner)
+    {
+        SegmentStore store = null!;
+        Explained(folder, () => store = SegmentStore.Open(folder));
+        if (store.BelongsTo(owner))
+            return store;
+        store.Dispose();
+        throw Lost(folder, "it belongs to another node");
+    }
+
+    /// <summary>A node with a journal outside its data directory would not see the logs in its segments.</summary>
+    public static void RefuseSegments(DataDirectory directory, string plugin)
+    {
+        if (SegmentFiles.BytesIn(directory.SegmentDirectory) > 0)
+        {
+            throw new PaxosConfigurationException(
+                $"The logs of this node are in {directory.SegmentDirectory}, but {plugin} is a journal outside the data directory. Go back to "
+                + "the earlier settings. 'paxos journal move --to sqlite' moves the logs to the other records.");
+        }
+    }
+
+    private static void Explained(string folder, Action work)
+    {
+        try
+        {
+            work();
+        }
+        catch (Exception e) when (StorageFault.IsDamage(e))
+        {
+            throw Lost(folder, e.Message, e);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new PaxosConfigurationException(
+                StorageFault.IsDiskFull(e)
+                    ? $"The journal {folder} cannot be written, because the disk is full. Free some space and try again."
+                    : $"The journal {folder} cannot be used: {e.Message} Check the disk, and that this user may write there.",
+                e);
+        }
+    }
+
+    private static PaxosConfigurationException Lost(string folder, string what, Exception? e = null) => new(
+        $"The journal {folder} is damaged: {what}. Without it, this node does not know what it promised, so it takes no part. "
+        + StorageFault.WayBack("that directory"),
+        e);
+}

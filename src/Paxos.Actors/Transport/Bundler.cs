@@ -1,0 +1,63 @@
+using Akka.Dispatch;
+using Paxos.Actors.Limits;
+using Paxos.Actors.Wire;
+using Paxos.Remoting;
+
+namespace Paxos.Actors.Transport;
+
+/// <summary>
+/// Sends the small messages that a thread's actors have for one node in one frame, when that thread has run all of them. So many groups
+/// share the cost of Akka.Remote, and the answer to a client leaves before the messages that nobody waits for.
+/// </summary>
+/// <remarks>Invariant: the messages leave in the order of <see cref="Send"/>. Any thread may use this class.</remarks>
+internal sealed class Bundler(Action<NodeEnvelope> send) : IRunnable
+{
+    /// <summary>A bundle has less than twice this size.</summary>
+    public const int MaxBytes = Attachments.MinBytes;
+
+    private readonly Lock gate = new();
+    private NodeEnvelope? first;
+    private List<NodeEnvelope>? more;
+    private int waitingBytes;
+    private volatile bool isUnderstood;
+
+    /// <summary>True if the last heartbeat of the node has said that it reads bundles.</summary>
+    public bool IsUnderstood { get => isUnderstood; set => isUnderstood = value; }
+
+    public SendQueue Queue { get; } = new();
+
+    public void Send(NodeEnvelope envelope, int bytes)
+    {
+        // A heartbeat goes alone, because the node may have restarted with an older version.
+        var mayWait = isUnderstood && bytes < MaxBytes && envelope.Message is not Heartbeat;
+        lock (gate)
+        {
+            if (!mayWait || first?.To != envelope.To)
+                Flush();
+            if (first is null)
+                first = envelope;
+            else
+                (more ??= []).Add(envelope);
+            waitingBytes += bytes;
+            if (!mayWait || waitingBytes >= MaxBytes || SameThreadQueue.Current?.TryAddLate(this) != true)
+                Flush();
+        }
+    }
+
+    public void Run()
+    {
+        lock (gate)
+            Flush();
+    }
+
+    void IThreadPoolWorkItem.Execute() => Run();
+
+    private void Flush()
+    {
+        if (first is null)
+            return;
+        var bundle = first with { More = more, TakesBundles = first.Message is Heartbeat, Position = Queue.Add(waitingBytes) };
+        (first, more, waitingBytes) = (null, null, 0);
+        send(bundle);
+    }
+}
