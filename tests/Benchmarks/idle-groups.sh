@@ -18,10 +18,10 @@ idle() { # prints the highest processor use of a node over idle_seconds, in perc
   for id in "${ids[@]}"; do before+=("$(ticks "$id")"); done
   sleep "$idle_seconds"
   for id in "${ids[@]}"; do
-    all+=($((($(ticks "$id") - before[0]) * 100 / (idle_seconds * $(getconf CLK_TCK)))))
+    all+=($((($(ticks "$id") - before[0]) * 1000 / (idle_seconds * $(getconf CLK_TCK)))))
     before=("${before[@]:1}")
   done
-  max "${all[@]}"
+  max "${all[@]}" | awk '{ printf "%.1f", $1 / 10 }'
 }
 
 until_led_without() { # ID DEAD
@@ -46,7 +46,7 @@ until_leads() { # ID COUNT
 began=$(now_ms)
 start_all
 led=$(since "$began")
-sleep "$(sized 10 0)" # the nodes need time to balance the leaders
+sleep "$(sized 45 0)" # the nodes need time to balance the leaders, and .NET to optimize the heartbeats
 cost=$(idle)
 memory=$(max $(for id in "${ids[@]}"; do rss_mib "$id"; done))
 

@@ -5,6 +5,7 @@
 writes=$(number "${1:-$(operations 1000000)}" WRITES) keys=$(number "${2:-10000}" KEYS) size=$(number "${3:-256}" SIZE)
 
 start_all
+empty=$(rss_mib a)
 "${paxos[@]}" bench --op write --clients 256 --size "$size" --total "$writes" --keys "$keys" --endpoints "$(endpoints a b c)" >&2
 before=$(max $(for id in "${ids[@]}"; do rss_mib "$id"; done))
 
@@ -26,4 +27,4 @@ all=$(($(now_ms) - began))
 after=$(max $(for id in "${ids[@]}"; do rss_mib "$id"; done))
 data=$(max $(for id in "${ids[@]}"; do journal_mib "$id"; done))
 echo "restart writes=$writes keys=$keys size=$size: one $(seconds $alone) s, all $(seconds $all) s;" \
-  "memory before $before MiB, after $after MiB; data $data MiB"
+  "memory when empty $empty MiB, before $before MiB, after $after MiB; data $data MiB"

@@ -12,15 +12,21 @@ import sys
 SYSTEMS = {
     "ours": "ours",
     "ours-raft": "ours, Raft",
+    "ours-sqlite": "ours, paxos.sqlite-journal",
+    "ours-groups": "ours, 64 groups",
     "ours-sql": "ours, Akka.Persistence.Sql",
     "ours-zookeeper": "ours, ZooKeeper's client",
     "etcd": "etcd",
     "zookeeper": "ZooKeeper",
+    "floor": "floor",
 }
 RATIOS = [
-    ("ours-raft", "ours"), ("ours", "etcd"), ("ours-raft", "etcd"), ("ours-sql", "etcd"),
+    ("ours-raft", "ours"), ("ours-groups", "ours"), ("ours", "ours-sqlite"), ("ours", "floor"),
+    ("ours", "etcd"), ("ours-raft", "etcd"), ("ours-sql", "etcd"),
     ("ours", "zookeeper"), ("ours-sql", "zookeeper"), ("ours-zookeeper", "zookeeper"),
 ]
+RATIOS += [(system, f"{system}-other") for system in SYSTEMS]
+SYSTEMS |= {f"{system}-other": f"{name}, other build" for system, name in SYSTEMS.items()}
 NONE = "–"
 
 

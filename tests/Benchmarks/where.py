@@ -14,7 +14,7 @@ import sys
 FRAMES = [
     ("disk: sync", r"fsync|fdatasync"),
     ("disk: SQLite", r"sqlite3|walFrames|pager[A-Z]|btree[A-Z]|pcache1|SQLitePCL|Microsoft\.Data\.Sqlite"),
-    ("journal: SQL and its plugin", r"LinqToDB|Akka\.Persistence\.Sql|Akka\.Streams|Storage\.SqliteJournal"),
+    ("journal: its plugin", r"LinqToDB|Akka\.Persistence\.Sql|Akka\.Streams|Storage\.(Batching|Journal|Segment|Frame)"),
     ("journal: Akka.Persistence", r"Akka\.Persistence|Actors\.Wire\.EventFormat"),
     ("apply", r"Protocol\.Log\.Replica|Protocol\.Registers|WatchesActor"),
     ("learner", r"LearnerActor|Protocol\.Log\.Learner"),
@@ -35,7 +35,7 @@ FRAMES = [
 THREADS = [
     ("garbage collection", r"GC"),
     ("compiler", r"Tiered"),
-    ("journal: SQL and its plugin", r"journal"),
+    ("journal: its plugin", r"journal"),
     ("remoting", r"SingleThread|Sockets|remoting"),
 ]
 
