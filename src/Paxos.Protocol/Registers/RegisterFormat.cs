@@ -24,11 +24,13 @@ internal static class RegisterFormat
 
     public static ulong? Number(ref CanonicalReader reader) => reader.Flag() ? reader.Number() : null;
 
-    public static string Text(ref CanonicalReader reader)
+    public static string Text(ref CanonicalReader reader) => Encoding.UTF8.GetString(Utf8Text(ref reader));
+
+    public static ReadOnlySpan<byte> Utf8Text(scoped ref CanonicalReader reader)
     {
         var bytes = reader.Bytes();
         // The decoder replaces all invalid bytes by the same character, so two different keys could become equal.
-        return Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : throw new FormatException("not UTF-8");
+        return Utf8.IsValid(bytes) ? bytes : throw new FormatException("not UTF-8");
     }
 
     /// <summary>Reads the next bytes without a copy.</summary>

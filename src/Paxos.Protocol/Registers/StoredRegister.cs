@@ -1,0 +1,72 @@
+using System.Text;
+
+namespace Paxos.Protocol.Registers;
+
+/// <summary>
+/// One version of a register, in one array that never changes. Separate objects for the key and the numbers would need about as much
+/// memory as a typical value.
+/// </summary>
+/// <remarks>The array has the key, the deadline plus one (so "never" is one byte), and the encoded <see cref="RegisterChange"/>.</remarks>
+internal readonly struct StoredRegister
+{
+    private readonly byte[] bytes;
+
+    /// <param name="scratch">Its content is replaced.</param>
+    public StoredRegister(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong version, ulong dueMs, CanonicalWriter scratch)
+    {
+        scratch.Clear();
+        scratch.Bytes(key);
+        scratch.Number(unchecked(dueMs + 1));
+        scratch.Number(version);
+        scratch.Flag(true);
+        scratch.Number((ulong)value.Length);
+        bytes = [.. scratch.Written, .. value];
+    }
+
+    /// <summary>In UTF-8.</summary>
+    // A search reads many keys, and the length of most keys is one byte.
+    public ReadOnlySpan<byte> Key => bytes[0] < 0x80 ? bytes.AsSpan(1, bytes[0]) : new CanonicalReader(bytes).Bytes();
+
+    /// <summary>In the log's time. <see cref="ulong.MaxValue"/>: never.</summary>
+    public ulong DueMs => unchecked(AfterKey().Number() - 1);
+
+    public ulong Version => AtChange().Number();
+
+    /// <summary>The notification of the write, without a copy.</summary>
+    public Value Change => Last(AtChange().Remaining);
+
+    public Value Value
+    {
+        get
+        {
+            var reader = AtChange();
+            reader.Number();
+            reader.Flag();
+            return Last(reader.Bytes().Length);
+        }
+    }
+
+    /// <param name="timeMs">The log's time. Null: the row reports no time to live.</param>
+    /// <param name="key">The key, if the caller has it as text.</param>
+    public RegisterRow ToRow(ulong? timeMs = null, string? key = null) => new(key ?? Encoding.UTF8.GetString(Key), Version, Value)
+    {
+        // A register that is overdue lives until the entry that deletes it, so its time to live is never 0.
+        TtlMs = timeMs is { } now && DueMs is not ulong.MaxValue and var due ? (due > now ? due - now : 1) : 0,
+    };
+
+    private Value Last(int count) => new(bytes.AsMemory(bytes.Length - count));
+
+    private CanonicalReader AfterKey()
+    {
+        var reader = new CanonicalReader(bytes);
+        reader.Bytes();
+        return reader;
+    }
+
+    private CanonicalReader AtChange()
+    {
+        var reader = AfterKey();
+        reader.Number();
+        return reader;
+    }
+}
