@@ -145,7 +145,7 @@ internal sealed class DataDirectory : IDisposable
             NewDirectory.RefuseUnfinished(path);
         if (File.Exists(identityFile))
             Read(cluster, node, registerGroups);
-        else if (File.Exists(JournalFile))
+        else if (File.Exists(JournalFile) || SegmentFiles.BytesIn(SegmentDirectory) > 0)
             throw IdentityLost();
         else if (bootstrap)
             BeBorn(cluster, node, registerGroups);

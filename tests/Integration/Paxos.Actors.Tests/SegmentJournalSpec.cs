@@ -127,6 +127,48 @@ public sealed class SegmentJournalSpec
         Assert.Contains($"{file} is damaged", refused.Message, StringComparison.Ordinal);
     });
 
+    [Fact]
+    public Task A_SQLite_file_from_before_a_move_does_not_cost_the_segments() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        await FillAsync(cluster, 3);
+        await cluster.CrashAsync("a");
+        string[] SqliteFiles() => Directory.GetFiles(cluster.DirectoryOf("a"), $"{DataDirectory.JournalName}*");
+        var copies = SqliteFiles().ToDictionary(file => file, File.ReadAllBytes);
+        Move(cluster, "a", toSegments: true);
+        cluster.Start("a");
+        await cluster.ReadyAsync();
+        await FillAsync(cluster, 5);
+        await cluster.CrashAsync("a");
+        Array.ForEach(SqliteFiles(), File.Delete);
+        foreach (var (file, bytes) in copies)
+            File.WriteAllBytes(file, bytes);
+
+        foreach (var use in (Action[])[() => Move(cluster, "a", toSegments: true), () => Move(cluster, "a", toSegments: false), () => cluster.Start("a")])
+            Assert.Contains("has newer records", Assert.Throws<PaxosConfigurationException>(use).Message, StringComparison.Ordinal);
+        await using var next = Simulated.Create(nodes: 1);
+        var refused = await Assert.ThrowsAsync<InvalidDataException>(() => next.RecoverAsync(cluster.DirectoryOf("a"), "a"));
+        Assert.Contains("has newer records", refused.Message, StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_compaction_that_a_crash_has_prevented_follows_the_restart() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Trimming + OnSegments, nodes: 1);
+        await FillAsync(cluster, 1);
+        await cluster.CrashAsync("a");
+        using (var store = SegmentStore.Open(Folder(cluster, "a"), segmentBytes: 4000))
+        {
+            for (var i = 0; i < 10; i++)
+                Storage.SegmentRows.Write(store, "deleted", new string('x', 4000));
+            store.DeleteSome("deleted", 10);
+        }
+        Assert.True(Directory.GetFiles(Folder(cluster, "a")).Length > 10);
+        cluster.Start("a");
+        await HasAsync(cluster, 1);
+        Assert.InRange(Directory.GetFiles(Folder(cluster, "a")).Length, 1, 3);
+    });
+
     private static string Folder(SimulatedCluster cluster, string node) => Path.Combine(cluster.DirectoryOf(node), DataDirectory.Segments);
 
     private static long? Move(SimulatedCluster cluster, string node, bool toSegments) => JournalMove.Run(cluster.DirectoryOf(node), toSegments, Platform.Real);

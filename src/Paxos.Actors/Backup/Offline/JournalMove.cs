@@ -32,8 +32,11 @@ internal static class JournalMove
         try
         {
             using var table = JournalTable.Open(SqliteFiles.ConnectionString(file), mayInitialize: false, platform);
+            var hasSegments = SqliteFiles.HasSegments(table.Connection);
+            if (!hasSegments)
+                SegmentSetup.RefuseNewerSegments(file, folder, table);
             long? moved = null;
-            if (SqliteFiles.HasSegments(table.Connection) != toSegments)
+            if (hasSegments != toSegments)
                 moved = toSegments ? ToSegments(table, folder, owner, platform.Random) : ToSqlite(table, folder, owner);
             // Also after a crash between the transaction and this step.
             if (toSegments)
@@ -132,10 +135,19 @@ internal static class JournalMove
 
     private static void Delete(string folder)
     {
-        using var files = new SegmentFiles(folder);
-        files.Numbers().ForEach(files.Delete);
-        // It may be a mount point or a link, or have files of the user.
-        if (new DirectoryInfo(folder) is { Exists: true, LinkTarget: null } empty && empty.GetFileSystemInfos().Length == 0)
-            empty.Delete();
+        // If this data directory is a copy, a link still leads to the segments of the original. So only the link is deleted.
+        if (new DirectoryInfo(folder).LinkTarget is null)
+        {
+            using var files = new SegmentFiles(folder);
+            files.Numbers().ForEach(files.Delete);
+        }
+        try
+        {
+            Directory.Delete(folder);
+        }
+        catch (IOException)
+        {
+            // The directory is gone already, is a mount point, or has files of the user.
+        }
     }
 }

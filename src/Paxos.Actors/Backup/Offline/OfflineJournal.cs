@@ -13,6 +13,9 @@ internal sealed class OfflineJournal(IJournalReader reader) : IDisposable
     /// <summary>True if this is the SQLite file, and it says that the logs are in segments.</summary>
     public bool HasSegments => reader is JournalTable table && SqliteFiles.HasSegments(table.Connection);
 
+    /// <summary>True if the last records of any actor may be missing unnoticed, because a damaged frame does not say whose records it had.</summary>
+    public bool MayLackLastRecords => reader is SegmentReader { Damages.Count: > 0 };
+
     /// <summary>Opens a copy, because SQLite changes the files of a journal when it opens them.</summary>
     /// <param name="scratch">A directory for the copy. It needs as much space as the journal has.</param>
     /// <exception cref="SqliteException">The file is damaged.</exception>
@@ -25,6 +28,8 @@ internal sealed class OfflineJournal(IJournalReader reader) : IDisposable
             File.Copy($"{file}-wal", $"{copy}-wal");
         return new OfflineJournal(JournalTable.Open(SqliteFiles.ConnectionString(copy), mayInitialize: false));
     }
+
+    public bool IsBehind(string segmentDirectory) => SegmentReader.IsAhead(segmentDirectory, reader);
 
     public IReadOnlyList<string> PersistenceIds() => reader.PersistenceIds();
 

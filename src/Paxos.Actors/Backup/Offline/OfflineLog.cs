@@ -44,8 +44,9 @@ internal sealed class OfflineLog
         if (stored.TrimmedThrough > Slot)
             return;
         // The records that cannot be read may replace the entries whose fate was open.
-        Entries = [.. stored.After(Slot, SnapshotBallot).TakeWhile(entry => Damage is null || entry.Slot <= stored.CertainThrough)];
-        Detached = Damage is null ? stored.Detached(Through) : 0;
+        var isWhole = Damage is null && !journal.MayLackLastRecords;
+        Entries = [.. stored.After(Slot, SnapshotBallot).TakeWhile(entry => isWhole || entry.Slot <= stored.CertainThrough)];
+        Detached = isWhole ? stored.Detached(Through) : 0;
         Doubtful = [.. FindDoubtful(stored.CertainThrough)];
     }
 

@@ -90,7 +90,10 @@ internal sealed class OfflineNode : IDisposable
         using var journal = OpenJournal(journalFile);
         var ids = ReadIds(journal, journalFile);
         HasJournal = journal is not null && problems.TrueForAll(problem => problem.Loses is null);
-        using var segments = (journal?.HasSegments ?? Directory.Exists(folder)) ? OpenSegments(folder) : null;
+        var isOldCopy = HasJournal && !journal!.HasSegments && journal.IsBehind(folder);
+        if (isOldCopy)
+            Add(SegmentSetup.OlderThanSegments(journalFile, folder), StorageFault.WayBack("that file"), "the decisions that are newer than that file");
+        using var segments = isOldCopy || (journal?.HasSegments ?? Directory.Exists(folder)) ? OpenSegments(folder) : null;
         foreach (var (key, id) in ReadIds(segments, folder))
             ids[key] = id;
         ReadIdentity(identityFile, ids);
@@ -144,7 +147,7 @@ internal sealed class OfflineNode : IDisposable
     {
         var reader = new SegmentReader(folder);
         foreach (var damage in reader.Damages)
-            Add($"The journal {folder} is damaged: {damage}", StorageFault.WayBack("that directory"), "the entries of the logs in that part of the file");
+            Add($"The journal {folder} is damaged: {damage}", StorageFault.WayBack("that directory"), "the entries in that part of the file, and those that are not known to be chosen");
         return new OfflineJournal(reader);
     }
 

@@ -22,9 +22,12 @@ internal readonly record struct SegmentHeader(ulong Owner, ulong Salt, long Numb
         if (file.Length < Bytes || !file.StartsWith(Magic) || Field(file, 5) != XxHash3.HashToUInt64(file[..(Bytes - sizeof(ulong))]))
             return null;
         return Field(file, 1) == Version
-            ? new SegmentHeader(Field(file, 2), Field(file, 3), (long)Field(file, 4))
+            ? Unchecked(file)
             : throw new PaxosConfigurationException($"A newer version of paxos has written the file {path}. Use that version, or a newer one.");
     }
+
+    /// <summary>Returns what a damaged header says. The checksums of the frames show whether its salt is right.</summary>
+    public static SegmentHeader Unchecked(ReadOnlySpan<byte> file) => new(Field(file, 2), Field(file, 3), (long)Field(file, 4));
 
     public byte[] Encode()
     {
@@ -84,10 +87,13 @@ internal static class Frames
     }
 
     /// <summary>Returns the length of the intact frame at an offset of a file, or null.</summary>
-    public static int? IntactAt(ReadOnlySpan<byte> file, int at, SegmentHeader header) =>
-        LengthAt(file, at, header) is { } length
-        && length <= file.Length - at
-        && BinaryPrimitives.ReadUInt64LittleEndian(file[(at + 8)..]) == XxHash3.HashToUInt64(file.Slice(at, length)[HeaderBytes..], header.SeedAt(at))
+    public static int? IntactAt(ReadOnlySpan<byte> file, int at, SegmentHeader header) => Intact(file[at..], header.SeedAt(at));
+
+    /// <summary>Returns the length of the intact frame with which the bytes begin, or null.</summary>
+    public static int? Intact(ReadOnlySpan<byte> bytes, long seed) =>
+        LengthOf(bytes, seed) is { } length
+        && length <= bytes.Length
+        && BinaryPrimitives.ReadUInt64LittleEndian(bytes[8..]) == XxHash3.HashToUInt64(bytes[HeaderBytes..length], seed)
             ? length
             : null;
 
@@ -105,9 +111,14 @@ internal static class Frames
     {
         if (file.Length - at < HeaderBytes || IsZero(file.Slice(at, HeaderBytes)))
             return true;
-        if (LengthAt(file, at, header) is not { } length)
+        if (LengthOf(file[at..], header.SeedAt(at)) is not { } length)
             return false;
-        if (length > file.Length - at || file[at + length - 1] == 0)
+        if (length > file.Length - at)
+            return true;
+        // A later frame was begun, so this one was durable.
+        if (!IsZero(file[(at + length)..]))
+            return false;
+        if (file[at + length - 1] == 0)
             return true;
         for (var sector = ((at / SectorBytes) + 1) * SectorBytes; sector + SectorBytes < at + length; sector += SectorBytes)
         {
@@ -119,10 +130,10 @@ internal static class Frames
 
     private static bool IsZero(ReadOnlySpan<byte> bytes) => !bytes.ContainsAnyExcept((byte)0);
 
-    private static int? LengthAt(ReadOnlySpan<byte> file, int at, SegmentHeader header) =>
-        file.Length - at >= HeaderBytes
-        && BinaryPrimitives.ReadInt32LittleEndian(file[at..]) is > EntriesAt and var length
-        && BinaryPrimitives.ReadUInt32LittleEndian(file[(at + 4)..]) == (uint)XxHash3.HashToUInt64(file.Slice(at, 4), header.SeedAt(at))
+    private static int? LengthOf(ReadOnlySpan<byte> frame, long seed) =>
+        frame.Length >= HeaderBytes
+        && BinaryPrimitives.ReadInt32LittleEndian(frame) is > EntriesAt and var length
+        && BinaryPrimitives.ReadUInt32LittleEndian(frame[4..]) == (uint)XxHash3.HashToUInt64(frame[..4], seed)
             ? length
             : null;
 }

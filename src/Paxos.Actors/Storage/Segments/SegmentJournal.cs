@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 
@@ -12,10 +13,13 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
     /// <summary>The node sets it, because the segments are always in the data directory.</summary>
     public const string DirectorySetting = "segments-of-node";
 
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
+
     private readonly ILoggingAdapter log = Context.GetLogger();
     private readonly SegmentJournalSettings settings;
     private readonly string directory;
     private bool isCompacting;
+    private bool hasWarned;
 
     public SegmentJournal(Config section)
         : this(new SegmentJournalSettings(section, SectionPath), section.GetString(DirectorySetting))
@@ -29,33 +33,49 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
         this.directory = directory ?? throw new ConfigurationException($"The plugin {SectionPath} serves only the logs of a node. Select it with paxos.journal-plugin.");
     }
 
-    protected override SegmentStore OpenStore() => SegmentStore.Open(directory, settings.SegmentBytes);
+    protected override SegmentStore OpenStore()
+    {
+        var store = SegmentStore.Open(directory, settings.SegmentBytes);
+        // The last process may have ended between a deletion and its compaction.
+        OnDeleted(store);
+        return store;
+    }
 
     protected override void OnDeleted(SegmentStore store)
     {
-        if (!isCompacting)
-            CompactLater(before: store.Newest);
+        if (isCompacting || !store.NeedsCompaction)
+            return;
+        isCompacting = true;
+        BeginCompaction();
     }
+
+    // Any thread may call it.
+    private void BeginCompaction() => Later(
+        store =>
+        {
+            store.DeleteUnneeded();
+            Compact(store, before: store.Newest);
+        },
+        OnCompactionFailed);
 
     // Writes have their turn between two slices. The copies are not compacted again, because that might never end.
-    private void CompactLater(long before)
-    {
-        isCompacting = true;
-        Later(store => Compact(store, before), OnCompactionFailed);
-    }
-
     private void Compact(SegmentStore store, long before)
     {
-        isCompacting = false;
         if (store.Oldest >= before || !store.NeedsCompaction)
+        {
+            (isCompacting, hasWarned) = (false, false);
             return;
+        }
         store.Compact(settings.MoveBytes);
-        CompactLater(before);
+        Later(open => Compact(open, before), OnCompactionFailed);
     }
 
+    // The retry cannot wait for the next deletion, because the snapshot before it may need this space.
     private void OnCompactionFailed(Exception failure)
     {
-        isCompacting = false;
-        log.Warning("The oldest segment in {0} could not be deleted. It is tried again with the next trimming. {1}", directory, failure.Message);
+        if (!hasWarned)
+            log.Warning("The oldest segment in {0} could not be deleted, so the journal grows until a retry succeeds. {1}", directory, failure.Message);
+        hasWarned = true;
+        Context.System.Scheduler.Advanced.ScheduleOnce(RetryDelay, BeginCompaction);
     }
 }

@@ -50,6 +50,13 @@ internal sealed class SegmentReader : IJournalReader
     /// <summary>Each is a clause that names its file.</summary>
     public IReadOnlyList<string> Damages => [.. damages.Select(damage => damage.What)];
 
+    /// <summary>Returns true if the directory has a record that the other journal has never had. The rest of an interrupted move has none.</summary>
+    public static bool IsAhead(string directory, IJournalReader other)
+    {
+        using var segments = new SegmentReader(directory);
+        return segments.Index.PersistenceIds.Any(id => segments.HighestSequenceNumber(id) > other.HighestSequenceNumber(id));
+    }
+
     public bool BelongsTo(Incarnation node) => Segments.All(segment => segment.Header.Owner == (ulong)node.Number);
 
     public IReadOnlyList<string> PersistenceIds() => [.. Index.PersistenceIds.Order(StringComparer.Ordinal)];
@@ -67,7 +74,9 @@ internal sealed class SegmentReader : IJournalReader
         if (SegmentHeader.Decode(file, Files.PathOf(number)) is not { } header || header.Number != number)
         {
             Add(number, "has a damaged header");
-            return;
+            if (file.Length < SegmentHeader.Bytes)
+                return;
+            header = (Segments.LastOrDefault()?.Header ?? SegmentHeader.Unchecked(file)) with { Number = number };
         }
         var extent = new SegmentExtent(header, SegmentHeader.Bytes, SegmentHeader.Bytes, IsSealed: false);
         for (var at = extent.End; at < file.Length;)

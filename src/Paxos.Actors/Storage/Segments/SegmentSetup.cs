@@ -26,6 +26,11 @@ internal static class SegmentSetup
         var hasSegments = SqliteFiles.With(file, SqliteFiles.HasSegments);
         if (hasSegments || isWanted)
             _ = new SegmentJournalSettings(system.Settings.Config.GetConfig(SegmentJournal.Section), SegmentJournal.Section);
+        if (!hasSegments && Directory.Exists(folder))
+        {
+            using var table = JournalTable.Open(SqliteFiles.ConnectionString(file), mayInitialize: false, settings.Platform);
+            Explained(folder, () => RefuseNewerSegments(file, folder, table));
+        }
         if (mayCreate && !hasSegments && SqliteFiles.HighestOrdering(file) == 0)
         {
             Explained(folder, () => SegmentStore.Create(folder, directory.Identity.Incarnation, settings.Platform.Random));
@@ -55,12 +60,20 @@ internal static class SegmentSetup
     public static SegmentStore Open(string folder, Incarnation owner)
     {
         SegmentStore store = null!;
-        Explained(folder, () => store = SegmentStore.Open(folder));
-        if (store.BelongsTo(owner))
-            return store;
-        store.Dispose();
-        throw Lost(folder, "it belongs to another node");
+        Explained(folder, () => store = SegmentStore.Open(folder, owner: owner));
+        return store;
     }
+
+    /// <summary>Segments that the SQLite file does not refer to may be ignored or deleted only if that file has all their records.</summary>
+    /// <exception cref="PaxosConfigurationException">The segments have newer records.</exception>
+    public static void RefuseNewerSegments(string file, string folder, IJournalReader table)
+    {
+        if (SegmentReader.IsAhead(folder, table))
+            throw new PaxosConfigurationException($"{OlderThanSegments(file, folder)} {StorageFault.WayBack("that file")}");
+    }
+
+    public static string OlderThanSegments(string file, string folder) =>
+        $"The journal {file} does not refer to {folder}, which has newer records. The file may be a copy from before 'paxos journal move'.";
 
     /// <summary>A node with a journal outside its data directory would not see the logs in its segments.</summary>
     public static void RefuseSegments(DataDirectory directory, string plugin)
@@ -93,7 +106,7 @@ internal static class SegmentSetup
         }
     }
 
-    private static PaxosConfigurationException Lost(string folder, string what, Exception? e = null) => new(
+    private static PaxosConfigurationException Lost(string folder, string what, Exception e) => new(
         $"The journal {folder} is damaged: {what}. Without it, this node does not know what it promised, so it takes no part. "
         + StorageFault.WayBack("that directory"),
         e);

@@ -59,12 +59,15 @@ internal sealed class SegmentStore : IJournalStore
     }
 
     /// <summary>Reads all segments, and makes what it has read durable.</summary>
-    /// <exception cref="DamagedRecordException">A segment is damaged or missing. No file was changed.</exception>
-    public static SegmentStore Open(string directory, int segmentBytes = SegmentJournalSettings.DefaultSegmentBytes)
+    /// <param name="owner">Null: the caller has checked the owner before.</param>
+    /// <exception cref="DamagedRecordException">A segment is damaged, missing or of another node. No file was changed.</exception>
+    public static SegmentStore Open(string directory, int segmentBytes = SegmentJournalSettings.DefaultSegmentBytes, Incarnation? owner = null)
     {
         var contents = new SegmentReader(directory);
         if (contents.Damages is [var damage, ..])
             throw new DamagedRecordException(damage);
+        if (owner is { } node && !contents.BelongsTo(node))
+            throw new DamagedRecordException("it belongs to another node");
         var (files, last) = (contents.Files, contents.Segments.Last());
         new DurableFile().SyncDirectory(directory);
         // The last frame of the journal is in the previous segment.
@@ -73,8 +76,7 @@ internal sealed class SegmentStore : IJournalStore
         var store = new SegmentStore(contents, TakeOver(files, last), segmentBytes);
         try
         {
-            foreach (var number in files.Numbers().Where(number => number < store.Oldest))
-                files.Delete(number);
+            store.DeleteUnneeded();
             return store;
         }
         catch
@@ -83,8 +85,6 @@ internal sealed class SegmentStore : IJournalStore
             throw;
         }
     }
-
-    public bool BelongsTo(Incarnation node) => contents.BelongsTo(node);
 
     public IReadOnlyList<string> PersistenceIds() => contents.PersistenceIds();
 
@@ -150,8 +150,11 @@ internal sealed class SegmentStore : IJournalStore
             frame.AddDeletion(persistenceId, through);
         Commit(Records, oldest + 1);
         sealedBytes.Dequeue();
-        Files.Delete(oldest);
+        DeleteUnneeded();
     }
+
+    /// <summary>Deletes the files before <see cref="Oldest"/>, including those that a crash or a failed deletion has left.</summary>
+    public void DeleteUnneeded() => Files.Numbers().FindAll(number => number < Oldest).ForEach(Files.Delete);
 
     public bool IsRefusal(Exception failure) => failure is ArgumentOutOfRangeException;
 

@@ -46,6 +46,8 @@ internal sealed class SegmentWriter : IDisposable
         var last = new byte[End - lastFrameAt];
         // The file may end inside the padding.
         SegmentFiles.TryFill(file, last, lastFrameAt);
+        if (last.Length > 0 && Frames.Intact(last, Header.SeedAt(lastFrameAt)) is null)
+            throw new IOException($"The end of the file {path} has changed since it was read.");
         Write(last, lastFrameAt);
         isInDoubt = true;
         Repair();

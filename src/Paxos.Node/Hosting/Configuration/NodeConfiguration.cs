@@ -200,9 +200,9 @@ internal sealed class NodeConfiguration
         Set(derived, "akka.remote.dot-netty.tcp.public-port", Text(self.Port));
         if (settings.HttpAddress is null)
             Set(derived, "paxos.http-address", (isHttps ? Https : "http://") + (serve.IsWildcard ? serve with { Host = self.Host } : serve));
-        // The file has settings for this journal, but does not select it. The node's data may be in its database.
-        if (given.HasPath("paxos.journal") && !given.HasPath("paxos.journal-plugin"))
-            Set(derived, "paxos.journal-plugin", "paxos.journal");
+        // The file has settings for a journal, but selects none. They must apply, and the node's data may be in that journal's database.
+        if (!given.HasPath("paxos.journal-plugin") && Array.Find(["paxos.journal", "paxos.segment-journal", "paxos.sqlite-journal"], given.HasPath) is { } journal)
+            Set(derived, "paxos.journal-plugin", journal);
         var all = ConfigurationFactory.ParseString(derived.ToString())
             .WithFallback(given)
             .WithFallback(Defaults);

@@ -192,6 +192,30 @@ public sealed class SegmentStoreTests : IDisposable
         Assert.Equal("intact 1: 1 b", reader.Describe());
     }
 
+    [Fact]
+    public void The_records_behind_a_damaged_header_can_be_recovered()
+    {
+        var whole = Fill();
+        File.WriteAllBytes(Files[1], [.. new byte[SegmentHeader.Bytes], .. File.ReadAllBytes(Files[1])[SegmentHeader.Bytes..]]);
+        using var reader = new SegmentReader(Folder);
+        Assert.Equal([$"the file {Files[1]} has a damaged header"], reader.Damages);
+        Assert.Equal(whole, reader.Describe());
+    }
+
+    [Fact]
+    public void A_lost_sector_between_the_last_two_commits_is_not_taken_for_a_crash()
+    {
+        using (var store = SegmentStore.Open(Folder))
+        {
+            store.Write("one", new string('x', 600));
+            store.Write("one", new string('y', 600));
+        }
+        var bytes = File.ReadAllBytes(Files[0]);
+        Array.Clear(bytes, 512, 512);
+        File.WriteAllBytes(Files[0], bytes);
+        Assert.Contains(Files[0], Assert.Throws<DamagedRecordException>(() => SegmentStore.Open(Folder)).Message, StringComparison.Ordinal);
+    }
+
     private static int Used(string file)
     {
         using var handle = File.OpenHandle(file, share: FileShare.ReadWrite);
