@@ -109,9 +109,9 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         switch (message)
         {
             case NodeEnvelope envelope:
-                Check(envelope);
+                DeliverOrDrop(envelope);
                 foreach (var next in envelope.More ?? [])
-                    Check(next);
+                    DeliverOrDrop(next);
                 break;
             case Decision.Request request:
                 decisions.Forward(request);
@@ -176,7 +176,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             CarryOut();
     }
 
-    private void Check(NodeEnvelope envelope)
+    private void DeliverOrDrop(NodeEnvelope envelope)
     {
         if (Problem(envelope) is not { } problem)
         {

@@ -191,7 +191,7 @@ internal sealed class DataDirectory : IDisposable
         + "(paxos.join = on) if the cluster exists already.");
 
     private PaxosConfigurationException IdentityLost() => new(
-        $"The data directory {path} holds a journal ({JournalFile}) but no identity. Either the file {identityFile} was deleted, or the "
+        $"The data directory {path} holds a journal ({(File.Exists(JournalFile) ? JournalFile : SegmentDirectory)}) but no identity. Either the file {identityFile} was deleted, or the "
         + "journal was copied here. Restore that file. For a new node, use an empty directory.");
 
     private PaxosConfigurationException OfAnother(string whose) => new(

@@ -56,7 +56,7 @@ internal sealed class SegmentJournalSettings : BatchSettings
         : base(section, path)
     {
         SegmentBytes = Read.AtLeastOne("segment-bytes");
-        MoveBytes = Read.AtLeastOne("move-bytes");
+        CompactionBytes = Read.AtLeastOne("compaction-bytes");
         if (SegmentBytes > MaxSegmentBytes)
             throw Read.Wrong("segment-bytes", $"is too large. The limit is {MaxSegmentBytes}");
         if (CommitBytes > MaxSegmentBytes)
@@ -65,5 +65,5 @@ internal sealed class SegmentJournalSettings : BatchSettings
 
     public int SegmentBytes { get; }
 
-    public int MoveBytes { get; }
+    public int CompactionBytes { get; }
 }

@@ -12,8 +12,8 @@ namespace Paxos.Actors.Transport;
 /// <remarks>Invariant: the messages leave in the order of <see cref="Send"/>. Any thread may use this class.</remarks>
 internal sealed class Bundler(Action<NodeEnvelope> send) : IRunnable
 {
-    /// <summary>A bundle has less than twice this size.</summary>
-    public const int MaxBytes = Attachments.MinBytes;
+    /// <summary>A bundle is sent when it reaches this size. Larger messages go alone.</summary>
+    public const int FlushBytes = Attachments.MinBytes;
 
     private readonly Lock gate = new();
     private NodeEnvelope? first;
@@ -29,7 +29,7 @@ internal sealed class Bundler(Action<NodeEnvelope> send) : IRunnable
     public void Send(NodeEnvelope envelope, int bytes)
     {
         // A heartbeat goes alone, because the node may have restarted with an older version.
-        var mayWait = isUnderstood && bytes < MaxBytes && envelope.Message is not Heartbeat;
+        var mayWait = isUnderstood && bytes < FlushBytes && envelope.Message is not Heartbeat;
         lock (gate)
         {
             if (!mayWait || first?.To != envelope.To)
@@ -39,7 +39,7 @@ internal sealed class Bundler(Action<NodeEnvelope> send) : IRunnable
             else
                 (more ??= []).Add(envelope);
             waitingBytes += bytes;
-            if (!mayWait || waitingBytes >= MaxBytes || SameThreadQueue.Current?.TryAddLate(this) != true)
+            if (!mayWait || waitingBytes >= FlushBytes || SameThreadQueue.Current?.TryAddLate(this) != true)
                 Flush();
         }
     }

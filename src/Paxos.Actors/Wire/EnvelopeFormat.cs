@@ -29,6 +29,7 @@ internal static class EnvelopeFormat
         var first = FromPart(proto, proto.Cluster, from, to);
         if (proto.More.Count == 0)
             return proto.TakesBundles ? first with { TakesBundles = true } : first;
+        // NodeRule checks only the outer sender against the certificate, so a part's own sender must never be read.
         var more = new NodeEnvelope[proto.More.Count];
         for (var i = 0; i < more.Length; i++)
             more[i] = FromPart(proto.More[i], proto.Cluster, from, to);

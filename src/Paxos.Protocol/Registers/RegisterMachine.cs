@@ -12,7 +12,7 @@ namespace Paxos.Protocol.Registers;
 /// </summary>
 internal sealed class RegisterMachine : IStateMachine
 {
-    // What the quota counts for a register besides its key and its value. All versions must count the same.
+    // What the quota counts for a register besides its key and its value. Every release must count the same, or replicas would diverge.
     private const int OverheadBytes = 256;
 
     private readonly CanonicalWriter scratch = new(capacity: 0);
@@ -90,7 +90,7 @@ internal sealed class RegisterMachine : IStateMachine
     /// </summary>
     public IReadOnlyList<RegisterRow> All(string prefix)
     {
-        var range = registers.Range(Encoding.UTF8.GetBytes(prefix));
+        var range = registers.Range(prefix);
         // A frozen view slows down the next write of each page, and keeps all old values in memory. So a short list is copied.
         if (!range.Stored.Skip(RegisterQuery.MaxLimit).Any())
             return [.. range];
@@ -101,7 +101,7 @@ internal sealed class RegisterMachine : IStateMachine
     public ISnapshotView Freeze()
     {
         registers.Freeze();
-        return new View(Revision, registers.Range(prefix: []));
+        return new View(Revision, registers.Range(prefix: ""));
     }
 
     public void Restore(Stream snapshot)
@@ -179,11 +179,9 @@ internal sealed class RegisterMachine : IStateMachine
 
     private RegisterAnswer AnswerRange(RegisterQuery.Range range, ulong? timeMs)
     {
-        // No key lies between a key and the same key with a zero byte.
-        var start = range.After is { } after ? Encoding.UTF8.GetBytes(after + '\0') : [];
         var rows = ImmutableArray.CreateBuilder<RegisterRow>();
         var bytes = 0L;
-        foreach (var register in registers.Range(Encoding.UTF8.GetBytes(range.Prefix), start).Stored)
+        foreach (var register in registers.Range(range.Prefix, range.After).Stored)
         {
             bytes += register.Value.Bytes.Length;
             if (rows.Count == range.Limit || (rows.Count > 0 && bytes > RegisterQuery.MaxPageBytes))

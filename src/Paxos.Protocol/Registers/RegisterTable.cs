@@ -1,11 +1,12 @@
 using System.Runtime.InteropServices;
+using System.Text;
 
 namespace Paxos.Protocol.Registers;
 
 /// <summary>Keeps registers sorted by key, in pages. A frozen view shares the pages, and the table copies a shared page before it changes it.</summary>
 /// <remarks>
-/// Invariant: if there are several pages, each has <see cref="MinPerPage"/> to <see cref="MaxPerPage"/> registers. The table needs much less
-/// memory than ImmutableSortedSet with a dictionary (tests/Benchmarks/restart.sh with a million keys).
+/// Invariant: if there are several pages, each has at least <see cref="MinPerPage"/> and fewer than <see cref="MaxPerPage"/> registers.
+/// The table needs much less memory than ImmutableSortedSet with a dictionary (tests/Benchmarks/restart.sh with a million keys).
 /// </remarks>
 internal sealed class RegisterTable
 {
@@ -60,13 +61,21 @@ internal sealed class RegisterTable
         SplitIfFull(left);
     }
 
-    /// <summary>Returns the registers whose keys have the prefix, from a key on. They are valid until the table changes, unless it is frozen.</summary>
-    public RegisterRange Range(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> from = default)
+    /// <summary>Returns the registers whose keys have the prefix. They are valid until the table changes, unless it is frozen.</summary>
+    /// <param name="after">The range begins after this key. Null: with the first one.</param>
+    public RegisterRange Range(string prefix, string? after = null)
     {
-        // UTF-8 never has the byte 0xFF.
-        ReadOnlySpan<byte> end = [.. prefix, 0xFF];
-        var first = from.SequenceCompareTo(prefix) < 0 ? prefix : from.SequenceCompareTo(end) < 0 ? from : end;
+        // UTF-8 never has the byte 0xFF, and no key lies between a key and the same key with a zero byte.
+        var first = Bound(prefix, '\uDC00');
+        byte[] end = [.. Bound(prefix, '\uDFFF'), 0xFF];
+        var next = after is null ? [] : Bound(after, '\uDC00', otherwise: "\0");
+        if (next.SequenceCompareTo(first) > 0)
+            first = next.SequenceCompareTo(end) < 0 ? next : end;
         return new RegisterRange(pages, Locate(first), Locate(end));
+
+        // A text that was cut inside a surrogate pair stands for all characters that begin with its half.
+        static byte[] Bound(string text, char lowSurrogate, string otherwise = "") =>
+            Encoding.UTF8.GetBytes(text is [.., var last] && char.IsHighSurrogate(last) ? text + lowSurrogate : text + otherwise);
     }
 
     /// <summary>Keeps the ranges of the present state valid for ever. Any thread may read them.</summary>
@@ -90,7 +99,7 @@ internal sealed class RegisterTable
         pages.Insert(page + 1, new Page(registers[(registers.Count / 2)..], generation));
     }
 
-    /// <summary>Where a key is, or would be inserted. It is valid until a register is added or removed.</summary>
+    /// <summary>Where a key is, or would be inserted. It is valid until the table changes.</summary>
     public readonly record struct Place(int Page, int Index, StoredRegister? Found);
 
     public readonly record struct Page(List<StoredRegister> Registers, ulong Generation);

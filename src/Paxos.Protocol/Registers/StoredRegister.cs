@@ -17,6 +17,7 @@ internal readonly struct StoredRegister
         scratch.Clear();
         scratch.Bytes(key);
         scratch.Number(unchecked(dueMs + 1));
+        // The rest must equal RegisterChange.Encode, because Change returns these bytes.
         scratch.Number(version);
         scratch.Flag(true);
         scratch.Number((ulong)value.Length);

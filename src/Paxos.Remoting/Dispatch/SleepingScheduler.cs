@@ -11,7 +11,7 @@ namespace Paxos.Remoting;
 /// A scheduler whose thread sleeps until a timer is due, and then runs the receivers itself. Akka's own scheduler wakes two threads with
 /// every tick. Like that one, it rounds times up to akka.scheduler.tick-duration, so that many timers share a wake-up.
 /// </summary>
-/// <remarks>It earns its place in tests/Benchmarks/idle-groups.sh with one group.</remarks>
+/// <remarks>The speed-up is measured by tests/Benchmarks/idle-groups.sh with one group.</remarks>
 [SuppressMessage("Performance", "CA1812", Justification = "Akka makes it, by the name in the configuration.")]
 internal sealed class SleepingScheduler : SchedulerBase, IDisposable
 {

@@ -48,7 +48,7 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
         var journal = $"""
             paxos.journal-plugin = "{random.Pick([SqliteJournal.Section, SegmentJournal.Section, SegmentJournal.Section])}"
             paxos.segment-journal.segment-bytes = {random.Pick([5000, 20000])}
-            paxos.segment-journal.move-bytes = {random.Pick([500, 1048576])}
+            paxos.segment-journal.compaction-bytes = {random.Pick([500, 1048576])}
             """;
         return new RunPlan(protocol ?? drawn, founders, groups, late, disaster, forgetsKeys, $"{settings}\n{journal}");
     }

@@ -37,6 +37,8 @@ public sealed class LockSpec
         using var impatient = new CancellationTokenSource();
         var cancelled = Lock(cluster, "b").AcquireAsync(impatient.Token);
         await cluster.UntilAsync(async () => (await Keeper(cluster).GetAsync("lock/reports", default)).Waiting == 1, "b waits");
+        // Node a may see the place before b has its answer. A call without an answer is withdrawn in the background, as in the next spec.
+        await Task.Delay(TimeSpan.FromMilliseconds(100), VirtualTime.Clock);
         await impatient.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
         Assert.Equal(0, (await Keeper(cluster).GetAsync("lock/reports", default)).Waiting);

@@ -101,7 +101,8 @@ public sealed class NodeFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", "paxos.sqlite-journal")]
+    [InlineData("", "paxos.segment-journal")]
+    [InlineData("paxos.sqlite-journal.commit-bytes = 1000", "paxos.sqlite-journal")]
     // This setting says where the data are, so it also selects the journal.
     [InlineData("paxos.journal.connection-string = \"Data Source=x\"", "paxos.journal")]
     [InlineData("paxos.journal-plugin = \"paxos.journal\"", "paxos.journal")]

@@ -60,6 +60,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (Size, "log.", "batch-bytes queue-bytes page-bytes snapshot-every-bytes retain-bytes catch-up-bytes snapshot-chunk-bytes max-in-flight-bytes"),
         (Size, "log.", "session-results-bytes idempotency-max-bytes watch-history-bytes watch-buffer-bytes"),
         (Size, "sqlite-journal.", "commit-bytes replay-bytes delete-bytes"),
+        (Size, "segment-journal.", "segment-bytes compaction-bytes commit-bytes replay-bytes"),
         (Size, "zookeeper.", "max-watch-bytes max-buffered-bytes max-request-bytes"),
         (Number, "limits.nodes.", "max-connections max-connections-per-address max-handshakes"),
         (Number, "limits.http.", "max-connections max-connections-per-address max-requests-per-second"),
@@ -68,6 +69,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (Number, "log.", "newest-rules window eager-slots batch-commands retries-per-second snapshot-every-slots snapshot-soonest-slots retain-slots"),
         (Number, "log.", "max-in-flight session-max-in-flight idempotency-max digest-interval watch-history-events watch-buffer"),
         (Number, "sqlite-journal.", "replay-rows delete-rows"),
+        (Number, "segment-journal.", "replay-rows"),
         (Number, "zookeeper.", "max-connections max-connections-per-address max-sessions max-watches-per-connection group-commit.min-writes"),
         (On, "", "bootstrap join http-users tls.accept-both tls.keep-addresses"),
         (On, "zookeeper.", "enforce.auth.enabled enforce-quota read-only-mode reconfig exists-needs-read"),
@@ -90,6 +92,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (OfAkka, "journal.", "replay-batch-size replay-filter.mode plugin-dispatcher materializer-dispatcher replay-dispatcher"),
         (OfAkka, "journal.circuit-breaker.", "max-failures call-timeout reset-timeout"),
         (OfAkka, "sqlite-journal.", "class replay-filter.mode plugin-dispatcher circuit-breaker.max-failures circuit-breaker.call-timeout circuit-breaker.reset-timeout"),
+        (OfAkka, "segment-journal.", "class replay-filter.mode plugin-dispatcher circuit-breaker.max-failures circuit-breaker.call-timeout circuit-breaker.reset-timeout"),
         (OfAkka, "journal-writer-dispatcher.", "executor last throughput"),
         (OfAkka, "journal-dispatcher.", "type throughput dedicated-thread-pool.thread-count dedicated-thread-pool.threadtype"));
 
@@ -179,6 +182,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
                 "zookeeper" => ZooKeeperOptions.Read(config),
                 "client" => new ClientSettings(client.System, config.GetConfig("paxos.client")),
                 "sqlite-journal" => new SqliteJournalSettings(config.GetConfig("paxos.sqlite-journal"), "paxos.sqlite-journal"),
+                "segment-journal" => new SegmentJournalSettings(config.GetConfig("paxos.segment-journal"), "paxos.segment-journal"),
                 "tls" => ReadTls(config),
                 _ => new object[] { new PaxosSettings(config.GetConfig("paxos")), new PortLimits(config) },
             });

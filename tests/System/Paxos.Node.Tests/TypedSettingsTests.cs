@@ -114,6 +114,7 @@ public sealed class TypedSettingsTests : IDisposable
     }
 
     [Theory]
+    [InlineData("paxos.segment-journal")]
     [InlineData("paxos.sqlite-journal")]
     [InlineData("paxos.journal")]
     [Trait("Tier", "ci")]

@@ -74,7 +74,8 @@ internal static class JournalMove
             ids.ForEach(table.Erase);
             segments.CountAtLeast(before - SqliteFiles.HighestOrdering(table.Connection));
         }
-        SegmentSetup.Open(folder, owner).Dispose();
+        // The rows go only if their copies can be read.
+        SegmentSetup.Read(folder, owner).Dispose();
         Commit(table, hasSegments: true);
         return moved;
     }
@@ -107,8 +108,8 @@ internal static class JournalMove
 
     private static long ToSqlite(JournalTable table, string folder, Incarnation owner)
     {
-        using var segments = SegmentSetup.Open(folder, owner);
-        var total = SqliteFiles.HighestOrdering(table.Connection) + segments.Records;
+        using var segments = SegmentSetup.Read(folder, owner);
+        var total = SqliteFiles.HighestOrdering(table.Connection) + segments.State.Records;
         var moved = 0L;
         SqliteFiles.Ask(table.Connection, "BEGIN IMMEDIATE");
         foreach (var id in segments.PersistenceIds())

@@ -7,7 +7,7 @@ namespace Paxos.Actors.Log;
 
 /// <summary>
 /// Puts a message straight into the mailbox of its role, on the sender's thread. The <see cref="LogSupervisor"/> gets the messages for the
-/// clients, and those of the learner, which must stay behind the configurations that it reports.
+/// clients. The learner sends through the supervisor, so that its messages stay behind the configurations that it reports.
 /// </summary>
 /// <remarks>Invariant: the messages from one role of a node to another keep their order, because they all take the same way.</remarks>
 internal sealed class LogRouter
@@ -26,9 +26,9 @@ internal sealed class LogRouter
 
     public void Deliver(LogContext log, Delivery delivery, IActorRef supervisor)
     {
-        // Its receiver must not get it after later messages of the same role.
+        // GroupLife needs LogIsRead too. The learner gets it directly, because later messages of the store must not overtake it.
         if (delivery.Message is LogIsRead && TryDeliver(log, delivery))
-            supervisor.Tell(new Noted(delivery));
+            supervisor.Tell(new AlreadyDelivered(delivery));
         else if (!TryDeliver(log, delivery))
             supervisor.Tell(delivery);
     }
@@ -53,5 +53,5 @@ internal sealed class LogRouter
     }
 
     /// <summary>Tells the supervisor about a message that its role has got already.</summary>
-    public sealed record Noted(Delivery Delivery) : INoSerializationVerificationNeeded;
+    public sealed record AlreadyDelivered(Delivery Delivery) : INoSerializationVerificationNeeded;
 }

@@ -73,7 +73,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
             case Delivery delivery:
                 OnDelivery(delivery);
                 break;
-            case LogRouter.Noted { Delivery: var noted }:
+            case LogRouter.AlreadyDelivered { Delivery: var noted }:
                 life.On(noted.From, noted.Message, effects);
                 break;
             case LocalQuery query when life.State.Fault is { } fault:

@@ -1,11 +1,10 @@
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 
 namespace Paxos.Actors.Storage;
 
 /// <summary>The plugin paxos.segment-journal, which keeps the records of the logs in a <see cref="SegmentStore"/>.</summary>
-/// <remarks>It earns its place in tests/Benchmarks/compare, in the lines with one client.</remarks>
+/// <remarks>The speed-up is measured by tests/Benchmarks/compare, in the lines with one client.</remarks>
 internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
 {
     public const string Section = "paxos.segment-journal";
@@ -66,7 +65,7 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
             (isCompacting, hasWarned) = (false, false);
             return;
         }
-        store.Compact(settings.MoveBytes);
+        store.Compact(settings.CompactionBytes);
         Later(open => Compact(open, before), OnCompactionFailed);
     }
 

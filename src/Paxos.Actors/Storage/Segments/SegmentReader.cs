@@ -1,4 +1,5 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Wire;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.Storage;
@@ -12,7 +13,7 @@ internal sealed record SegmentExtent(SegmentHeader Header, int LastFrameAt, int 
 }
 
 /// <summary>
-/// Reads and checks all segments of a journal, and changes no file. It reads on behind damage, so that a recovery gets every intact record.
+/// Reads and checks all segments of a journal, and changes no file. It continues past damage, so that a recovery gets every intact record.
 /// </summary>
 internal sealed class SegmentReader : IJournalReader
 {
@@ -50,14 +51,28 @@ internal sealed class SegmentReader : IJournalReader
     /// <summary>Each is a clause that names its file.</summary>
     public IReadOnlyList<string> Damages => [.. damages.Select(damage => damage.What)];
 
-    /// <summary>Returns true if the directory has a record that the other journal has never had. The rest of an interrupted move has none.</summary>
+    /// <param name="owner">Null: the owner is not checked.</param>
+    /// <exception cref="DamagedRecordException">A segment is damaged, missing or of another node.</exception>
+    public static SegmentReader OpenIntact(string directory, Incarnation? owner)
+    {
+        var reader = new SegmentReader(directory);
+        if (reader.Damages is [var damage, ..])
+            throw new DamagedRecordException(damage);
+        return owner is { } node && reader.Segments.Any(segment => segment.Header.Owner != (ulong)node.Number)
+            ? throw new DamagedRecordException("it belongs to another node")
+            : reader;
+    }
+
+    /// <summary>
+    /// Returns true if the directory has, or may have had, a record that the other journal has never had. An interrupted move leaves no
+    /// such record and no damaged file, but some of its files may be missing.
+    /// </summary>
     public static bool IsAhead(string directory, IJournalReader other)
     {
         using var segments = new SegmentReader(directory);
-        return segments.Index.PersistenceIds.Any(id => segments.HighestSequenceNumber(id) > other.HighestSequenceNumber(id));
+        return segments.damages.Exists(damage => File.Exists(segments.Files.PathOf(damage.Segment)))
+            || segments.Index.PersistenceIds.Any(id => segments.HighestSequenceNumber(id) > other.HighestSequenceNumber(id));
     }
-
-    public bool BelongsTo(Incarnation node) => Segments.All(segment => segment.Header.Owner == (ulong)node.Number);
 
     public IReadOnlyList<string> PersistenceIds() => [.. Index.PersistenceIds.Order(StringComparer.Ordinal)];
 
@@ -76,7 +91,7 @@ internal sealed class SegmentReader : IJournalReader
             Add(number, "has a damaged header");
             if (file.Length < SegmentHeader.Bytes)
                 return;
-            header = (Segments.LastOrDefault()?.Header ?? SegmentHeader.Unchecked(file)) with { Number = number };
+            header = (Files.Numbers().Select(ReadHeader).FirstOrDefault(other => other is not null) ?? SegmentHeader.Unchecked(file)) with { Number = number };
         }
         var extent = new SegmentExtent(header, SegmentHeader.Bytes, SegmentHeader.Bytes, IsSealed: false);
         for (var at = extent.End; at < file.Length;)
@@ -100,6 +115,13 @@ internal sealed class SegmentReader : IJournalReader
         else if (!extent.IsSealed && !Frames.IsUnwrittenAt(file, extent.End, header))
             Add(number, $"is damaged at byte {extent.End}");
         extents.Add(number, extent);
+    }
+
+    private SegmentHeader? ReadHeader(long number)
+    {
+        using var file = Files.Open(number, FileAccess.Read);
+        var bytes = new byte[SegmentHeader.Bytes];
+        return SegmentFiles.TryFill(file, bytes, 0) ? SegmentHeader.Decode(bytes, Files.PathOf(number)) : null;
     }
 
     private ReadOnlySpan<byte> ReadWhole(long number)

@@ -16,7 +16,8 @@ internal static class SegmentSetup
 {
     private const ulong FirstRulesWithSegments = 5;
 
-    /// <summary>Returns the number of records that were ever written to the segments. Null: the logs are in the SQLite file.</summary>
+    /// <summary>Creates or checks the segments, and configures their plugin.</summary>
+    /// <returns>The number of records that were ever written to the segments. Null: the logs are in the SQLite file.</returns>
     public static ulong? Prepare(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
     {
         var (file, folder) = (directory.JournalFile, directory.SegmentDirectory);
@@ -51,17 +52,22 @@ internal static class SegmentSetup
             return null;
         system.Settings.InjectTopLevelFallback(
             ConfigurationFactory.ParseString($"{SegmentJournal.Section}.{SegmentJournal.DirectorySetting} = {JournalSetup.Quoted(folder)}"));
-        using var store = Open(folder, directory.Identity.Incarnation);
-        return store.Records;
+        var records = 0UL;
+        Explained(folder, () =>
+        {
+            using var store = SegmentStore.Open(folder, owner: directory.Identity.Incarnation);
+            records = store.Records;
+        });
+        return records;
     }
 
-    /// <summary>Opens the segments of a node.</summary>
+    /// <summary>Opens the segments of a node, and changes no file.</summary>
     /// <exception cref="PaxosConfigurationException">They are damaged, unreadable, or of another node.</exception>
-    public static SegmentStore Open(string folder, Incarnation owner)
+    public static SegmentReader Read(string folder, Incarnation owner)
     {
-        SegmentStore store = null!;
-        Explained(folder, () => store = SegmentStore.Open(folder, owner: owner));
-        return store;
+        SegmentReader reader = null!;
+        Explained(folder, () => reader = SegmentReader.OpenIntact(folder, owner));
+        return reader;
     }
 
     /// <summary>Segments that the SQLite file does not refer to may be ignored or deleted only if that file has all their records.</summary>
@@ -73,7 +79,7 @@ internal static class SegmentSetup
     }
 
     public static string OlderThanSegments(string file, string folder) =>
-        $"The journal {file} does not refer to {folder}, which has newer records. The file may be a copy from before 'paxos journal move'.";
+        $"The journal {file} does not refer to {folder}, which has newer records or damaged ones. The file may be a copy from before 'paxos journal move'.";
 
     /// <summary>A node with a journal outside its data directory would not see the logs in its segments.</summary>
     public static void RefuseSegments(DataDirectory directory, string plugin)
@@ -82,7 +88,7 @@ internal static class SegmentSetup
         {
             throw new PaxosConfigurationException(
                 $"The logs of this node are in {directory.SegmentDirectory}, but {plugin} is a journal outside the data directory. Go back to "
-                + "the earlier settings. 'paxos journal move --to sqlite' moves the logs to the other records.");
+                + "the earlier settings. 'paxos journal move --to sqlite' moves the logs to journal.db.");
         }
     }
 
@@ -94,7 +100,10 @@ internal static class SegmentSetup
         }
         catch (Exception e) when (StorageFault.IsDamage(e))
         {
-            throw Lost(folder, e.Message, e);
+            throw new PaxosConfigurationException(
+                $"The journal {folder} is damaged: {e.Message}. Without it, this node does not know what it promised, so it takes no part. "
+                + StorageFault.WayBack("that directory"),
+                e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -105,9 +114,4 @@ internal static class SegmentSetup
                 e);
         }
     }
-
-    private static PaxosConfigurationException Lost(string folder, string what, Exception e) => new(
-        $"The journal {folder} is damaged: {what}. Without it, this node does not know what it promised, so it takes no part. "
-        + StorageFault.WayBack("that directory"),
-        e);
 }

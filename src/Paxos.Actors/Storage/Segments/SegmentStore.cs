@@ -63,11 +63,7 @@ internal sealed class SegmentStore : IJournalStore
     /// <exception cref="DamagedRecordException">A segment is damaged, missing or of another node. No file was changed.</exception>
     public static SegmentStore Open(string directory, int segmentBytes = SegmentJournalSettings.DefaultSegmentBytes, Incarnation? owner = null)
     {
-        var contents = new SegmentReader(directory);
-        if (contents.Damages is [var damage, ..])
-            throw new DamagedRecordException(damage);
-        if (owner is { } node && !contents.BelongsTo(node))
-            throw new DamagedRecordException("it belongs to another node");
+        var contents = SegmentReader.OpenIntact(directory, owner);
         var (files, last) = (contents.Files, contents.Segments.Last());
         new DurableFile().SyncDirectory(directory);
         // The last frame of the journal is in the previous segment.

@@ -48,13 +48,13 @@ public sealed class BundlerTests
     {
         InTurns(
             () => Send(1),
-            () => Send(2, Bundler.MaxBytes),
-            () => Send(3, Bundler.MaxBytes - 1),
+            () => Send(2, Bundler.FlushBytes),
+            () => Send(3, Bundler.FlushBytes - 1),
             () => Send(4),
             () => Send(5),
             () => bundler.Send(Envelope(6) with { To = B with { Incarnation = new Incarnation(3) } }, 1));
         Assert.Equal("1 | 2 | 3 4 | 5 | 6", Frames);
-        Assert.Equal((2 * Bundler.MaxBytes) + 3, bundler.Queue.Bytes);
+        Assert.Equal((2 * Bundler.FlushBytes) + 3, bundler.Queue.Bytes);
     }
 
     [Fact]

@@ -45,7 +45,10 @@ public sealed class SegmentStoreTests : IDisposable
             store.DeleteSome("one", 1);
         }
         Assert.Equal(
-            "GOLDEN",
+            "5061786F735365670100000000000000070000000000000017F5A7CDE200C73B0100000000000000EA7734E7D199058A"
+            + "640000002676CA08C35C60E1FB42392A02000000000000000100000000000000300000000000036F6E650101610474657874BD9B01050000"
+            + "00000000000677726974657200036F6E650201620474657874BD9B01050000000000000006777269746572FF000000000000000000000000"
+            + "2C0000008C884F01740F72C1C8887C8B02000000000000000100000000000000A00004000001036F6E6501FF",
             Convert.ToHexString(File.ReadAllBytes(Files[0]).AsSpan().TrimEnd((byte)0)));
     }
 
@@ -124,6 +127,9 @@ public sealed class SegmentStoreTests : IDisposable
     public void A_segment_without_its_last_frame_is_refused_and_not_changed(int index)
     {
         Fill();
+        // A file that ends behind the frame that extended it looks like a crash, so that frame must not be the last but one.
+        using (var store = SegmentStore.Open(Folder))
+            store.Write("one", "last");
         var file = Files[index];
         using (var reader = new SegmentReader(Folder))
             File.WriteAllBytes(file, File.ReadAllBytes(file)[..reader.Segments.ElementAt(index).LastFrameAt]);
@@ -196,9 +202,9 @@ public sealed class SegmentStoreTests : IDisposable
     public void The_records_behind_a_damaged_header_can_be_recovered()
     {
         var whole = Fill();
-        File.WriteAllBytes(Files[1], [.. new byte[SegmentHeader.Bytes], .. File.ReadAllBytes(Files[1])[SegmentHeader.Bytes..]]);
+        File.WriteAllBytes(Files[0], [.. new byte[SegmentHeader.Bytes], .. File.ReadAllBytes(Files[0])[SegmentHeader.Bytes..]]);
         using var reader = new SegmentReader(Folder);
-        Assert.Equal([$"the file {Files[1]} has a damaged header"], reader.Damages);
+        Assert.Equal([$"the file {Files[0]} has a damaged header"], reader.Damages);
         Assert.Equal(whole, reader.Describe());
     }
 

@@ -34,6 +34,7 @@ public sealed class OptionFormsTests
         (Protocol, "--protocol"),
         (["local-read", "Local_Read"], "--op"),
         (["http", "HTTP"], "--over"),
+        (["sqlite", "SQLite"], "--to"),
         (["json", "JSON"], "--log-format"),
         (Text, "--endpoints,--prefix,--if-version,--from,--floor,--id,--cluster,--mistake,--read,--write,--admin"),
         (Text, "--bind,--http,--members,node --zookeeper,node --data"),

@@ -36,6 +36,23 @@ public sealed class StoredDataTests : IDisposable
     }
 
     [Theory]
+    [InlineData("aca5d01/paxos.journal.tar.gz", "segments")]
+    [InlineData("16777b7/raft.sqlite-journal.tar.gz", "segments")]
+    [InlineData("16777b7/paxos.journal.tar.gz", "segments sqlite")]
+    public async Task A_data_directory_of_a_release_is_whole_after_its_logs_have_moved(string fixture, string targets)
+    {
+        await ExtractAsync(fixture);
+        foreach (var target in targets.Split(' '))
+        {
+            var move = await CommandLineRun.Of("journal", "move", Data, "--to", target);
+            Assert.True(move.ExitCode == 0 && move.Output.StartsWith("Moved", StringComparison.Ordinal), move.Output + move.Error);
+            Assert.Equal(target == "segments", Directory.Exists(Path.Combine(Data, "segments")));
+            Assert.Contains("nothing is damaged", (await CommandLineRun.Of("doctor", Data)).Output);
+        }
+        await CheckAsync(fixture);
+    }
+
+    [Theory]
     [MemberData(nameof(Backups))]
     public async Task A_backup_of_a_release_is_restored_whole_and_takes_writes(string fixture)
     {

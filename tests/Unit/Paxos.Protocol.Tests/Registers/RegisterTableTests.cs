@@ -22,9 +22,9 @@ public sealed class RegisterTableTests
                 Change($"{random.Next(8 * RegisterTable.MaxPerPage)}", random.NextDouble() < putShare ? ++version : null);
                 if (step % 250 != 0)
                     continue;
-                var (prefix, from) = ($"{random.Next(10, 50)}"[..random.Next(3)], $"{random.Next(100, 500)}"[..random.Next(4)]);
-                var expected = model.Where(each => each.Key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(each.Key, from) >= 0);
-                views.Add((table.Range(Bytes(prefix), Bytes(from)), [.. expected.Select(each => (each.Key, each.Value))]));
+                var (prefix, after) = ($"{random.Next(10, 50)}"[..random.Next(3)], $"{random.Next(100, 500)}"[..random.Next(4)]);
+                var expected = model.Where(each => each.Key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(each.Key, after) > 0);
+                views.Add((table.Range(prefix, after), [.. expected.Select(each => (each.Key, each.Value))]));
                 table.Freeze();
             }
             Assert.Equal(model.Count, table.Count);
@@ -36,6 +36,16 @@ public sealed class RegisterTableTests
             Assert.True(expected.SequenceEqual(range.Select(row => (row.Key, row.Version))));
             Assert.True(range.SequenceEqual(Enumerable.Range(0, range.Count).Select(index => range[index])));
         }
+    }
+
+    [Fact]
+    public void A_prefix_may_end_inside_a_surrogate_pair()
+    {
+        string[] inside = ["a\uD83D\uDC00", "a\uD83D\uDFFFz"];
+        foreach (var key in (string[])["a\uFFFD", "a\uD83C\uDFFF", .. inside, "a\uD83E\uDC00"])
+            Change(key, version: 1);
+        Assert.Equal(inside, table.Range("a\uD83D").Select(row => row.Key));
+        Assert.Equal(inside[0], table.Range("a", after: "a\uD83D")[0].Key);
     }
 
     [Theory]
