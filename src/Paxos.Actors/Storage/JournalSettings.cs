@@ -6,35 +6,28 @@ namespace Paxos.Actors.Storage;
 
 /// <summary>The settings of every <see cref="BatchingJournal{TStore}"/>.</summary>
 /// <exception cref="PaxosConfigurationException">A setting is missing or invalid.</exception>
-internal abstract class BatchSettings
+internal sealed class BatchSettings(SettingReader read)
 {
-    protected BatchSettings(Config section, string path)
-    {
-        Read = new SettingReader(section, path);
-        CommitBytes = Read.AtLeastOne("commit-bytes");
-        ReplayRows = Read.AtLeastOne("replay-rows");
-        ReplayBytes = Read.AtLeastOne("replay-bytes");
-    }
+    public int CommitBytes { get; } = read.AtLeastOne("commit-bytes");
 
-    public int CommitBytes { get; }
+    public int ReplayRows { get; } = read.AtLeastOne("replay-rows");
 
-    public int ReplayRows { get; }
-
-    public int ReplayBytes { get; }
-
-    protected SettingReader Read { get; }
+    public int ReplayBytes { get; } = read.AtLeastOne("replay-bytes");
 }
 
-internal sealed class SqliteJournalSettings : BatchSettings
+internal sealed class SqliteJournalSettings
 {
     public SqliteJournalSettings(Config section, string path)
-        : base(section, path)
     {
-        ConnectionString = Read.Text("connection-string");
-        MayInitialize = Read.Flag("auto-initialize");
-        DeleteRows = Read.AtLeastOne("delete-rows");
-        DeleteBytes = Read.AtLeastOne("delete-bytes");
+        var read = new SettingReader(section, path);
+        Batch = new BatchSettings(read);
+        ConnectionString = read.Text("connection-string");
+        MayInitialize = read.Flag("auto-initialize");
+        DeleteRows = read.AtLeastOne("delete-rows");
+        DeleteBytes = read.AtLeastOne("delete-bytes");
     }
+
+    public BatchSettings Batch { get; }
 
     public string ConnectionString { get; }
 
@@ -45,7 +38,7 @@ internal sealed class SqliteJournalSettings : BatchSettings
     public int DeleteBytes { get; }
 }
 
-internal sealed class SegmentJournalSettings : BatchSettings
+internal sealed class SegmentJournalSettings
 {
     public const int DefaultSegmentBytes = 16 * 1024 * 1024;
 
@@ -53,15 +46,18 @@ internal sealed class SegmentJournalSettings : BatchSettings
     private const int MaxSegmentBytes = 256 * 1024 * 1024;
 
     public SegmentJournalSettings(Config section, string path)
-        : base(section, path)
     {
-        SegmentBytes = Read.AtLeastOne("segment-bytes");
-        CompactionBytes = Read.AtLeastOne("compaction-bytes");
+        var read = new SettingReader(section, path);
+        Batch = new BatchSettings(read);
+        SegmentBytes = read.AtLeastOne("segment-bytes");
+        CompactionBytes = read.AtLeastOne("compaction-bytes");
         if (SegmentBytes > MaxSegmentBytes)
-            throw Read.Wrong("segment-bytes", $"is too large. The limit is {MaxSegmentBytes}");
-        if (CommitBytes > MaxSegmentBytes)
-            throw Read.Wrong("commit-bytes", $"is too large. The limit is {MaxSegmentBytes}");
+            throw read.Wrong("segment-bytes", $"is too large. The limit is {MaxSegmentBytes}");
+        if (Batch.CommitBytes > MaxSegmentBytes)
+            throw read.Wrong("commit-bytes", $"is too large. The limit is {MaxSegmentBytes}");
     }
+
+    public BatchSettings Batch { get; }
 
     public int SegmentBytes { get; }
 

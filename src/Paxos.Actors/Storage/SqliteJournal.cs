@@ -17,7 +17,7 @@ internal sealed class SqliteJournal : BatchingJournal<JournalTable>
     }
 
     private SqliteJournal(SqliteJournalSettings settings)
-        : base(settings) => this.settings = settings;
+        : base(settings.Batch) => this.settings = settings;
 
     protected override JournalTable OpenStore()
     {

@@ -26,7 +26,7 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
     }
 
     private SegmentJournal(SegmentJournalSettings settings, string? directory)
-        : base(settings)
+        : base(settings.Batch)
     {
         this.settings = settings;
         this.directory = directory ?? throw new ConfigurationException($"The plugin {SectionPath} serves only the logs of a node. Select it with paxos.journal-plugin.");
