@@ -13,9 +13,7 @@ internal sealed class ClientStream(Socket socket, ServerCertificates? certificat
     /// <summary>The type of a record with a message of the TLS handshake. No request of ZooKeeper begins with it.</summary>
     public const char FirstByteOfTls = '\x16';
 
-    public Stream Stream { get; } = certificates is not null ? new SslStream(new NetworkStream(socket))
-        : EventLoop.IsSupported ? new EventLoopStream(socket)
-        : new NetworkStream(socket);
+    public Stream Stream { get; } = certificates is not null ? new SslStream(new NetworkStream(socket)) : new NetworkStream(socket);
 
     public IPEndPoint Address { get; } = (IPEndPoint)socket.RemoteEndPoint!;
 
@@ -45,9 +43,16 @@ internal sealed class ClientStream(Socket socket, ServerCertificates? certificat
 
     public void Close()
     {
+        try
+        {
+            // Otherwise .NET resets a connection with a waiting read, and the client may lose its last replies.
+            socket.Shutdown(SocketShutdown.Send);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The connection has ended already.
+        }
         socket.Dispose();
-        // Wakes the reader, because epoll does not report a local close.
-        (Stream as EventLoopStream)?.Dispose();
     }
 
     public ValueTask DisposeAsync() => Stream.DisposeAsync();

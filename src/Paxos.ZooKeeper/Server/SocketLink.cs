@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using Akka.Dispatch;
@@ -7,6 +8,9 @@ namespace Paxos.ZooKeeper.Server;
 
 internal sealed class SocketLink(ClientStream client, FrameReader reader) : IClientLink
 {
+    private readonly ConcurrentQueue<Func<Task>> shortWork = [];
+    private readonly Lock running = new();
+
     public IPEndPoint Address { get; } = client.Address;
 
     public string? Subject => client.Subject;
@@ -21,12 +25,23 @@ internal sealed class SocketLink(ClientStream client, FrameReader reader) : ICli
 
     public void StartShort(Func<Task> work)
     {
+        shortWork.Enqueue(work);
         // Encryption must not delay the log.
         if (UsesTls)
-            Start(work);
+            _ = Task.Run(RunNext);
         else
-            SameThreadQueue.Add(new ActionRunnable(() => work()));
+            SameThreadQueue.Add(new ActionRunnable(RunNext));
     }
 
     public void Close() => client.Close();
+
+    // The work keeps its order on any thread. Otherwise the end of a connection could overtake its last replies.
+    private void RunNext()
+    {
+        lock (running)
+        {
+            if (shortWork.TryDequeue(out var work))
+                _ = work();
+        }
+    }
 }

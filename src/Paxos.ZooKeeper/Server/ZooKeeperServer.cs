@@ -158,7 +158,7 @@ internal sealed class ZooKeeperServer
         }
         finally
         {
-            // Replies to the last requests may still wait for this thread.
+            // Replies to the last requests may still wait for their turn.
             var hasYielded = new TaskCompletionSource();
             link.StartShort(() => Task.FromResult(hasYielded.TrySetResult()));
             await hasYielded.Task.ConfigureAwait(false);

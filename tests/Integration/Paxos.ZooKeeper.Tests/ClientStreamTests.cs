@@ -4,7 +4,6 @@ using Paxos.ZooKeeper.Server;
 
 namespace Paxos.ZooKeeper.Tests;
 
-/// <summary>On Linux, these tests use the event loop. epoll reports new bytes only once, so a reader must not leave any behind.</summary>
 public sealed class ClientStreamTests : IDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
@@ -56,21 +55,15 @@ public sealed class ClientStreamTests : IDisposable
     }
 
     [Fact]
-    public async Task A_reader_that_blocks_does_not_stop_the_other_connections()
+    public async Task A_close_during_a_waiting_read_does_not_reset_the_connection()
     {
-        // More readers than loops, so that two of them share a loop.
-        using var arrived = new CountdownEvent(2 + (Environment.ProcessorCount / 4));
-        var readers = Enumerable.Range(0, arrived.InitialCount).Select(_ => Connect()).Select(ends => (ends.Client, Read: BlockAsync(ends.Server))).ToList();
-        readers.ForEach(reader => reader.Client.Send([1]));
-        Assert.All(await Task.WhenAll(readers.Select(reader => reader.Read)), Assert.True);
-
-        async Task<bool> BlockAsync(Socket server)
-        {
-            await using var stream = new ClientStream(server, null);
-            await ReadByteAsync(stream).ConfigureAwait(false);
-            arrived.Signal();
-            return arrived.Wait(Bound);
-        }
+        var (client, server) = Connect();
+        await using var stream = new ClientStream(server, null);
+        var read = ReadByteAsync(stream);
+        await stream.Stream.WriteAsync(new byte[1]);
+        stream.Close();
+        Assert.NotNull(await Record.ExceptionAsync(() => read));
+        Assert.Equal((1, 0), (client.Receive(new byte[2]), client.Receive(new byte[2])));
     }
 
     private static async Task<int> ReadByteAsync(ClientStream stream)
