@@ -54,6 +54,8 @@ public sealed class SegmentJournalSpec
         Assert.Contains("outside the data directory", Assert.Throws<PaxosConfigurationException>(() => cluster.Start("c", elsewhere)).Message, StringComparison.Ordinal);
         Directory.Delete(Folder(cluster, "c"), recursive: true);
         Assert.Contains("0000000001.journal is missing", Assert.Throws<PaxosConfigurationException>(() => cluster.Start("c")).Message, StringComparison.Ordinal);
+        foreach (var toSegments in (bool[])[true, false])
+            Assert.StartsWith($"The journal {Folder(cluster, "c")} is damaged", Assert.Throws<PaxosConfigurationException>(() => Move(cluster, "c", toSegments)).Message, StringComparison.Ordinal);
         Directory.Move(Folder(cluster, "b"), Folder(cluster, "c"));
         Assert.Contains("belongs to another node", Assert.Throws<PaxosConfigurationException>(() => cluster.Start("c")).Message, StringComparison.Ordinal);
     });

@@ -38,6 +38,8 @@ internal static class JournalMove
             long? moved = null;
             if (hasSegments != toSegments)
                 moved = toSegments ? ToSegments(table, folder, owner, platform.Random) : ToSqlite(table, folder, owner);
+            else if (hasSegments)
+                SegmentSetup.Read(folder, owner).Dispose();
             // Also after a crash between the transaction and this step.
             if (toSegments)
                 SqliteFiles.Shrink(table.Connection);
@@ -45,7 +47,7 @@ internal static class JournalMove
                 Delete(folder);
             return moved;
         }
-        catch (Exception e) when (e is SqliteException || StorageFault.IsDamage(e))
+        catch (Exception e) when (e is not PaxosConfigurationException && (e is SqliteException || StorageFault.IsDamage(e)))
         {
             throw SqliteFiles.Explain(file, e);
         }

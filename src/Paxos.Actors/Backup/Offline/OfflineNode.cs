@@ -30,8 +30,8 @@ internal sealed class OfflineNode : IDisposable
     /// <summary>False: the node has never taken part in a cluster.</summary>
     public bool IsFormed { get; private set; }
 
-    /// <summary>False: the journal is missing, or nothing in it can be read.</summary>
-    public bool HasJournal { get; private set; }
+    /// <summary>False: the logs are in the SQLite file.</summary>
+    public bool HasSegments { get; private set; }
 
     public long JournalBytes { get; private set; }
 
@@ -89,11 +89,12 @@ internal sealed class OfflineNode : IDisposable
         JournalBytes = new[] { journalFile, $"{journalFile}-wal" }.Where(File.Exists).Sum(file => new FileInfo(file).Length) + SegmentFiles.BytesIn(folder);
         using var journal = OpenJournal(journalFile);
         var ids = ReadIds(journal, journalFile);
-        HasJournal = journal is not null && problems.TrueForAll(problem => problem.Loses is null);
-        var isOldCopy = HasJournal && !journal!.HasSegments && journal.IsBehind(folder);
+        var isReadable = journal is not null && problems.TrueForAll(problem => problem.Loses is null);
+        var isOldCopy = isReadable && !journal!.HasSegments && journal.IsBehind(folder);
         if (isOldCopy)
             Add(SegmentSetup.OlderThanSegments(journalFile, folder), StorageFault.WayBack("that file"), "the decisions that are newer than that file");
         using var segments = isOldCopy || (journal?.HasSegments ?? Directory.Exists(folder)) ? OpenSegments(folder) : null;
+        HasSegments = segments is not null;
         foreach (var (key, id) in ReadIds(segments, folder))
             ids[key] = id;
         ReadIdentity(identityFile, ids);

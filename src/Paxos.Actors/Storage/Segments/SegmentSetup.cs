@@ -44,8 +44,9 @@ internal static class SegmentSetup
         if (hasSegments != isWanted)
         {
             Logging.GetLogger(system, typeof(SegmentSetup)).Info(
-                "The logs stay in {0}. To move them, stop the node and run 'paxos journal move --to {1}' on its data directory.",
+                "The logs stay in {0}. To move them, stop the node and run 'paxos journal move {1} --to {2}'.",
                 hasSegments ? folder : file,
+                Path.GetDirectoryName(file),
                 hasSegments ? "sqlite" : "segments");
         }
         if (!hasSegments)

@@ -38,6 +38,7 @@ internal sealed record DoctorReport(
     IReadOnlyList<string> Members,
     long JournalBytes,
     long Records,
+    string LogsIn,
     int? Decisions,
     IReadOnlyList<DoctorGroup> Groups,
     IReadOnlyList<DoctorProblem> Problems);

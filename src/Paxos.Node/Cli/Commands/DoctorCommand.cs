@@ -60,6 +60,7 @@ internal static class DoctorCommand
                 [.. node.Members?.Everyone.Select(member => member.ToString()) ?? []],
                 node.JournalBytes,
                 node.Records,
+                node.HasSegments ? "segments" : "sqlite",
                 node.Decisions?.Values.Count,
                 [.. node.Logs.Select(Describe)],
                 [.. node.Problems.Select(problem => new DoctorProblem(problem.What, problem.WayOut))]);
@@ -87,7 +88,7 @@ internal static class DoctorCommand
         yield return report.Formed
             ? Invariant($"Members      {string.Join(", ", report.Members)} (configuration {report.Configuration})")
             : "Members      none, because the node has never taken part in its cluster";
-        yield return Invariant($"Journal      {report.JournalBytes} bytes, {report.Records} records");
+        yield return Invariant($"Journal      {report.JournalBytes} bytes, {report.Records} records, logs in {report.LogsIn}");
         yield return Invariant($"Decisions    {report.Decisions ?? 0}");
         yield return "";
         foreach (var line in StatusTable.Align([Heading, .. report.Groups.Select(Row)]))

@@ -33,7 +33,7 @@ internal static class JournalCommand
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or PaxosConfigurationException)
             {
-                await console.Error.WriteLineAsync(Printable.Line($"paxos journal move: {e.Message} No record is lost by this command, and it can be repeated."));
+                await console.Error.WriteLineAsync(Printable.Line($"paxos journal move: {e.Message} This command has lost no record."));
                 return ExitCode.Refused;
             }
             await console.Output.WriteLineAsync(Printable.Line(

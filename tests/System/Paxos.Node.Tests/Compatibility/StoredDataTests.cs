@@ -47,7 +47,8 @@ public sealed class StoredDataTests : IDisposable
             var move = await CommandLineRun.Of("journal", "move", Data, "--to", target);
             Assert.True(move.ExitCode == 0 && move.Output.StartsWith("Moved", StringComparison.Ordinal), move.Output + move.Error);
             Assert.Equal(target == "segments", Directory.Exists(Path.Combine(Data, "segments")));
-            Assert.Contains("nothing is damaged", (await CommandLineRun.Of("doctor", Data)).Output);
+            var doctor = await CommandLineRun.Of("doctor", Data);
+            Assert.True(doctor.ExitCode == 0 && doctor.Output.Contains($"logs in {target}", StringComparison.Ordinal), doctor.Output);
         }
         await CheckAsync(fixture);
     }
