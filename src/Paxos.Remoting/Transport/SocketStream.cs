@@ -6,6 +6,7 @@ namespace Paxos.Remoting;
 /// The encrypted bytes of a connection, between <see cref="System.Net.Security.SslStream"/> and a socket that does not block. Writing only
 /// adds bytes to a buffer, and <see cref="TryFlush"/> sends them. Reading waits for bytes.
 /// </summary>
+/// <remarks>The speed-up over NetworkStream is measured by tests/Benchmarks/tls.sh, in the lines with one client.</remarks>
 internal sealed class SocketStream(Socket socket, TimeSpan handshakeTimeout, SilenceLimit silence) : Stream
 {
     private const int BufferBytes = 16 * 1024;

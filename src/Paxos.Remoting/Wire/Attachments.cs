@@ -12,7 +12,10 @@ namespace Paxos.Remoting;
 /// here, and puts placeholders into the message. The connection replaces them when it writes the frame, so the receiver sees an ordinary
 /// message.
 /// </summary>
-/// <remarks>Akka.Remote serializes a message and writes it at once, on the same thread.</remarks>
+/// <remarks>
+/// Akka.Remote serializes a message and writes it at once, on the same thread. The speed-up is measured by paxos bench with four clients
+/// and values of 1 MiB.
+/// </remarks>
 internal sealed class Attachments
 {
     /// <summary>Fewer bytes are cheaper to copy than to attach.</summary>

@@ -6,6 +6,7 @@ using Akka.Configuration.Hocon;
 using Paxos.Actors;
 using Paxos.Actors.Clients;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Node.Configuration;
@@ -201,6 +202,8 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
 
     private static string Describe(object? value) => value switch
     {
+        // It is no setting, and other tests fill its lazy fields meanwhile.
+        Platform => "",
         IEnumerable items and not string => string.Join(",", items.Cast<object>().Select(Describe)),
         not (null or Enum) when value.GetType().Namespace?.StartsWith("Paxos", StringComparison.Ordinal) == true => string.Join(
             " ", value.GetType().GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic).Select(field => Describe(field.GetValue(value)))),
