@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Dispatch;
 using Akka.Event;
 
 namespace Paxos.Remoting;
@@ -13,7 +12,7 @@ namespace Paxos.Remoting;
 /// </summary>
 /// <remarks>The speed-up is measured by tests/Benchmarks/idle-groups.sh with one group.</remarks>
 [SuppressMessage("Performance", "CA1812", Justification = "Akka makes it, by the name in the configuration.")]
-internal sealed class SleepingScheduler : SchedulerBase, IDisposable
+internal sealed class SleepingScheduler : ActionScheduler, IDisposable
 {
     // Also the lock for all other fields. Ties keep the order in which the timers were set.
     private readonly SortedSet<Alarm> alarms = new(Comparer<Alarm>.Create((left, right) => (left.Due, left.Number).CompareTo((right.Due, right.Number))));
@@ -46,26 +45,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDisposable
         }
     }
 
-    protected override void InternalScheduleTellOnce(TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
-        Schedule(delay, interval: null, () => receiver.Tell(message, sender), cancelable);
-
-    protected override void InternalScheduleTellRepeatedly(
-        TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
-        Schedule(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
-
-    protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable? cancelable) =>
-        Schedule(delay, interval: null, action, cancelable);
-
-    protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable? cancelable) =>
-        Schedule(delay, interval: null, action.Run, cancelable);
-
-    protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable? cancelable) =>
-        Schedule(initialDelay, interval, action, cancelable);
-
-    protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable? cancelable) =>
-        Schedule(initialDelay, interval, action.Run, cancelable);
-
-    private void Schedule(TimeSpan delay, TimeSpan? interval, Action action, ICancelable? cancelable)
+    protected override void Schedule(TimeSpan delay, TimeSpan? interval, Action action, ICancelable? cancelable)
     {
         var alarm = new Alarm(this, interval, action, cancelable?.Token ?? default);
         lock (alarms)

@@ -9,7 +9,7 @@ internal sealed class SegmentWriter : IDisposable
     // A sync is fastest if the file does not grow. So a small frame that reaches the end of the file adds this many zeros for the next ones.
     private const int ReserveBytes = 256 * 1024;
 
-    // Zeros ahead of larger frames would double the bytes that are written.
+    // Larger frames get no preallocation, because it would double the bytes written.
     private const int SmallFrameBytes = 16 * 1024;
 
     private static readonly byte[] Zeros = new byte[ReserveBytes];
@@ -38,8 +38,8 @@ internal sealed class SegmentWriter : IDisposable
     public static void Create(SegmentFiles files, SegmentHeader header) => new DurableFile().Replace(files.PathOf(header.Number), header.Encode());
 
     /// <summary>
-    /// Makes the end of a file durable that another process has written. That process may have ended after a failed sync. Linux then still
-    /// shows the pages, but never writes them, so they are written again.
+    /// Rewrites and syncs the end of a segment at startup. The previous process may have exited after a failed sync. Linux keeps such pages
+    /// in its cache, but marks them as clean.
     /// </summary>
     public void TakeOver(int lastFrameAt)
     {

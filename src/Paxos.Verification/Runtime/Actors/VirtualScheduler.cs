@@ -1,12 +1,12 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Dispatch;
 using Akka.Event;
+using Paxos.Remoting;
 
 namespace Paxos.TestKit.Runtime;
 
 /// <summary>Akka's scheduler on the clock of a simulated process.</summary>
-internal sealed class VirtualScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDisposable
+internal sealed class VirtualScheduler(Config config, ILoggingAdapter log) : ActionScheduler(config, log), IDisposable
 {
     private bool isDisposed;
 
@@ -23,26 +23,7 @@ internal sealed class VirtualScheduler(Config config, ILoggingAdapter log) : Sch
 
     public void Dispose() => isDisposed = true;
 
-    protected override void InternalScheduleTellOnce(TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
-        Schedule(delay, interval: null, () => receiver.Tell(message, sender), cancelable);
-
-    protected override void InternalScheduleTellRepeatedly(
-        TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
-        Schedule(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
-
-    protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable? cancelable) =>
-        Schedule(delay, interval: null, action, cancelable);
-
-    protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable? cancelable) =>
-        Schedule(delay, interval: null, action.Run, cancelable);
-
-    protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable? cancelable) =>
-        Schedule(initialDelay, interval, action, cancelable);
-
-    protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable? cancelable) =>
-        Schedule(initialDelay, interval, action.Run, cancelable);
-
-    private void Schedule(TimeSpan delay, TimeSpan? interval, Action action, ICancelable? cancelable)
+    protected override void Schedule(TimeSpan delay, TimeSpan? interval, Action action, ICancelable? cancelable)
     {
         Clock.After(delay, Fire);
 

@@ -127,7 +127,7 @@ public sealed class SegmentStoreTests : IDisposable
     public void A_segment_without_its_last_frame_is_refused_and_not_changed(int index)
     {
         Fill();
-        // A file that ends behind the frame that extended it looks like a crash, so that frame must not be the last but one.
+        // A truncation just after the frame that extended the file looks like a crash. One more frame avoids that case.
         using (var store = SegmentStore.Open(Folder))
             store.Write("one", "last");
         var file = Files[index];
