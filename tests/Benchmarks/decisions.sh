@@ -9,15 +9,15 @@ since() { seconds $(($(now_ms) - $1)); } # MS
 
 # A node without data takes the place of c. It votes when it has copied all decisions.
 replace() {
-  local deadline=$((SECONDS + 1200))
+  local deadline=$((SECONDS + 1200)) unheard='No other node|nothing to replace'
   # The command is refused until the members have heard the new node. It also fails if the copy takes long, but then the copy goes on.
   for _ in $(seq 50); do
     began=$(now_ms)
     "${paxos[@]}" members replace c --endpoints "$(endpoints a b)" >"$work/replace.log" 2>&1 || true
-    grep -q 'No other node' "$work/replace.log" || break
+    grep -qE "$unheard" "$work/replace.log" || break
     sleep 0.2
   done
-  ! grep -q 'No other node' "$work/replace.log" || fail "the members did not hear the new node c."
+  ! grep -qE "$unheard" "$work/replace.log" || fail "the members did not hear the new node c."
   until grep -q 'Decisions: this node votes in epoch' "$work/c.log"; do
     if ! is_running c || ((SECONDS >= deadline)); then fail "node c did not take over the decisions: $(cat "$work/replace.log")"; fi
     sleep 0.05

@@ -6,12 +6,10 @@ clients=$(number "${1:-256}" CLIENTS)
 size=$(number "${2:-256}" SIZE)
 require python3 python3
 require perf linux-perf
-perf record -g -o "$work/probe.data" true 2>"$work/perf.err" \
+perf record -g -a -o "$work/probe.data" true 2>"$work/perf.err" \
   || cannot_run "perf cannot record: $(head -3 "$work/perf.err" | tr '\n' ' ')"
 # PerfMapEnabled gives perf the names of compiled functions. With W^X, .NET maps them at a second address, and the names do not match.
 export DOTNET_PerfMapEnabled=1 DOTNET_EnableWriteXorExecute=0
-# perf fails if a thread exits while perf attaches, so .NET keeps its idle threads. The timeout is hexadecimal.
-export DOTNET_ThreadPool_ThreadsToKeepAlive=-1 DOTNET_TC_BackgroundWorkerTimeoutMs=FFFFFFF
 seconds=$(sized 8 2)
 
 write() { # TOTAL: replaces this process
@@ -33,18 +31,16 @@ sleep "$(sized 6 0)"
 leads=$(leader)
 follows=$(others "$leads" | sed -n 1p)
 scrape before "$leads"
-for one in leader:$leads follower:$follows clients:bench; do
-  perf record -F 499 -g -p "${pids[${one#*:}]}" -o "$work/${one%:*}.data" sleep "$seconds" 2>>"$work/perf.err" &
-  recording+=($!)
-done
-for pid in "${recording[@]}"; do wait "$pid" || fail "perf record exited with code $?: $(tail -5 "$work/perf.err")"; done
+declare -A sampled=([leader]=${pids[$leads]} [follower]=${pids[$follows]} [clients]=${pids[bench]})
+# The whole machine is sampled, because perf fails if a thread exits while perf attaches to its process.
+perf record -F 499 -g -a -o "$work/all.data" sleep "$seconds" 2>"$work/perf.err" || fail "perf record failed: $(tail -5 "$work/perf.err")"
 scrape after "$leads"
 commands=$(applied_commands "$leads")
 maps=()
 for pid in "${pids[@]}"; do maps+=("/tmp/perf-$pid.map" "/tmp/perfinfo-$pid.map"); done # .NET writes the function names there
 kill_hard bench
 for one in leader follower clients; do
-  perf script -i "$work/$one.data" -F comm,ip,sym 2>"$work/perf.err" >"$work/$one.txt" \
+  perf script -i "$work/all.data" --pid "${sampled[$one]}" -F comm,ip,sym 2>"$work/perf.err" >"$work/$one.txt" \
     || fail "perf script failed: $(tail -5 "$work/perf.err")"
 done
 rm -f "${maps[@]}"
