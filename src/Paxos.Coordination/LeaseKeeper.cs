@@ -42,6 +42,8 @@ internal sealed class LeaseKeeper
             source.Leases ?? throw new PaxosConfigurationException("paxos.leases is off. Remove this setting on all nodes to use leases, locks and elections."),
             source.Clock));
 
+    public IMachineCalls Calls => calls;
+
     /// <summary>
     /// Asks for a lease until the cluster answers. The lease is then renewed until it is released, or cannot be renewed in time.
     /// </summary>

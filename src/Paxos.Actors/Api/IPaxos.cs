@@ -42,6 +42,13 @@ public interface IPaxos
     /// <inheritdoc cref="DecideAsync"/>
     Task<string?> ReadDecisionAsync(string name, CancellationToken ct = default);
 
+    /// <summary>Returns a page of the decisions whose names have the prefix. It misses no decision that was made before the call.</summary>
+    /// <param name="after">The page begins after this name, or with the first one.</param>
+    /// <param name="limit">1 to 1,000. A page also ends at about 512 KiB.</param>
+    /// <exception cref="NotAppliedException">No quorum answered in time.</exception>
+    Task<DecisionPage> ListDecisionsAsync(string prefix = "", string? after = null, int limit = 100, CancellationToken ct = default) =>
+        throw Unsupported.By(this);
+
     /// <summary>A replicated state machine, by the name that it has in the <see cref="PaxosSetup"/> of the members.</summary>
     /// <exception cref="ArgumentException">The machine is unknown, or has other types.</exception>
     IStateMachineClient<TCommand, TResult> StateMachine<TCommand, TResult>(string name);

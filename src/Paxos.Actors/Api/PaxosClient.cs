@@ -1,11 +1,13 @@
 using Akka.Actor;
 using Paxos.Actors.Clients;
+using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
+using Paxos.Protocol;
 
 namespace Paxos.Actors;
 
@@ -45,6 +47,9 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
     public Task<string> DecideAsync(string name, string value, CancellationToken ct = default) => Calls.DecideAsync(name, value, ct);
 
     public Task<string?> ReadDecisionAsync(string name, CancellationToken ct = default) => Calls.ReadDecisionAsync(name, ct);
+
+    public Task<DecisionPage> ListDecisionsAsync(string prefix = "", string? after = null, int limit = 100, CancellationToken ct = default) =>
+        Calls.ListDecisionsAsync(new NameRange(prefix, after ?? "", limit), ct);
 
     /// <remarks>
     /// If the <see cref="PaxosSetup"/> of this actor system names the machine, its codecs are used, and it checks commands before they are

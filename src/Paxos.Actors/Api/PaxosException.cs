@@ -23,6 +23,9 @@ public enum NotAppliedReason
 
     /// <summary>The command would grow the state beyond <c>paxos.quota-bytes</c>. Reads and deletions go on.</summary>
     QuotaExceeded,
+
+    /// <summary>Other writers changed the register before every attempt of an update.</summary>
+    Contended,
 }
 
 /// <summary>The operation was not applied, and never will be. A retry is safe.</summary>
@@ -43,11 +46,31 @@ public sealed class MembershipRefusedException(string message) : PaxosException(
 /// </summary>
 public sealed class KeyConflictException(string message) : PaxosException(message);
 
-/// <summary>The command was not applied, because its session had ended. The next call uses a new session.</summary>
-public sealed class SessionExpiredException(string message) : PaxosException(message);
+/// <summary>The command was not applied, because its session had ended.</summary>
+public sealed class SessionExpiredException(string message) : PaxosException(message)
+{
+    /// <summary>The id of the registers' session that has ended. Null: it was a state machine's, or the node's own, which the node replaces.</summary>
+    public ulong? RegisterSession { get; init; }
+}
+
+/// <summary>The write was not applied, because a higher fencing token was used on its key. The caller has lost its lock.</summary>
+public sealed class StaleFencingTokenException(string key, ulong highest)
+    : PaxosException($"The fencing token is stale, because the token {highest} was used on '{key}'. Nothing was applied.")
+{
+    public string Key { get; } = key;
+
+    public ulong Highest { get; } = highest;
+}
 
 /// <summary>The state machine threw an exception with this message. A command fails in the same way on every node.</summary>
-public sealed class CommandFailedException(string message) : PaxosException(message);
+public sealed class CommandFailedException(string message) : PaxosException(message)
+{
+    /// <summary>The full name of the exception's type. Null: the cluster has members of a version that does not record it.</summary>
+    public string? ExceptionType { get; init; }
+
+    public override string ToString() =>
+        ExceptionType is null ? base.ToString() : $"{base.ToString()}{Environment.NewLine}The state machine threw {ExceptionType}.";
+}
 
 /// <summary>The node cannot start with its settings, data directory or journal. The message says what to do.</summary>
 public sealed class PaxosConfigurationException(string message, Exception? inner = null) : PaxosException(message, inner);

@@ -46,6 +46,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     private readonly NodeContext node;
     private readonly DataDirectory directory;
     private readonly PaxosSetup setup;
+    private readonly DecisionLists lists;
     private readonly Dictionary<string, HostedMachine> machines;
     private readonly IMachineCalls? leases;
     private readonly List<Task<IAsyncDisposable>> listeners;
@@ -68,7 +69,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
             Settings.Cluster,
             Settings.Node,
             Settings.Bootstrap || Settings.Join,
-            registerGroups: Settings.RegisterGroups,
+            registerGroups: Settings.KeyLayout,
             protocols: Protocols(),
             isBeingFilled: !setup.Succession.IsNone,
             platform: Settings.Platform);
@@ -93,6 +94,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var groups = new LogGroups([.. registers, .. hosted.Values.Select(machine => machine.Group)]);
         node.Board.Host(groups);
         Decisions = system.ActorOf(EndpointActor.Props(node, directory, groups), EndpointName);
+        lists = new DecisionLists(node, Decisions, ReadDecisionAsync);
         Members = new MemberCalls(system, Decisions, Settings);
         system.ActorOf(
             ReceptionistActor.Props(
@@ -101,6 +103,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 hosted,
                 Registers,
                 request => AskAsync(request, CancellationToken.None),
+                range => lists.ListAsync(range, CancellationToken.None),
                 setup.Users is null ? null : new CallerCheck(setup.Users, node.Board, Tls.Of(system) is { HasRules: true, AcceptsBoth: false })),
             ReceptionistActor.Name);
         listeners = setup.Listeners.IsEmpty ? [] : Listen(system);
@@ -327,6 +330,10 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// <inheritdoc/>
     public async Task<string?> ReadDecisionAsync(string name, CancellationToken ct = default) =>
         await AskAsync(new Decision.Read(name), ct).ConfigureAwait(false) is Decision.Decided decided ? decided.Value : null;
+
+    /// <inheritdoc/>
+    public Task<DecisionPage> ListDecisionsAsync(string prefix = "", string? after = null, int limit = 100, CancellationToken ct = default) =>
+        lists.ListAsync(new NameRange(prefix, after ?? "", limit), ct);
 
     private async Task<Decision.Response> AskAsync(Decision.Request request, CancellationToken ct)
     {

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
+using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Backups;
 
@@ -9,7 +10,7 @@ namespace Paxos.Actors.Backups;
 /// <param name="Protocol">The protocol of the registers' logs.</param>
 /// <param name="RegisterGroups">The number of groups over which the registers are spread.</param>
 /// <param name="Groups">All groups, including those of the registers.</param>
-internal sealed record BackupContents(string Cluster, string Protocol, int RegisterGroups, IReadOnlyList<string> Groups, int Decisions)
+internal sealed record BackupContents(string Cluster, string Protocol, KeyLayout RegisterGroups, IReadOnlyList<string> Groups, int Decisions)
 {
     /// <summary>The name of the entry. A backup that was cut off does not have it.</summary>
     public const string Entry = "contents.txt";
@@ -44,7 +45,7 @@ internal sealed record BackupContents(string Cluster, string Protocol, int Regis
             throw new InvalidDataException($"it has a newer format ({lines[0]}). Use the version of paxos that made it, or a newer one");
         if (lines.Length < 7
             || !NodeId.IsValid(Word(lines[1]))
-            || !int.TryParse(Word(lines[3]), NumberStyles.None, CultureInfo.InvariantCulture, out var registerGroups)
+            || KeyLayout.Parse(Word(lines[3])) is not { } registerGroups
             || !int.TryParse(Word(lines[4]), NumberStyles.None, CultureInfo.InvariantCulture, out var decisions))
         {
             throw Damaged();

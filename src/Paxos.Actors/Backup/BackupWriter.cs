@@ -40,7 +40,7 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
                 var contents = new BackupContents(
                     settings.Cluster,
                     settings.ProtocolOf(GroupId.Default),
-                    settings.RegisterGroups,
+                    settings.KeyLayout,
                     [.. copies.Select(copy => copy.Group.ToString())],
                     await WriteAsync(archive, names, read, ct).ConfigureAwait(false));
                 if (omitted.Count > 0)

@@ -7,12 +7,14 @@ using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
+using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors;
 
 /// <param name="Node">The first node.</param>
 /// <param name="Old">The last configuration of the old cluster. Null: its members never changed.</param>
-internal sealed record ClusterStart(string Cluster, NodeId Node, string Protocol, int RegisterGroups, Succession Succession, Configuration? Old);
+internal sealed record ClusterStart(string Cluster, NodeId Node, string Protocol, KeyLayout RegisterGroups, Succession Succession, Configuration? Old);
 
 /// <summary>Makes the data directory of a new cluster's first node, with the data of an old cluster.</summary>
 internal static class NewCluster
@@ -35,7 +37,10 @@ internal static class NewCluster
               # A slow disk must not end the command.
               operation-timeout = 60s
               journal-plugin = "paxos.sqlite-journal"
-              registers.groups = {{registerGroups}}
+              # The node's own settings decide about later rules.
+              log.newest-rules = {{LogRules.ClustersHaveSuccessors}}
+              registers.groups = {{registerGroups.Groups}}
+              registers.group-segments = {{registerGroups.Segments}}
             }
             """));
         settings = ConfigurationFactory.ParseString(

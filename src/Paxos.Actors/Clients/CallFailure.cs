@@ -20,6 +20,7 @@ internal static class CallFailure
     {
         Message = failure.Message,
         HasSessions = true,
+        ExceptionType = (failure as CommandFailedException)?.ExceptionType ?? "",
         Failure = failure switch
         {
             NotAppliedException e => NotApplied + (uint)e.Reason,
@@ -37,7 +38,7 @@ internal static class CallFailure
         Invalid => new ArgumentException(failed.Message),
         SessionExpired => new SessionExpiredException(failed.Message),
         KeyConflict => new KeyConflictException(failed.Message),
-        CommandFailed => new CommandFailedException(failed.Message),
+        CommandFailed => new CommandFailedException(failed.Message) { ExceptionType = failed.ExceptionType is "" ? null : failed.ExceptionType },
         WatchLost => new WatchLostException(),
         >= NotApplied when Enum.IsDefined((NotAppliedReason)(failed.Failure - NotApplied)) =>
             new NotAppliedException((NotAppliedReason)(failed.Failure - NotApplied), failed.Message),

@@ -54,6 +54,14 @@ internal sealed class ClientCalls
         };
     }
 
+    public async Task<DecisionPage> ListDecisionsAsync(NameRange range, CancellationToken ct)
+    {
+        if (range.Problem is { } problem)
+            throw new ArgumentException(problem);
+        var reply = await CallAsync(new Proto.Call { ListDecisions = ListFormat.ToProto(range) }, mayRepeat: true, ct).ConfigureAwait(false);
+        return ListFormat.FromProto(reply.Decisions ?? throw NotAsked());
+    }
+
     /// <summary>Sends a command to a member, and returns the machine's result.</summary>
     public async Task<Value> ApplyAsync(Proto.Call command, string? idempotencyKey, CancellationToken ct)
     {

@@ -34,6 +34,7 @@ internal sealed class ReceptionistActor(
     IReadOnlyDictionary<string, HostedMachine> machines,
     IRegisterStore store,
     Func<Decision.Request, Task<Decision.Response>> decide,
+    Func<NameRange, Task<DecisionPage>> list,
     CallerCheck? check) : UntypedActor, IWithTimers
 {
     public const string Name = "paxos-desk";
@@ -212,13 +213,7 @@ internal sealed class ReceptionistActor(
         switch (call.CallCase)
         {
             case Proto.Call.CallOneofCase.Command:
-                var command = new Value(call.Command.Memory);
-                var decodedCommand = RegisterCommand.Decode(command);
-                if (decodedCommand.Problem is { } problem)
-                    throw new ArgumentException(problem);
-                CallerCheck.Demand(user, Access.Write, decodedCommand.Key);
-                var group = GroupOf(decodedCommand.Key);
-                Gather(group, NewCommand(call, group, command, box, user, decodedCommand.Rules));
+                BeginForRegisters(call, box, user);
                 break;
             case Proto.Call.CallOneofCase.Query:
                 var decoded = RegisterQuery.Decode(new Value(call.Query.Memory));
@@ -235,6 +230,11 @@ internal sealed class ReceptionistActor(
             case Proto.Call.CallOneofCase.Read:
                 CallerCheck.Demand(user, Access.Read, call.Read.Name);
                 _ = AnswerAsync(call.Id, box, () => DecideAsync(DecisionFormat.FromProto(call.Read)));
+                break;
+            case Proto.Call.CallOneofCase.ListDecisions:
+                CallerCheck.Demand(user, Access.Read, call.ListDecisions.Prefix);
+                _ = AnswerAsync(call.Id, box, async () =>
+                    new Proto.Reply { Decisions = ListFormat.ToProto(await list(ListFormat.FromProto(call.ListDecisions)).ConfigureAwait(false)) });
                 break;
             case Proto.Call.CallOneofCase.Watch:
                 CallerCheck.Demand(user, Access.Read, call.Watch.Key);
@@ -270,6 +270,36 @@ internal sealed class ReceptionistActor(
             default:
                 throw new FormatException("This node does not know this kind of call, because the app runs a later version.");
         }
+    }
+
+    private void BeginForRegisters(Proto.Call call, ReplyBox box, User? user)
+    {
+        var encoded = new Value(call.Command.Memory);
+        var asked = RegisterCommand.Decode(encoded);
+        if (asked.Problem is { } problem)
+            throw new ArgumentException(problem);
+        var command = RegisterAccess.Authorize(user, asked);
+        if (!ReferenceEquals(command, asked))
+            encoded = command.Encode();
+        var only = node.Settings.KeyLayout.GroupOf(command);
+        // Once a transaction is applied, its reply cannot be refused.
+        if (box.IsFull && command is RegisterCommand.Transaction transaction && transaction.Steps.Any(step => step is RegisterCommand.Get))
+            throw box.Refuse();
+        if (command.OnlyReads)
+            call.IdempotencyKey = "";
+        var whole = NewCommand(call, registers[only ?? 0], encoded, box, user, command.Rules);
+        if (command.IsUrgent)
+            whole = whole with { IsUrgent = true };
+        if (only is { } index)
+        {
+            Gather(registers[index], whole);
+            return;
+        }
+        // The list is complete first, so that no group gets the command if another one is still starting.
+        var parts = registers.Select(group => (Client: ClientOf(group), Done: new AwaitedCompletion(continuesInline: false))).ToList();
+        foreach (var (client, done) in parts)
+            Gather(client, whole with { Done = done });
+        _ = whole.Done.FollowAsync(PartitionedCalls.CombineAsync(command, [.. parts.Select(part => part.Done.Task)]));
     }
 
     private void Begin(ulong id, HostedMachine machine, Command? command, ReplyBox box)
@@ -309,13 +339,16 @@ internal sealed class ReceptionistActor(
 
     private LogGroup GroupOf(string key) => InstanceName.Problem(key) is { } problem
         ? throw new ArgumentException(problem)
-        : registers[RegisterGroups.IndexOf(key, registers.Count)];
+        : registers[node.Settings.KeyLayout.GroupOf(key)];
 
-    private void Gather(LogGroup group, object call)
+    private static IActorRef ClientOf(LogGroup group) => group.Client.IsCompletedSuccessfully
+        ? group.Client.Result
+        : throw new NotAppliedException(NotAppliedReason.Forming, "This node is still starting. Try again in a moment.");
+
+    private void Gather(LogGroup group, object call) => Gather(ClientOf(group), call);
+
+    private void Gather(IActorRef client, object call)
     {
-        if (!group.Client.IsCompletedSuccessfully)
-            throw new NotAppliedException(NotAppliedReason.Forming, "This node is still starting. Try again in a moment.");
-        var client = group.Client.Result;
         if (!gathered.TryGetValue(client, out var together))
             gathered.Add(client, together = []);
         together.Add(call);
@@ -386,43 +419,6 @@ internal sealed class ReceptionistActor(
         var other => throw new OutcomeUnknownException($"The node's answer does not match the call: {other}."),
     };
 
-    private sealed class CommandCall(ulong id, ReplyBox box) : Completion
-    {
-        public override void Succeed(Value result)
-        {
-            if (Span is not null)
-                Spans.End(Span);
-            box.Add(new Proto.Reply { Id = id, Result = UnsafeByteOperations.UnsafeWrap(result.Bytes) });
-        }
-
-        public override void Fail(Exception reason)
-        {
-            Span?.Fail(reason);
-            if (Span is not null)
-                Spans.End(Span);
-            box.Add(new Proto.Reply { Id = id, Failed = CallFailure.ToProto(reason) });
-        }
-    }
-
-    private sealed class QueryCall(ulong id, ReplyBox box, Func<IStateMachine, Proto.Reply> answer) : Question
-    {
-        public override void Ask(Protocol.Log.Replica replica)
-        {
-            try
-            {
-                var reply = replica.Query(answer);
-                reply.Id = id;
-                box.AddRead(reply);
-            }
-            catch (Exception e)
-            {
-                Fail(e);
-            }
-        }
-
-        public override void Fail(Exception reason) => box.Add(new Proto.Reply { Id = id, Failed = CallFailure.ToProto(reason) });
-    }
-
     /// <summary>A message whose user is known now, or why it is not.</summary>
     private sealed record Checked(Proto.Calls Calls, User? User, Exception? Refusal) : INoSerializationVerificationNeeded;
 
@@ -437,6 +433,7 @@ internal sealed class ReceptionistActor(
         IReadOnlyDictionary<string, HostedMachine> machines,
         IRegisterStore store,
         Func<Decision.Request, Task<Decision.Response>> decide,
+        Func<NameRange, Task<DecisionPage>> list,
         CallerCheck? check) =>
-        Akka.Actor.Props.Create(() => new ReceptionistActor(node, registers, machines, store, decide, check));
+        Akka.Actor.Props.Create(() => new ReceptionistActor(node, registers, machines, store, decide, list, check));
 }

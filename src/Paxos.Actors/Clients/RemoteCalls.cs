@@ -16,8 +16,16 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
 {
     private readonly RemoteWatches watches = new(client);
 
-    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) =>
-        client.ApplyAsync(new Proto.Call { Command = UnsafeByteOperations.UnsafeWrap(command.Encode().Bytes) }, idempotencyKey, ct);
+    public SessionContext Context => client.Sessions;
+
+    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct)
+    {
+        var call = new Proto.Call { Command = UnsafeByteOperations.UnsafeWrap(command.Encode().Bytes) };
+        // These may be repeated at another member.
+        return command.IsUrgent
+            ? client.SendAsync(call, isLimited: false, ct)
+            : client.ApplyAsync(call, idempotencyKey, ct);
+    }
 
     public async Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct)
     {

@@ -30,6 +30,8 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
 
     public ulong Number => number;
 
+    public bool IsFull => memory.IsFull;
+
     /// <summary>The number of calls that are not answered yet. Only the receptionist uses it.</summary>
     public int Open { get; set; }
 
@@ -44,17 +46,14 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
     }
 
     /// <summary>Adds the answer to a read, or a refusal if the answer is large and too many bytes wait.</summary>
-    public void AddRead(Proto.Reply reply)
+    public void AddRead(Proto.Reply reply) =>
+        Add(reply.Result.Length <= SendQueue.SmallBytes || !IsFull ? reply : new Proto.Reply { Id = reply.Id, Failed = CallFailure.ToProto(Refuse()) });
+
+    /// <summary>Counts a read that is refused because the box is full, and returns its error.</summary>
+    public NotAppliedException Refuse()
     {
-        if (reply.Result.Length <= SendQueue.SmallBytes || !memory.IsFull)
-        {
-            Add(reply);
-            return;
-        }
         counts.RefusalsOf(PortCounts.Nodes, Limit).Add();
-        var refusal = new NotAppliedException(
-            NotAppliedReason.Overloaded, $"Too many bytes of replies wait at the member ({PortLimits.Path}.{Limit}). Try again later.");
-        Add(new Proto.Reply { Id = reply.Id, Failed = CallFailure.ToProto(refusal) });
+        return new(NotAppliedReason.Overloaded, $"Too many bytes of replies wait at the member ({PortLimits.Path}.{Limit}). Try again later.");
     }
 
     public void Add(Proto.Reply reply)

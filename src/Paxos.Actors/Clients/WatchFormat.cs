@@ -24,15 +24,21 @@ internal static class WatchFormat
     public static Proto.WatchEvent ToProto(RegisterEvent @event) => new()
     {
         Kind = (uint)@event.Kind,
-        Revision = @event.Revision,
+        // WatchPosition needs the same number in all events of one revision.
+        Revision = @event.HasMore ? @event.Version : @event.Revision,
         Key = @event.Key,
         HasValue = @event.Value is not null,
         Value = @event.Value is { } value ? UnsafeByteOperations.UnsafeWrap(value) : ByteString.Empty,
         Version = @event.Version,
+        HasMore = @event.HasMore,
     };
 
     public static RegisterEvent ToRegisterEvent(Proto.WatchEvent @event) => new(
-        (RegisterEventKind)@event.Kind, @event.Revision, @event.Key, @event.HasValue ? @event.Value.Memory : default(ReadOnlyMemory<byte>?), @event.Version);
+        (RegisterEventKind)@event.Kind, @event.Revision, @event.Key, @event.HasValue ? @event.Value.Memory : default(ReadOnlyMemory<byte>?), @event.Version)
+    {
+        Revision = @event.HasMore ? @event.Revision - 1 : @event.Revision,
+        HasMore = @event.HasMore,
+    };
 
     public static Proto.WatchEvent ToProto(TopicEvent @event) => new()
     {

@@ -117,10 +117,12 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
                 decisions.Forward(request);
                 break;
             case CollectNames collect when group is null:
-                collect.Done.TrySetException(new NotAppliedException(
-                    NotAppliedReason.NotMember, node.Board.Refusal?.Message ?? "The node has not started yet. Try again when it is ready."));
+                collect.Done.TrySetException(NotStarted());
                 break;
-            case CollectNames:
+            case FindNames find when group is null:
+                find.Done.TrySetException(NotStarted());
+                break;
+            case CollectNames or FindNames:
                 roles.Tell(message);
                 break;
             case Formed { Genesis: not null } formed when roster is null:
@@ -229,7 +231,10 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         IsAdmitted(envelope.From) || (envelope.Message is EpochMessage && group?.Knew(envelope.From) == true);
 
     private static bool IsOfLog(Message message) =>
-        message is not (Forward or Answer or InstanceMessage or EpochMessage);
+        message is not (Forward or Answer or InstanceMessage or EpochMessage or ListNames or NamesListed);
+
+    private NotAppliedException NotStarted() =>
+        new(NotAppliedReason.NotMember, node.Board.Refusal?.Message ?? "The node has not started yet. Try again when it is ready.");
 
     private void OnEnvelope(NodeEnvelope envelope)
     {

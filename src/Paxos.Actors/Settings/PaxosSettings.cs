@@ -5,6 +5,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Registers;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Settings;
@@ -68,6 +69,8 @@ public sealed class PaxosSettings
         BackoffMax = read.Duration("backoff.max");
         JournalPlugin = read.Text("journal-plugin");
         RegisterGroups = read.Number("registers.groups", 1, MaxRegisterGroups);
+        var segments = read.Number("registers.group-segments", 0, KeyLayout.MaxSegments);
+        KeyLayout = new KeyLayout(RegisterGroups, RegisterGroups == 1 ? 0 : segments);
         KeepsLeases = read.Flag("leases");
         QuotaBytes = read.BytesOrAuto("quota-bytes") ?? MemoryBudget.Share(long.MaxValue, divisor: 8);
         Protocol = CheckProtocol("protocol", read.Text("protocol"));
@@ -153,6 +156,8 @@ public sealed class PaxosSettings
     public string JournalPlugin { get; }
 
     public int RegisterGroups { get; }
+
+    internal KeyLayout KeyLayout { get; }
 
     /// <summary>True if this node keeps leases, locks and elections.</summary>
     public bool KeepsLeases { get; }

@@ -3,6 +3,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
+using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Storage;
 
@@ -73,7 +74,7 @@ internal sealed class DataDirectory : IDisposable
         NodeId node,
         bool bootstrap,
         DiskSync? sync = null,
-        int registerGroups = 1,
+        KeyLayout? registerGroups = null,
         IReadOnlyDictionary<string, string>? protocols = null,
         bool isBeingFilled = false,
         Platform? platform = null)
@@ -86,7 +87,7 @@ internal sealed class DataDirectory : IDisposable
         var directory = new DataDirectory(full, new DurableFile(sync), protocols ?? ImmutableDictionary<string, string>.Empty, platform ?? Platform.Real);
         try
         {
-            directory.Open(cluster, node, bootstrap, registerGroups, isBeingFilled);
+            directory.Open(cluster, node, bootstrap, registerGroups ?? 1, isBeingFilled);
             return directory;
         }
         catch (Exception e)
@@ -131,7 +132,7 @@ internal sealed class DataDirectory : IDisposable
 
     public void Dispose() => held?.Dispose();
 
-    private void Open(string cluster, NodeId node, bool bootstrap, int registerGroups, bool isBeingFilled)
+    private void Open(string cluster, NodeId node, bool bootstrap, KeyLayout registerGroups, bool isBeingFilled)
     {
         if (!Directory.Exists(path))
         {
@@ -153,7 +154,7 @@ internal sealed class DataDirectory : IDisposable
             throw NoIdentity(node);
     }
 
-    private void Read(string cluster, NodeId node, int registerGroups)
+    private void Read(string cluster, NodeId node, KeyLayout registerGroups)
     {
         if (IdentityFile.Decode(File.ReadAllBytes(identityFile)) is not var (identity, isFormed))
         {
@@ -172,7 +173,7 @@ internal sealed class DataDirectory : IDisposable
         (Identity, IsFormed) = (identity, isFormed);
     }
 
-    private void BeBorn(string cluster, NodeId node, int registerGroups)
+    private void BeBorn(string cluster, NodeId node, KeyLayout registerGroups)
     {
         if (!NodeId.IsValid(cluster))
         {

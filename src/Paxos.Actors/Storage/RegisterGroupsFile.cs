@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Paxos.Actors.Exceptions;
+using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Storage;
 
@@ -15,20 +16,20 @@ internal sealed class RegisterGroupsFile(string directory, DurableFile files)
     private readonly string path = Path.Combine(directory, Name);
 
     /// <summary>Called before the identity is written, so a node with an identity keeps its number.</summary>
-    public void Write(int groups)
+    public void Write(KeyLayout groups)
     {
         if (groups != 1 || File.Exists(path))
             files.Replace(path, Encode(groups));
     }
 
     /// <summary>Returns null if the file is damaged.</summary>
-    public static int? Read(string directory)
+    public static KeyLayout? Read(string directory)
     {
         var path = Path.Combine(directory, Name);
         return File.Exists(path) ? Decode(File.ReadAllBytes(path)) : 1;
     }
 
-    public void Check(int groups)
+    public void Check(KeyLayout groups)
     {
         var made = Read(directory);
         if (made == null)
@@ -37,25 +38,31 @@ internal sealed class RegisterGroupsFile(string directory, DurableFile files)
                 $"The file {path} is damaged: its checksum does not match. It holds the number of groups over which the registers are "
                 + "spread. Restore it as it was when the node last ran, or copy it from another node of this cluster.");
         }
+        if (made.Value.Groups != groups.Groups)
+        {
+            throw new PaxosConfigurationException(
+                $"The setting paxos.registers.groups is {groups.Groups}, but this node's data was made with {made.Value.Groups} (file {path}). The node would "
+                + $"not find most keys. Set it to {made.Value.Groups}. To change the number of groups, start a new cluster and copy the registers.");
+        }
         if (made != groups)
         {
             throw new PaxosConfigurationException(
-                $"The setting paxos.registers.groups is {groups}, but this node's data was made with {made} (file {path}). The node would "
-                + $"not find most keys. Set it to {made}. To change the number of groups, start a new cluster and copy the registers.");
+                $"The setting paxos.registers.group-segments is {groups.Segments}, but this node's data was made with {made.Value.Segments} (file {path}). "
+                + $"The node would not find most keys. Set it to {made.Value.Segments}. To change it, start a new cluster and copy the registers.");
         }
     }
 
-    private static byte[] Encode(int groups)
+    private static byte[] Encode(KeyLayout groups)
     {
         var text = string.Create(CultureInfo.InvariantCulture, $"register groups {groups}\n");
         return ChecksummedText.Encode(text);
     }
 
     // Returns null if the file is damaged.
-    private static int? Decode(ReadOnlySpan<byte> bytes)
+    private static KeyLayout? Decode(ReadOnlySpan<byte> bytes)
     {
         var first = Encoding.UTF8.GetString(bytes).Split('\n')[0];
-        return int.TryParse(first[(first.LastIndexOf(' ') + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var groups)
+        return KeyLayout.Parse(first[(first.LastIndexOf(' ') + 1)..]) is { } groups
             && bytes.SequenceEqual(Encode(groups)) ? groups : null;
     }
 }

@@ -77,6 +77,12 @@ internal static class EnvelopeFormat
             case Copy or Copies:
                 EpochFormat.Write(envelope.Message, proto);
                 break;
+            case ListNames m:
+                proto.ListNames = new Proto.ListNames { Id = m.Id, Epoch = m.Epoch, Range = ListFormat.ToProto(m.Range) };
+                break;
+            case NamesListed m:
+                proto.NamesListed = new Proto.NamesListed { Id = m.Id, Names = { m.Names } };
+                break;
             case Heartbeat m:
                 proto.Heartbeat = FormationFormat.ToProto(m);
                 break;
@@ -114,6 +120,9 @@ internal static class EnvelopeFormat
             Proto.Envelope.MessageOneofCase.Chosen => new Chosen(proto.Chosen.Value.FromProto()),
             Proto.Envelope.MessageOneofCase.Copy => EpochFormat.FromProto(proto.Copy),
             Proto.Envelope.MessageOneofCase.Copies => EpochFormat.FromProto(proto.Copies),
+            Proto.Envelope.MessageOneofCase.ListNames =>
+                new ListNames(proto.ListNames.Id, proto.ListNames.Epoch, ListFormat.FromProto(proto.ListNames.Range)),
+            Proto.Envelope.MessageOneofCase.NamesListed => new NamesListed(proto.NamesListed.Id, new([.. proto.NamesListed.Names])),
             Proto.Envelope.MessageOneofCase.Heartbeat => FormationFormat.FromProto(proto.Heartbeat),
             Proto.Envelope.MessageOneofCase.Forward => FromProto(proto.Forward),
             Proto.Envelope.MessageOneofCase.Answer => FromProto(proto.Answer),

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using Paxos.Protocol;
+using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Wire;
 
@@ -21,7 +22,8 @@ internal static class FormationFormat
                 ? new Proto.Heard { Incarnation = heard.Incarnation.ToProto(), Journal = heard.Journal, Process = heard.Process }
                 : null,
             Http = heartbeat.Http ?? "",
-            RegisterGroups = (uint)heartbeat.RegisterGroups,
+            // One field for both, so that a version that does not know segments sees a difference.
+            RegisterGroups = (uint)(heartbeat.RegisterGroups.Groups | (heartbeat.RegisterGroups.Segments << 16)),
             OpenEpoch = heartbeat.OpenEpoch,
             Address = heartbeat.Address,
             Addresses = { ToProto(heartbeat.Addresses) },
@@ -46,7 +48,7 @@ internal static class FormationFormat
             Rules = proto.Rules,
         },
         proto.Http is "" ? null : proto.Http,
-        Math.Max(1, (int)proto.RegisterGroups),
+        new KeyLayout(Math.Max(1, (int)(proto.RegisterGroups & 0xFFFF)), (int)(proto.RegisterGroups >> 16)),
         proto.Address,
         FromProto(proto.Addresses),
         proto.OpenEpoch,

@@ -1,4 +1,5 @@
 using Paxos.Protocol;
+using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Wire;
 
@@ -11,7 +12,7 @@ namespace Paxos.Actors.Wire;
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
-    int RegisterGroups,
+    KeyLayout RegisterGroups,
     string Address,
     IReadOnlyDictionary<NodeId, string> Addresses,
     uint OpenEpoch = 0,

@@ -37,6 +37,16 @@ internal sealed class ClientTarget(IEnumerable<string> contacts, string tls = ""
             ? new Answer.Written(version)
             : new Answer.Lost(version == 0 ? null : version));
 
+    public Task<Answer> WriteBothAsync(Uri endpoint, string first, string second, byte[] value, CancellationToken ct) => AnswerAsync(async () =>
+    {
+        var transaction = new RegisterTransaction
+        {
+            If = [RegisterCheck.Exists(first), RegisterCheck.Exists(second)],
+            Then = [RegisterStep.Put(first, value), RegisterStep.Put(second, value)],
+        };
+        return new Answer.Document<RegisterTransactionResult>(await Client.Registers.TransactAsync(transaction, ct: ct));
+    });
+
     public Task<Answer> ReadAsync(Uri endpoint, string key, Consistency consistency, CancellationToken ct) => AnswerAsync(async () =>
         await Client.Registers.ReadAsync(key, consistency, ct) is { } item ? new Answer.Found(item.Version, item.Value.ToArray()) : new Answer.Absent());
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Paxos.Actors.Registers;
 using Paxos.Node.Client;
 using Paxos.Node.Http;
@@ -15,7 +14,14 @@ internal sealed class HttpTarget(NodeClient node) : IBenchTarget
     public Task<Answer> DecideAsync(Uri endpoint, string name, byte[] value, CancellationToken ct) => node.DecideAsync(endpoint, name, value, ct);
 
     public Task<Answer> WriteAsync(Uri endpoint, string key, byte[] value, Condition condition, TimeSpan? ttl, CancellationToken ct) =>
-        registers.WriteAsync(endpoint, key, value, condition, ttl?.TotalSeconds.ToString(CultureInfo.InvariantCulture), idempotencyKey: null, ct);
+        registers.WriteAsync(endpoint, key, value, new RegisterOptions { Condition = condition, Ttl = ttl }, ct);
+
+    public Task<Answer> WriteBothAsync(Uri endpoint, string first, string second, byte[] value, CancellationToken ct)
+    {
+        var transaction = new TransactionDocument(
+            If: [new(first, Exists: true), new(second, Exists: true)], Then: [new("put", first, value), new("put", second, value)], Else: null);
+        return registers.TransactAsync(endpoint, transaction, idempotencyKey: null, ct);
+    }
 
     public Task<Answer> ReadAsync(Uri endpoint, string key, Consistency consistency, CancellationToken ct) =>
         registers.ReadAsync(endpoint, key, consistency, ct);

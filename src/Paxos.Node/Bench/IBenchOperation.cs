@@ -72,3 +72,18 @@ internal sealed class ReadOperation(IBenchTarget target, BenchValues values, Ben
     public bool IsSuccess(Answer answer) =>
         answer is Answer.Found { Value.Length: var length } ? length == values.SizeBytes : answer is Answer.Absent && consistency == Consistency.Local;
 }
+
+/// <summary>Runs transactions with two comparisons and two puts.</summary>
+internal sealed class TransactionOperation(IBenchTarget target, BenchValues values, BenchKeys keys) : IBenchOperation
+{
+    private readonly WriteOperation write = new(target, values, keys);
+
+    public int Prepared => keys.Count;
+
+    public Task<Answer> PrepareAsync(BenchTurn turn, CancellationToken ct) => write.RunAsync(turn, ct);
+
+    public Task<Answer> RunAsync(BenchTurn turn, CancellationToken ct) =>
+        target.WriteBothAsync(turn.Endpoint, keys.Of(turn.Number), keys.Of(turn.Number + 1), values.Next(turn.Started), ct);
+
+    public bool IsSuccess(Answer answer) => answer is Answer.Document<RegisterTransactionResult> { Content.Succeeded: true };
+}

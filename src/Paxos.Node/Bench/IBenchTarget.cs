@@ -12,6 +12,9 @@ internal interface IBenchTarget : IAsyncDisposable
     // A run measures plain writes, so they have no idempotency key and are never retried.
     Task<Answer> WriteAsync(Uri endpoint, string key, byte[] value, Condition condition, TimeSpan? ttl, CancellationToken ct);
 
+    /// <summary>Writes the value to two registers in one transaction, if both exist.</summary>
+    Task<Answer> WriteBothAsync(Uri endpoint, string first, string second, byte[] value, CancellationToken ct);
+
     Task<Answer> ReadAsync(Uri endpoint, string key, Consistency consistency, CancellationToken ct);
 
     /// <summary>

@@ -16,6 +16,9 @@ internal static class ExitCode
     /// <summary>The operation may have happened.</summary>
     public const int Unknown = 3;
 
+    /// <summary>A comparison of the transaction did not hold, so its other branch was applied.</summary>
+    public const int ElseBranch = 4;
+
     /// <summary>The lock was not acquired in time, so the command was not started. The program <c>timeout</c> has the same code.</summary>
     public const int NotAcquired = 124;
 

@@ -67,6 +67,7 @@ internal sealed class RunningNode : IAsyncDisposable
             var http = await HttpServer.StartAsync(new HttpSetup(configuration.Http, new NodeDecisions(paxos), paxos.Registers, LogBug)
             {
                 Members = paxos.Members,
+                Lists = paxos,
                 ZooKeeper = admin,
                 Activity = activity,
                 Backup = paxos.BackupAsync,

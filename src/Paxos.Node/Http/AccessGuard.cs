@@ -31,10 +31,10 @@ internal sealed class AccessGuard(UserDirectory users)
         (Access Access, string Key)? needed = rule switch
         {
             Rule.Key => (isRead ? Access.Read : Access.Write, RequestTarget.Name(context)),
-            Rule.Prefix => (Access.Read, RequestTarget.Parameter(context, "prefix") ?? ""),
+            Rule.Prefix => (HttpMethods.IsDelete(context.Request.Method) ? Access.Write : Access.Read, RequestTarget.Parameter(context, "prefix") ?? ""),
             Rule.ReadAll => (Access.Read, ""),
             Rule.SomeAdmin when user.Admin.Count > 0 => null,
-            Rule.User => null,
+            Rule.User or Rule.CurrentUser => null,
             _ => (Access.Admin, ""),
         };
         return needed is var (access, key) && user.Refuse(access, key) is { } missing ? Problem.Forbidden(missing) : null;

@@ -1,3 +1,5 @@
+using Paxos.Actors.Clients;
+using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
 
 namespace Paxos.Node.Http;
@@ -10,4 +12,8 @@ internal sealed record Caller(User User, UserDirectory Users)
 
     /// <summary>Returns null if the cluster has no users.</summary>
     public static Caller? Of(HttpContext context) => context.Features.Get<Caller>();
+
+    /// <summary>Returns registers that check each command against the permissions of the request's user.</summary>
+    public static ReplicatedRegisters Restrict(HttpContext context, ReplicatedRegisters registers) =>
+        Of(context) is { User: var user } ? new(registers.Calls, command => RegisterAccess.Authorize(user, command)) : registers;
 }

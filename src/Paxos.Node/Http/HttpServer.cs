@@ -98,6 +98,8 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
         new StatusRoutes(decisions, setup.ZooKeeper).Map(app);
         if (setup.Registers is { } registers)
             new RegisterRoutes(registers, HasLeader, setup.Time, app.Lifetime.ApplicationStopping).Map(app);
+        if (setup.Lists is { } lists)
+            new ListRoutes(lists).Map(app);
         if (setup.Members is { } members)
             new MemberRoutes(members, () => decisions.Status, audit).Map(app);
         if (setup.Users is { } users)

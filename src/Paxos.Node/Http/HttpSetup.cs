@@ -1,3 +1,4 @@
+using Paxos.Actors;
 using Paxos.Actors.Members;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
@@ -13,6 +14,9 @@ namespace Paxos.Node.Http;
 internal sealed record HttpSetup(HostPort Listen, IDecisions Decisions, IRegisterStore? Registers, Action<Exception> OnMistake)
 {
     public IMembers? Members { get; init; }
+
+    /// <summary>For the lists of decisions and locks.</summary>
+    public IPaxos? Lists { get; init; }
 
     public ZooKeeperAdmin? ZooKeeper { get; init; }
 

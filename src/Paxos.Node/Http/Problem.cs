@@ -14,6 +14,8 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
     public const string Forming = Prefix + "forming";
     public const string Absent = Prefix + "absent";
     public const string Mismatch = Prefix + "version-mismatch";
+    public const string SessionEnded = Prefix + "session-ended";
+    public const string StaleToken = Prefix + "stale-token";
 
     // Enough for the nodes to hear each other again.
     private const int RetryAfterSeconds = 1;
@@ -67,6 +69,9 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
     public static Problem TooLarge(string whose, int limit) =>
         new(413, Prefix + "too-large", "The value is too large", $"A {whose}'s value has at most {limit} bytes.");
 
+    public static Problem TransactionTooLarge(int limit) =>
+        new(413, Prefix + "too-large", "The transaction is too large", $"The JSON of a transaction has at most {limit} bytes.");
+
     /// <param name="limit">Requests in one second.</param>
     public static Problem TooManyRequests(int limit) => new(
         429, Prefix + "too-many-requests", "Too many requests", $"This node takes at most {limit} requests a second from one address. Try again later.");
@@ -77,8 +82,11 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
     public static Problem? From(Exception e) => e switch
     {
         NotAppliedException { Reason: NotAppliedReason.QuotaExceeded } => new(507, Prefix + "quota-exceeded", "The quota is reached", e.Message),
+        NotAppliedException { Reason: NotAppliedReason.Forbidden } => Forbidden(e.Message),
         NotAppliedException { Reason: var reason } => Unavailable(TypeOf(reason), e.Message),
         OutcomeUnknownException => new(504, Prefix + "outcome-unknown", "The outcome is unknown", e.Message),
+        StaleFencingTokenException => new(409, StaleToken, "The fencing token is stale", e.Message),
+        SessionExpiredException { RegisterSession: not null } => new(410, SessionEnded, "The session has ended", e.Message),
         // The node's own session has expired. The next request uses a new one.
         SessionExpiredException => Unavailable(NoLeader, e.Message),
         MembershipRefusedException => new(409, Prefix + "membership-refused", "The members were not changed, for certain", e.Message),

@@ -7,9 +7,13 @@ namespace Paxos.Node.Http;
 /// <param name="Value">In base64. Null: the register does not exist.</param>
 internal sealed record RegisterDocument(string Key, ulong Version, ReadOnlyMemory<byte>? Value)
 {
-    /// <summary>Only set in the reset of a prefix. The events with this revision contain all registers with the prefix.</summary>
+    /// <summary>Only set in events that may lack an id: in the reset of a prefix, and with <see cref="More"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ulong? Revision { get; init; }
+
+    /// <summary>True if more changes of this revision follow.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool More { get; init; }
 
     /// <summary>The remaining time to live in seconds. Only set in a range, for a register that expires.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

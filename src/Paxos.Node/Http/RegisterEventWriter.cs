@@ -30,8 +30,7 @@ internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, 
         if (e.Kind == RegisterEventKind.Progress)
             await WriteCommentAsync(string.Create(CultureInfo.InvariantCulture, $"{RegisterWatch.Applied}{e.Revision}"), ct);
         else if (heldReset is null)
-            // Every put and every delete has its own revision.
-            await WriteAsync(e, isComplete: true, ct);
+            await WriteAsync(e, isComplete: !e.HasMore, ct);
     }
 
     public Task WriteCommentAsync(string text, CancellationToken ct) => WriteAsync($": {text}\n\n", ct);
@@ -39,8 +38,9 @@ internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, 
     private Task WriteAsync(RegisterEvent e, bool isComplete, CancellationToken ct)
     {
         // A reset replaces the client's state, so the client must not resume after an older id. An empty id deletes it.
-        var id = isComplete ? string.Create(CultureInfo.InvariantCulture, $"id: {e.Revision}\n") : clientHasId ? "id:\n" : "";
-        clientHasId = isComplete;
+        var id = isComplete ? string.Create(CultureInfo.InvariantCulture, $"id: {e.Revision}\n") : clientHasId && !e.HasMore ? "id:\n" : "";
+        // Inside a transaction, the client keeps its id, so that it gets the whole transaction again after an interruption.
+        clientHasId = e.HasMore ? clientHasId : isComplete;
         var name = e.Kind switch
         {
             RegisterEventKind.Put => RegisterWatch.Put,
@@ -49,7 +49,8 @@ internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, 
         };
         var document = new RegisterDocument(e.Key, e.Version, e.Value)
         {
-            Revision = isPrefix && e.Kind == RegisterEventKind.Reset ? e.Revision : null,
+            Revision = e.HasMore ? e.Version : isPrefix && e.Kind == RegisterEventKind.Reset ? e.Revision : null,
+            More = e.HasMore,
         };
         return e.Value is { Length: > PieceBytes } large
             ? WriteInPiecesAsync(Format(id, name, document with { Value = ReadOnlyMemory<byte>.Empty }), large, ct)
@@ -62,7 +63,7 @@ internal sealed class RegisterEventWriter(HttpResponse response, bool isPrefix, 
     /// <param name="frame">The whole event, but with an empty value.</param>
     private async Task WriteInPiecesAsync(string frame, ReadOnlyMemory<byte> value, CancellationToken ct)
     {
-        // The key comes before the value, and only a number follows it.
+        // The key comes before the value, and no text follows it.
         var valueAt = frame.LastIndexOf(ValueBegins, StringComparison.Ordinal) + ValueBegins.Length;
         await WriteAsync(frame[..valueAt], ct);
         for (var at = 0; at < value.Length; at += PieceBytes)

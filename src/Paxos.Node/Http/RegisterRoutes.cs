@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Microsoft.Net.Http.Headers;
 using Paxos.Actors.Registers;
 
@@ -15,10 +14,6 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     public const string TtlHeader = "Paxos-TTL";
     public const int MaxIdempotencyKeyBytes = 128;
     public const int MaxLimit = 1000;
-    private const int DefaultLimit = 100;
-
-    // A hundred years. Longer times could cause an overflow.
-    private const decimal MaxTtlSeconds = 100m * 365 * 24 * 3600;
 
     private static readonly string[] Conditions = [HeaderNames.IfMatch, HeaderNames.IfNoneMatch];
     private static readonly string[] Consistencies = ["linearizable", "local"];
@@ -28,11 +23,14 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
 
     public void Map(IEndpointRouteBuilder app)
     {
-        Resource.Map(app, All, Rule.Prefix).GetAndHead(ListAsync, new(["prefix", "after", "limit", "consistency", "watch"], [RegisterWatch.LastEventId]));
+        var all = Resource.Map(app, All, Rule.Prefix)
+            .GetAndHead(ListAsync, new(["prefix", "after", "limit", "consistency", "watch"], [RegisterWatch.LastEventId]));
+        if (registers is ReplicatedRegisters replicated)
+            new MultiKeyRoutes(replicated).Map(app, all);
         Resource.Map(app, Prefix, Rule.Key, hasName: true)
             .GetAndHead(ReadAsync, new(["consistency", "watch"], [.. Conditions, RegisterWatch.LastEventId]))
-            .Put(WriteAsync, new(["ttl"], [.. Conditions, IdempotencyKey]))
-            .Delete(DeleteAsync, new([], [.. Conditions, IdempotencyKey]));
+            .Put(WriteAsync, new(["ttl", "session", "fence"], [.. Conditions, IdempotencyKey]))
+            .Delete(DeleteAsync, new(["fence"], [.. Conditions, IdempotencyKey]));
     }
 
     private async Task<Problem?> ListAsync(HttpContext context)
@@ -44,7 +42,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
             return await WatchAsync(context, prefix, isPrefix: true, RequestInputs.Query("after", "limit", "consistency"));
         OnlyInWatch.WarnIfPresent(context, "the request lacks watch=true");
         var page = await registers.RangeAsync(
-            prefix, RequestTarget.Parameter(context, "after"), Limit(context), ConsistencyOf(context), context.RequestAborted);
+            prefix, RequestTarget.Parameter(context, "after"), RegisterInputs.Limit(context), ConsistencyOf(context), context.RequestAborted);
         RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Key.Length + item.Value.Length));
         await context.Response.WriteAsJsonAsync(RangeDocument.From(page), Json.Http.RangeDocument, cancellationToken: context.RequestAborted);
         return null;
@@ -79,12 +77,15 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     private async Task<Problem?> WriteAsync(HttpContext context)
     {
         var key = RequestTarget.Name(context);
-        var condition = Preconditions.Of(context).ForWrite();
-        var ttl = Ttl(context);
-        var idempotencyKey = IdempotencyKeyOf(context);
+        var options = OptionsOf(context, Preconditions.Of(context).ForWrite()) with
+        {
+            Ttl = RegisterInputs.Ttl(RequestTarget.Parameter(context, "ttl")),
+            Session = RegisterInputs.Number(context, "session"),
+        };
         if (await RequestBody.ReadAsync(context, IRegisterStore.MaxValueBytes) is not { } value)
             return Problem.TooLarge("register", IRegisterStore.MaxValueBytes);
-        var written = await registers.WriteAsync(key, value, condition, ttl, idempotencyKey, context.RequestAborted);
+        var store = registers is ReplicatedRegisters replicated ? Caller.Restrict(context, replicated) : registers;
+        var written = await store.PutAsync(key, value, options, context.RequestAborted);
         if (!written.Happened)
             return Problem.OtherVersion(key, written.Version);
         context.Response.StatusCode = written.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK;
@@ -96,7 +97,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     {
         var key = RequestTarget.Name(context);
         var conditions = Preconditions.Of(context);
-        var deleted = await registers.DeleteAsync(key, conditions.ForDelete(), IdempotencyKeyOf(context), context.RequestAborted);
+        var deleted = await registers.RemoveAsync(key, OptionsOf(context, conditions.ForDelete()), context.RequestAborted);
         if (!deleted.Happened)
             return deleted.Version == 0 && conditions.Match is null ? Problem.NoRegister(key) : Problem.OtherVersion(key, deleted.Version);
         context.Response.StatusCode = StatusCodes.Status204NoContent;
@@ -108,6 +109,9 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
         ignored.WarnIfPresent(context, "a watch does not take it");
         return watch.HandleAsync(context, keyOrPrefix, isPrefix);
     }
+
+    private static RegisterOptions OptionsOf(HttpContext context, Condition condition) =>
+        new() { Condition = condition, IdempotencyKey = RegisterInputs.IdempotencyKey(context), FencingToken = RegisterInputs.Number(context, "fence") };
 
     private static bool IsWatch(HttpContext context) => RequestTarget.Parameter(context, "watch") is { } text && QueryValues.Boolean(text) switch
     {
@@ -121,36 +125,4 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
         RequestTarget.Parameter(context, "consistency") is { } text && QueryValues.Choice("consistency", text, Consistencies) == "local"
             ? Consistency.Local
             : Consistency.Linearizable;
-
-    private static TimeSpan? Ttl(HttpContext context)
-    {
-        if (RequestTarget.Parameter(context, "ttl") is not { } text)
-            return null;
-        const decimal Millisecond = 0.001m;
-        return QueryValues.Seconds(text) is { } seconds and >= Millisecond and <= MaxTtlSeconds
-            // Rounded up, because a register must not expire before its TTL.
-            ? TimeSpan.FromMilliseconds((long)Math.Ceiling(seconds / Millisecond))
-            : throw new ArgumentException(
-                $"ttl: '{text}' is no time from 1 ms to 100 years. Write seconds, or a number with a unit: 500ms, 10s, 5m, 1h or 7d. "
-                + "Without a ttl, the register does not expire.");
-    }
-
-    private static int Limit(HttpContext context)
-    {
-        if (RequestTarget.Parameter(context, "limit") is not { } text)
-            return DefaultLimit;
-        return int.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is >= 1 and <= MaxLimit
-            ? limit
-            : throw new ArgumentException($"limit: '{text}' is no whole number from 1 to {MaxLimit}.");
-    }
-
-    private static string? IdempotencyKeyOf(HttpContext context)
-    {
-        var given = context.Request.Headers[IdempotencyKey];
-        if (given.Count == 0)
-            return null;
-        return given is [{ Length: > 0 } key] && Encoding.UTF8.GetByteCount(key) <= MaxIdempotencyKeyBytes
-            ? Caller.Of(context)?.User.OwnKey(key) ?? key
-            : throw new ArgumentException($"{IdempotencyKey}: give it once, with 1 to {MaxIdempotencyKeyBytes} bytes.");
-    }
 }

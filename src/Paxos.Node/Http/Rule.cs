@@ -9,10 +9,13 @@ internal enum Rule
     /// <summary>Any permission.</summary>
     User,
 
+    /// <summary>A user who is known not to be removed. The route itself checks the permissions.</summary>
+    CurrentUser,
+
     /// <summary>The permission to read or write the key or name at the end of the path.</summary>
     Key,
 
-    /// <summary>The permission to read all keys with the prefix in the query.</summary>
+    /// <summary>The permission to read or write all keys with the prefix in the query.</summary>
     Prefix,
 
     /// <summary>The permission to read all keys.</summary>

@@ -98,8 +98,11 @@ internal sealed class LeaseMachine : IStateMachine
     }
 
     /// <summary>Answers who holds the lease with this name. <see cref="LeaseState.RevisionOf"/> says how recent the answer is.</summary>
+    /// <remarks>It also answers a <see cref="LeaseListing.Question"/>.</remarks>
     public Value Query(Value question)
     {
+        if (LeaseListing.RangeIn(question) is { } range)
+            return LeaseListing.Encode(queues.Keys.Where(range.Contains).Order(StringComparer.Ordinal).Take(range.Limit + 1).Select(Listed), range.Limit);
         var writer = new CanonicalWriter();
         StateOf(NameIn(question)).Write(writer);
         writer.Number(revision);
@@ -221,6 +224,11 @@ internal sealed class LeaseMachine : IStateMachine
 
     private static void TellOwner(Claim claim, bool isValid, IOutput output) =>
         output.Notify(TopicOf(claim.Process), TicketState.Encode([new TicketState(claim.Ticket, isValid, isValid ? claim.Token : 0)]));
+
+    private ListedLease Listed(string name) => new(
+        name,
+        StateOf(name),
+        [.. queues[name].Select(ticket => claims[ticket]).Where(claim => claim.Token == 0).Take(LeaseListing.MaxWaiters).Select(claim => claim.Owner)]);
 
     private LeaseState StateOf(string name)
     {

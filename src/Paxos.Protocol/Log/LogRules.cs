@@ -12,7 +12,7 @@ namespace Paxos.Protocol.Log;
 internal static class LogRules
 {
     /// <summary>The highest number that this version supports.</summary>
-    public const ulong Newest = 5;
+    public const ulong Newest = 6;
 
     /// <summary>A command that a deposed leader left behind is not applied if its idempotency key is unknown.</summary>
     internal const ulong LateKeysAreRefused = 1;
@@ -55,4 +55,13 @@ internal static class LogRules
 
     /// <summary>The state machine of the registers knows conditions with a <see cref="Registers.VersionSet"/>.</summary>
     public const ulong ConditionsHaveVersionSets = 5;
+
+    /// <summary>The state machine of the registers knows transactions, prefix deletes, sessions and fencing tokens.</summary>
+    public const ulong RegistersHaveTransactions = 6;
+
+    /// <summary>The result of a failed command names the type of the exception.</summary>
+    public const ulong FailuresHaveTypes = 6;
+
+    /// <summary>Every member knows the messages that list the names of decisions. Replicas apply entries as before.</summary>
+    public const ulong VotersListNames = 6;
 }

@@ -1,12 +1,14 @@
+using System.Text;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Protocol.Registers;
 
+/// <param name="Key">The key, the prefix, or the first key of a transaction. Empty for a session.</param>
 /// <param name="Condition">The version that the key must have. 0: the key must not exist. Null: no condition.</param>
 internal abstract record RegisterCommand(string Key, ulong? Condition)
 {
-    // Everything in an encoded put except the key and the value.
-    private const int OverheadBytes = 8 + CanonicalWriter.MaxNumberBytes;
+    /// <summary>In bytes.</summary>
+    public const int MaxValueBytes = 1024 * 1024;
 
     /// <param name="TtlMs">
     /// The key expires after this many milliseconds of the log's time, never earlier. 1 or more. Null: it does not expire.
@@ -15,18 +17,78 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
 
     public sealed record Delete(string Key, ulong? Condition = null) : RegisterCommand(Key, Condition);
 
-    /// <summary>In bytes.</summary>
-    public const int MaxValueBytes = 1024 * 1024;
+    /// <summary>A read in a transaction.</summary>
+    public sealed record Get(string Key) : RegisterCommand(Key, null);
+
+    /// <summary>Runs one of two lists of reads, puts and deletes at one revision.</summary>
+    public sealed record Transaction(EquatableArray<KeyComparison> If, EquatableArray<RegisterCommand> Then, EquatableArray<RegisterCommand> Else)
+        : RegisterCommand(If.Count > 0 ? If[0].Key : Then.Count > 0 ? Then[0].Key : Else.Count > 0 ? Else[0].Key : "", null)
+    {
+        /// <summary>For each of the three lists.</summary>
+        public const int MaxItems = 128;
+
+        /// <summary>For all keys and values together. The largest value fits beside some keys.</summary>
+        public const int MaxBytes = MaxValueBytes + 4096;
+
+        /// <summary>Each comparison and step counts this much more, so that the encoded transaction fits into the smallest frame.</summary>
+        public const int ItemBytes = 40;
+
+        public IEnumerable<RegisterCommand> Steps => Then.Concat(Else);
+
+        public IEnumerable<string> Keys => If.Select(comparison => comparison.Key).Concat(Steps.Select(step => step.Key));
+    }
+
+    /// <summary>Concerns all groups that may have keys that begin with <see cref="Key"/>. Its result is a <see cref="CountResult"/>.</summary>
+    public abstract record OfManyKeys(string Key) : RegisterCommand(Key, null);
+
+    public sealed record DeletePrefix(string Key) : OfManyKeys(Key);
+
+    public sealed record ForgetFences(string Key) : OfManyKeys(Key);
+
+    /// <summary>Concerns <see cref="Session"/>, which may have keys in every group.</summary>
+    public abstract record OfSession() : OfManyKeys("");
+
+    public sealed record OpenSession(ulong TimeoutMs) : OfSession
+    {
+        public const ulong MinTimeoutMs = 1000;
+    }
+
+    public sealed record RenewSession : OfSession;
+
+    public sealed record CloseSession : OfSession;
 
     /// <summary>If not null, it replaces <see cref="Condition"/>.</summary>
     internal VersionSet? Versions { get; init; }
 
+    /// <summary>The session that owns the key of a put, or that the command is about. 0: none.</summary>
+    public ulong Session { get; init; }
+
+    /// <summary>The fencing token of a put or a delete. 0: none.</summary>
+    public ulong Fence { get; init; }
+
+    /// <summary>The command may use only sessions that this user has opened. Empty: it may use all.</summary>
+    public string User { get; init; } = "";
+
+    /// <summary>Such a command drops its idempotency key, because its result would push the keys of writes out of the log's memory.</summary>
+    public bool OnlyReads => this is Transaction transaction && transaction.Steps.All(step => step is Get);
+
+    /// <summary>Other calls must not crowd out such a command, because keys would end too early or stay too long.</summary>
+    public bool IsUrgent => this is RenewSession or CloseSession;
+
+    public bool HasExtras => Session != 0 || Fence != 0 || User.Length > 0;
+
     /// <summary>The command must not be proposed until the log uses these <see cref="LogRules"/>.</summary>
-    internal ulong Rules => Versions is null ? 0 : LogRules.ConditionsHaveVersionSets;
+    internal ulong Rules => HasExtras || this is not (Put or Delete) ? LogRules.RegistersHaveTransactions
+        : Versions is null ? 0 : LogRules.ConditionsHaveVersionSets;
 
     /// <summary>What is wrong with the command and what to do, or null. A command with a problem must not be proposed.</summary>
-    public string? Problem => RegisterKey.Problem(Key) ?? this switch
+    public string? Problem => this switch
     {
+        Transaction transaction => ProblemOf(transaction),
+        OfSession { Session: 0 } => "The session is 0: give the id of an open session.",
+        OpenSession { TimeoutMs: < OpenSession.MinTimeoutMs or > Sessions.MaxTimeoutMs } => "The timeout of a session must be 1 second to 1 day.",
+        OfManyKeys => RegisterKey.PrefixProblem(Key),
+        _ when RegisterKey.Problem(Key) is { } problem => problem,
         Put { TtlMs: 0 } => "The time to live is 0: give 1 ms or more, or none.",
         Put put when put.Value.Bytes.Length > MaxValueBytes => $"The value has {put.Value.Bytes.Length} bytes: the limit is {MaxValueBytes} bytes.",
         { Versions.Listed.Count: > VersionSet.MaxListed } => $"The condition has too many versions: the limit is {VersionSet.MaxListed}.",
@@ -36,88 +98,46 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
     /// <summary>Returns true if the condition holds for a key with this version. 0: the key is absent.</summary>
     public bool Allows(ulong version) => Versions?.Contains(version) ?? (Condition ?? version) == version;
 
-    public Value Encode()
-    {
-        var put = this as Put;
-        var writer = new CanonicalWriter(capacity: OverheadBytes + Key.Length + (put?.Value.Bytes.Length ?? 0));
-        if (Versions is not null)
-        {
-            writer.Number(3);
-            Versions.Write(writer);
-        }
-        writer.Number(put is null ? 2UL : 1UL);
-        writer.Text(Key);
-        RegisterFormat.Write(writer, Condition);
-        if (put is not null)
-        {
-            RegisterFormat.Write(writer, put.TtlMs);
-            writer.Bytes(put.Value.Bytes.Span);
-        }
-        return writer.Taken;
-    }
+    public Value Encode() => RegisterCommandFormat.Encode(this);
 
     /// <exception cref="FormatException">The bytes are not a valid command.</exception>
-    public static RegisterCommand Decode(Value command) => RegisterFormat.Decode(command, static (Value whole, ref CanonicalReader reader) =>
-    {
-        var kind = reader.Number();
-        if (kind != 3)
-            return Decode(kind, whole, ref reader);
-        var versions = VersionSet.Read(ref reader);
-        return Decode(reader.Number(), whole, ref reader) with { Versions = versions };
-    });
+    public static RegisterCommand Decode(Value command) => RegisterCommandFormat.Decode(command);
 
-    private static RegisterCommand Decode(ulong kind, Value whole, ref CanonicalReader reader) => kind switch
+    private static string? ProblemOf(Transaction transaction)
     {
-        1 => DecodePut(whole, ref reader),
-        2 => new Delete(RegisterFormat.Text(ref reader), RegisterFormat.Number(ref reader)),
-        _ => throw new FormatException("no such command"),
-    };
-
-    private static Put DecodePut(Value whole, ref CanonicalReader reader)
-    {
-        var key = RegisterFormat.Text(ref reader);
-        var condition = RegisterFormat.Number(ref reader);
-        var ttl = RegisterFormat.Number(ref reader);
-        return new Put(key, RegisterFormat.Value(whole, ref reader), condition, ttl);
-    }
-}
-
-/// <param name="Happened">True if the command changed the register.</param>
-/// <param name="Created">True if a put created the key.</param>
-/// <param name="Version">The version of the key, or the revision of its deletion. 0 if nothing happened and the key does not exist.</param>
-internal readonly record struct RegisterResult(bool Happened, bool Created, ulong Version)
-{
-    public Value Encode()
-    {
-        var writer = new CanonicalWriter(capacity: 2 + CanonicalWriter.MaxNumberBytes);
-        writer.Flag(Happened);
-        writer.Flag(Created);
-        writer.Number(Version);
-        return writer.Taken;
+        var longest = Math.Max(transaction.If.Count, Math.Max(transaction.Then.Count, transaction.Else.Count));
+        if (longest == 0)
+            return "The transaction is empty: give at least one comparison or step.";
+        if (longest > Transaction.MaxItems)
+            return $"A list of the transaction has {longest} items: the limit is {Transaction.MaxItems} comparisons, and as many steps in each branch.";
+        var bytes = (long)Transaction.ItemBytes * (transaction.If.Count + transaction.Then.Count + transaction.Else.Count);
+        foreach (var comparison in transaction.If.AsSpan())
+        {
+            if (RegisterKey.Problem(comparison.Key) is { } problem)
+                return problem;
+            bytes += Encoding.UTF8.GetByteCount(comparison.Key) + (comparison.Value?.Bytes.Length ?? 0L);
+        }
+        return ProblemOf(transaction.Then.AsSpan(), ref bytes)
+            ?? ProblemOf(transaction.Else.AsSpan(), ref bytes)
+            ?? (bytes > Transaction.MaxBytes ? $"The transaction has {bytes} bytes: the limit is {Transaction.MaxBytes} bytes." : null);
     }
 
-    /// <exception cref="FormatException">The bytes are not a valid result.</exception>
-    public static RegisterResult Decode(Value result) => RegisterFormat.Decode(result, static (Value _, ref CanonicalReader reader) =>
-        new RegisterResult(reader.Flag(), reader.Flag(), reader.Number()));
-}
-
-/// <summary>The notification for clients that watch a key. Its topic is the key.</summary>
-/// <param name="Value">Null: the key was deleted or has expired.</param>
-/// <param name="Version">The revision of the change.</param>
-internal readonly record struct RegisterChange(Value? Value, ulong Version)
-{
-    public Value Encode()
+    private static string? ProblemOf(ReadOnlySpan<RegisterCommand> branch, ref long bytes)
     {
-        var writer = new CanonicalWriter(capacity: (2 * CanonicalWriter.MaxNumberBytes) + 1 + (Value?.Bytes.Length ?? 0));
-        writer.Number(Version);
-        writer.Value(Value);
-        return writer.Taken;
+        for (var i = 0; i < branch.Length; i++)
+        {
+            var step = branch[i];
+            if (step.Problem is { } problem)
+                return problem;
+            if (step.Condition is not null || step.Versions is not null || step.User.Length > 0)
+                return "A step of a transaction has no condition or user of its own.";
+            foreach (var earlier in branch[..i])
+            {
+                if (earlier.Key == step.Key)
+                    return $"The key '{step.Key}' is twice in one branch of the transaction: use each key once.";
+            }
+            bytes += Encoding.UTF8.GetByteCount(step.Key) + (step is Put put ? put.Value.Bytes.Length : 0);
+        }
+        return null;
     }
-
-    /// <exception cref="FormatException">The bytes are not a valid change.</exception>
-    public static RegisterChange Decode(Value change) => RegisterFormat.Decode(change, static (Value whole, ref CanonicalReader reader) =>
-    {
-        var version = reader.Number();
-        return new RegisterChange(reader.Flag() ? RegisterFormat.Value(whole, ref reader) : null, version);
-    });
 }

@@ -11,6 +11,9 @@ internal static class RegisterKey
     /// <summary>Returns what is wrong with the key and what to do, or null.</summary>
     public static string? Problem(string key) => TextRules.NameProblem("key", key);
 
+    /// <summary>Returns what is wrong with the prefix, or null. The empty prefix is valid.</summary>
+    public static string? PrefixProblem(string prefix) => prefix is "" ? null : TextRules.Problem("prefix", prefix, MaxBytes);
+
     private static int Compare(string left, string right)
     {
         var same = left.AsSpan().CommonPrefixLength(right);

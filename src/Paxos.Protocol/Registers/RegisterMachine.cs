@@ -12,66 +12,82 @@ namespace Paxos.Protocol.Registers;
 /// </summary>
 internal sealed class RegisterMachine : IStateMachine
 {
-    // What the quota counts for a register besides its key and its value. Every release must count the same, or replicas would diverge.
-    private const int OverheadBytes = 256;
+    // Every replica holds the results of a slot at once, and a slot of tiny commands could otherwise read a gigabyte.
+    private const int MaxSlotReadBytes = 16 * RegisterCommand.MaxValueBytes;
 
     private readonly CanonicalWriter scratch = new(capacity: 0);
+    private RegisterState state = new();
 
-    // The registers with a time to live, the earliest first.
-    private readonly SortedSet<StoredRegister> byDue = new(Comparer<StoredRegister>.Create((left, right) =>
-        left.DueMs.CompareTo(right.DueMs) is not 0 and var order ? order : left.Key.SequenceCompareTo(right.Key)));
-
-    private RegisterTable registers = new();
+    // A snapshot is taken between two slots, so it needs neither.
+    private ulong slot;
+    private int slotReadBytes;
 
     /// <summary>The last <see cref="Context.Index"/> that this machine has handled.</summary>
     public ulong Revision { get; private set; }
 
-    public int Count => registers.Count;
+    public int Count => Registers.Count;
 
-    public long SizeBytes { get; private set; }
+    public long SizeBytes => state.SizeBytes;
 
-    public ulong DueMs => byDue.Count > 0 ? byDue.Min.DueMs : ulong.MaxValue;
+    public ulong DueMs => Math.Min(Registers.Earliest?.DueMs ?? ulong.MaxValue, state.Sessions.Earliest?.DueMs ?? ulong.MaxValue);
+
+    private RegisterTable Registers => state.Registers;
+
+    private Value Deletion => new RegisterChange(null, Revision).Encode();
 
     public void Apply(in Context context, Value command, IOutput output)
     {
         Revision = context.Index;
+        if (slot != context.Slot)
+            (slot, slotReadBytes) = (context.Slot, 0);
+        state.Sessions.Sweep();
         var decoded = RegisterCommand.Decode(command);
-        var key = Encoding.UTF8.GetBytes(decoded.Key);
-        var place = registers.Locate(key);
-        var current = place.Found;
-        var version = current?.Version ?? 0;
-        if (!decoded.Allows(version) || (current is null && decoded is RegisterCommand.Delete))
+        output.Result(state.Refuse(decoded, decoded.User)?.Encode() ?? decoded switch
         {
-            output.Result(new RegisterResult(Happened: false, Created: false, version).Encode());
-            return;
-        }
-        var change = decoded is RegisterCommand.Put put
-            ? Put(place, new StoredRegister(key, put.Value.Bytes.Span, context.Index, DueAt(context.TimeMs, put.TtlMs), scratch))
-            : Remove(place);
-        output.Result(new RegisterResult(Happened: true, Created: current is null, context.Index).Encode());
-        output.Notify(decoded.Key, change);
+            RegisterCommand.Transaction transaction => Transact(transaction, context.TimeMs, output),
+            RegisterCommand.OfManyKeys ofManyKeys => new CountResult(ApplyToMany(ofManyKeys, context.TimeMs, output)).Encode(),
+            _ => ApplyToOne(decoded, context.TimeMs, output).Encode(),
+        });
     }
 
-    public bool MayGrow(Value command) =>
-        RegisterCommand.Decode(command) is RegisterCommand.Put put
-        && Find(put.Key) is var current
-        && put.Allows(current?.Version ?? 0)
-        && (current is not { } old || put.Value.Bytes.Length > old.Value.Bytes.Length);
+    public bool MayGrow(Value command) => RegisterCommand.Decode(command) switch
+    {
+        RegisterCommand.Transaction transaction => (Holds(transaction) ? transaction.Then : transaction.Else).Sum(state.GrowthOf) > 0,
+        RegisterCommand.OfManyKeys ofManyKeys => ofManyKeys is RegisterCommand.OpenSession,
+        var ofKey => state.GrowthOf(ofKey) > 0,
+    };
 
-    public void OnSuccession(ulong graceMs, in Context context, IOutput output) => Revision = context.Index;
+    /// <summary>
+    /// Revokes all sessions, because their owners may rely on writes that were lost with the old cluster. The keys stay for one more
+    /// timeout, because an owner may have renewed its session just before the old cluster ended.
+    /// </summary>
+    public void OnSuccession(ulong graceMs, in Context context, IOutput output)
+    {
+        Revision = context.Index;
+        foreach (var session in state.Sessions.All.ToList())
+            state.Sessions.Set(session with { IsRevoked = true, DueMs = DueAt(context.TimeMs, session.TimeoutMs) });
+    }
 
     public void OnSessionOpened(ulong session, ulong timeoutMs, in Context context, IOutput output) => Revision = context.Index;
 
     public void OnSessionClosed(ulong session, in Context context, IOutput output) => Revision = context.Index;
 
-    /// <summary>Deletes one expired register per call, so that each deletion has its own revision.</summary>
+    /// <summary>Ends one expired register or session per call, so that each has its own revision.</summary>
     public void OnTime(in Context context, IOutput output)
     {
         Revision = context.Index;
-        if (byDue.Count == 0 || DueMs > context.TimeMs)
+        var dueMs = DueMs;
+        if (dueMs > context.TimeMs)
             return;
-        var key = byDue.Min.Key;
-        output.Notify(Encoding.UTF8.GetString(key), Remove(registers.Locate(key)));
+        if (Registers.Earliest is { } register && register.DueMs == dueMs)
+        {
+            state.Remove(Registers.Locate(register.Key));
+            output.Notify(Encoding.UTF8.GetString(register.Key), Deletion);
+        }
+        else if (state.Sessions.Earliest is { } session)
+        {
+            NotifyDeleted(state.End(session), output);
+        }
     }
 
     public Value Query(Value question) => Answer(RegisterQuery.Decode(question)).Encode();
@@ -80,7 +96,7 @@ internal sealed class RegisterMachine : IStateMachine
     /// <param name="timeMs">The log's time, from which the rows count their remaining time to live. Null: they report none.</param>
     public RegisterAnswer Answer(RegisterQuery query, ulong? timeMs = null) => query switch
     {
-        RegisterQuery.Get get => new RegisterAnswer(Revision, Find(get.Key) is { } found ? ImmutableArray.Create(found.ToRow(timeMs, get.Key)) : [], Next: null),
+        RegisterQuery.Get get => new RegisterAnswer(Revision, Registers.Find(get.Key) is { } found ? ImmutableArray.Create(found.ToRow(timeMs, get.Key)) : [], Next: null),
         RegisterQuery.Range range => AnswerRange(range, timeMs),
         _ => throw new ArgumentException("This is not a query for registers.", nameof(query)),
     };
@@ -90,25 +106,23 @@ internal sealed class RegisterMachine : IStateMachine
     /// </summary>
     public IReadOnlyList<RegisterRow> All(string prefix)
     {
-        var range = registers.Range(prefix);
+        var range = Registers.Range(prefix);
         // A frozen view slows down the next write of each page, and keeps all old values in memory. So a short list is copied.
         if (!range.Stored.Skip(RegisterQuery.MaxLimit).Any())
             return [.. range];
-        registers.Freeze();
+        Registers.Freeze();
         return range;
     }
 
-    public ISnapshotView Freeze()
-    {
-        registers.Freeze();
-        return new View(Revision, registers.Range(prefix: ""));
-    }
+    public ISnapshotView Freeze() => new RegisterSnapshot(Revision, state);
 
     public void Restore(Stream snapshot)
     {
         try
         {
-            Read(snapshot);
+            // The old state is released first, because both may not fit into memory.
+            (state, slotReadBytes) = (new RegisterState(), 0);
+            Revision = RegisterSnapshot.Read(snapshot, state);
         }
         catch (FormatException e)
         {
@@ -116,72 +130,120 @@ internal sealed class RegisterMachine : IStateMachine
         }
     }
 
-    private void Read(Stream snapshot)
-    {
-        byDue.Clear();
-        SizeBytes = 0;
-        registers = new RegisterTable();
-        var header = new CanonicalReader(SnapshotFrames.Read(snapshot));
-        Revision = header.Number();
-        var left = header.Number();
-        while (left > 0)
-        {
-            var reader = new CanonicalReader(SnapshotFrames.Read(snapshot));
-            if (reader.Remaining == 0)
-                throw new FormatException("a frame is empty");
-            for (; reader.Remaining > 0; left--)
-            {
-                var register = new StoredRegister(RegisterFormat.Utf8Text(ref reader), reader.Bytes(), reader.Number(), reader.Number(), scratch);
-                var place = registers.Locate(register.Key);
-                if (left == 0 || place.Found is not null)
-                    throw new FormatException("there are more registers than the header says, or a key is there twice");
-                Put(place, register);
-            }
-        }
-    }
-
-    private static long SizeOf(StoredRegister register) =>
-        OverheadBytes + (sizeof(char) * Encoding.UTF8.GetCharCount(register.Key)) + register.Value.Bytes.Length;
-
     private static ulong DueAt(ulong timeMs, ulong? ttlMs) =>
         ttlMs is { } ttl && ttl < ulong.MaxValue - timeMs ? timeMs + ttl : ulong.MaxValue;
 
-    private StoredRegister? Find(string key) => registers.Locate(Encoding.UTF8.GetBytes(key)).Found;
-
-    /// <summary>Returns the notification.</summary>
-    private Value Put(RegisterTable.Place place, StoredRegister register)
+    private RegisterResult ApplyToOne(RegisterCommand command, ulong timeMs, IOutput output)
     {
-        Release(place);
-        registers.Set(place, register);
-        SizeBytes += SizeOf(register);
-        if (register.DueMs != ulong.MaxValue)
-            byDue.Add(register);
-        return register.Change;
+        var (before, change) = Run(command, timeMs);
+        if (change is null)
+            return new RegisterResult(Happened: false, Created: false, before?.Version ?? 0);
+        output.Notify(command.Key, change.Value);
+        return new RegisterResult(Happened: true, Created: before is null, Revision);
     }
 
-    /// <summary>Returns the notification.</summary>
-    private Value Remove(RegisterTable.Place place)
+    /// <summary>Runs a read, a put or a delete. The change is null if the register stays as it was.</summary>
+    private (StoredRegister? Before, Value? Change) Run(RegisterCommand step, ulong timeMs)
     {
-        Release(place);
-        registers.Remove(place);
-        return new RegisterChange(null, Revision).Encode();
+        var key = Encoding.UTF8.GetBytes(step.Key);
+        var place = Registers.Locate(key);
+        if (step is RegisterCommand.Get || !step.Allows(place.Found?.Version ?? 0))
+            return (place.Found, null);
+        if (step.Fence != 0)
+            state.SetFence(key, step.Fence);
+        if (step is RegisterCommand.Put put)
+        {
+            var register = new StoredRegister(key, put.Value.Bytes.Span, Revision, DueAt(timeMs, put.TtlMs), scratch, put.Session);
+            state.Put(place, register);
+            return (place.Found, register.Change);
+        }
+        if (place.Found is null)
+            return (null, null);
+        state.Remove(place);
+        return (place.Found, Deletion);
     }
 
-    // The register at this place no longer counts for the quota, and no longer expires.
-    private void Release(RegisterTable.Place place)
+    private bool Holds(RegisterCommand.Transaction transaction)
     {
-        if (place.Found is not { } old)
-            return;
-        SizeBytes -= SizeOf(old);
-        if (old.DueMs != ulong.MaxValue)
-            byDue.Remove(old);
+        foreach (var comparison in transaction.If.AsSpan())
+        {
+            if (!comparison.HoldsFor(Registers.Find(comparison.Key)))
+                return false;
+        }
+        return true;
+    }
+
+    private Value Transact(RegisterCommand.Transaction transaction, ulong timeMs, IOutput output)
+    {
+        var holds = Holds(transaction);
+        var steps = (holds ? transaction.Then : transaction.Else).AsSpan();
+        if (Refuse(steps, transaction.User) is { } refusal)
+            return refusal.Encode();
+        var found = ImmutableArray.CreateBuilder<RegisterChange>(steps.Length);
+        var changes = new List<(string, Value)>(steps.Length);
+        foreach (var step in steps)
+        {
+            var (before, change) = Run(step, timeMs);
+            found.Add(new RegisterChange(step is RegisterCommand.Get ? before?.Value : null, before?.Version ?? 0));
+            if (change is not null)
+                changes.Add((step.Key, change.Value));
+        }
+        output.Notify(new TransactionChanges(changes));
+        return new TransactionResult(holds, Revision, found.MoveToImmutable()).Encode();
+    }
+
+    // No step depends on another, because their keys differ. So all are checked first, and a transaction needs no rollback.
+    private RegisterRefusal? Refuse(ReadOnlySpan<RegisterCommand> steps, string user)
+    {
+        var readBytes = 0;
+        foreach (var step in steps)
+        {
+            if (state.Refuse(step, user) is { } refusal)
+                return refusal;
+            if (step is RegisterCommand.Get)
+                readBytes += Registers.Find(step.Key)?.Value.Bytes.Length ?? 0;
+        }
+        if (readBytes > RegisterCommand.MaxValueBytes)
+            return new RegisterRefusal(RefusalKind.ReadsTooLarge, (ulong)readBytes);
+        if (slotReadBytes + readBytes > MaxSlotReadBytes)
+            return new RegisterRefusal(RefusalKind.SlotFull, (ulong)readBytes);
+        slotReadBytes += readBytes;
+        return null;
+    }
+
+    /// <summary>Returns the number of keys or fencing tokens that were removed.</summary>
+    private int ApplyToMany(RegisterCommand.OfManyKeys command, ulong timeMs, IOutput output)
+    {
+        switch (command, state.Sessions.Find(command.Session))
+        {
+            case (RegisterCommand.DeletePrefix, _):
+                return NotifyDeleted(state.DeletePrefix(command.Key), output);
+            case (RegisterCommand.ForgetFences, _):
+                return state.Fences.Cut(command.Key).Count;
+            case (RegisterCommand.OpenSession { Session: not 0 } open, _):
+                state.Sessions.Set(new KeySession(open.Session, open.User, open.TimeoutMs, DueAt(timeMs, open.TimeoutMs)));
+                return 0;
+            case (RegisterCommand.RenewSession, { } session):
+                state.Sessions.Set(session with { DueMs = DueAt(timeMs, session.TimeoutMs) });
+                return 0;
+            case (RegisterCommand.CloseSession, { } session):
+                return NotifyDeleted(state.End(session), output);
+            default:
+                throw new FormatException("the command names no session");
+        }
+    }
+
+    private int NotifyDeleted(RegisterTable deleted, IOutput output)
+    {
+        output.Notify(new DeletedKeys(deleted, Deletion));
+        return deleted.Count;
     }
 
     private RegisterAnswer AnswerRange(RegisterQuery.Range range, ulong? timeMs)
     {
         var rows = ImmutableArray.CreateBuilder<RegisterRow>();
         var bytes = 0L;
-        foreach (var register in registers.Range(range.Prefix, range.After).Stored)
+        foreach (var register in Registers.Range(range.Prefix, range.After).Stored)
         {
             bytes += register.Value.Bytes.Length;
             if (rows.Count == range.Limit || (rows.Count > 0 && bytes > RegisterQuery.MaxPageBytes))
@@ -189,27 +251,5 @@ internal sealed class RegisterMachine : IStateMachine
             rows.Add(register.ToRow(timeMs));
         }
         return new RegisterAnswer(Revision, rows.ToImmutable(), Next: null);
-    }
-
-    private sealed class View(ulong revision, RegisterRange registers) : ISnapshotView
-    {
-        public void Write(Stream snapshot)
-        {
-            var writer = new CanonicalWriter();
-            writer.Number(revision);
-            writer.Number((ulong)registers.Count);
-            SnapshotFrames.Write(snapshot, writer);
-            foreach (var register in registers.Stored)
-            {
-                writer.Bytes(register.Key);
-                writer.Bytes(register.Value.Bytes.Span);
-                writer.Number(register.Version);
-                writer.Number(register.DueMs);
-                if (writer.Written.Length > SnapshotFrames.FrameBytes)
-                    SnapshotFrames.Write(snapshot, writer);
-            }
-            if (writer.Written.Length > 0)
-                SnapshotFrames.Write(snapshot, writer);
-        }
     }
 }

@@ -3,9 +3,11 @@ using System.Collections;
 namespace Paxos.Protocol.Registers;
 
 /// <summary>The registers of a <see cref="RegisterTable"/> from one place to before another. Creating a range reads none of them.</summary>
-internal sealed class RegisterRange(List<RegisterTable.Page> pages, RegisterTable.Place first, RegisterTable.Place end) : IReadOnlyList<RegisterRow>
+internal sealed class RegisterRange(List<TablePage> pages, RegisterTable.Place first, RegisterTable.Place end) : IReadOnlyList<RegisterRow>
 {
     public int Count => Starts[^1] + end.Index;
+
+    public (RegisterTable.Place First, RegisterTable.Place End) Bounds => (first, end);
 
     public IEnumerable<StoredRegister> Stored
     {

@@ -14,7 +14,10 @@ internal sealed class RegisterTable
 
     private const int MinPerPage = MaxPerPage / 4;
 
-    private List<Page> pages = [new Page([], Generation: 0)];
+    // Only the earliest register of each page, so that a page is removed without reading its registers.
+    private readonly SortedSet<StoredRegister> byDue = new(TablePage.ByDue);
+
+    private List<TablePage> pages = [new TablePage([], generation: 0)];
 
     // True if a view has the list of the pages.
     private bool isFrozen;
@@ -23,6 +26,16 @@ internal sealed class RegisterTable
     private ulong generation;
 
     public int Count { get; private set; }
+
+    /// <summary>What the quota counts for all registers.</summary>
+    public long SizeBytes { get; private set; }
+
+    /// <summary>The register that expires first. Null: none has a time to live.</summary>
+    public StoredRegister? Earliest => byDue.Count > 0 ? byDue.Min : null;
+
+    public IReadOnlyList<TablePage> Pages => pages;
+
+    public StoredRegister? Find(string key) => Locate(Encoding.UTF8.GetBytes(key)).Found;
 
     public Place Locate(ReadOnlySpan<byte> key)
     {
@@ -35,30 +48,24 @@ internal sealed class RegisterTable
     }
 
     /// <summary>Adds or replaces the register at the place of its key.</summary>
-    public void Set(Place place, StoredRegister register)
-    {
-        var registers = Writable(place.Page);
-        if (place.Found is not null)
-        {
-            registers[place.Index] = register;
-            return;
-        }
-        registers.Insert(place.Index, register);
-        Count++;
-        SplitIfFull(place.Page);
-    }
+    public void Set(Place place, StoredRegister register) => Change(place, register);
 
-    public void Remove(Place place)
+    public void Remove(Place place) => Change(place, next: null);
+
+    /// <summary>Moves the registers with the prefix to a table that is only read. The time grows with their pages, not with their number.</summary>
+    public RegisterTable Cut(string prefix)
     {
-        var registers = Writable(place.Page);
-        registers.RemoveAt(place.Index);
-        Count--;
-        if (registers.Count >= MinPerPage || pages.Count == 1)
-            return;
-        var left = Math.Max(0, place.Page - 1);
-        Writable(left).AddRange(pages[left + 1].Registers);
-        pages.RemoveAt(left + 1);
-        SplitIfFull(left);
+        var (first, end) = Range(prefix).Bounds;
+        if ((first.Page, first.Index) == (end.Page, end.Index))
+            return new RegisterTable();
+        Thaw();
+        var (count, bytes) = (Count, SizeBytes);
+        var taken = pages[first.Page..(end.Page + 1)];
+        Replace(first.Page, taken.Count, [.. taken[0].Registers[..first.Index], .. taken[^1].Registers[end.Index..]]);
+        taken[^1] = new TablePage(taken[^1].Registers[..end.Index], generation);
+        taken[0] = new TablePage(taken[0].Registers[first.Index..], generation);
+        taken.RemoveAll(page => page.Registers.Count == 0);
+        return taken.Count == 0 ? new RegisterTable() : new RegisterTable { pages = taken, Count = count - Count, SizeBytes = bytes - SizeBytes };
     }
 
     /// <summary>Returns the registers whose keys have the prefix. They are valid until the table changes, unless it is frozen.</summary>
@@ -81,35 +88,62 @@ internal sealed class RegisterTable
     /// <summary>Keeps the ranges of the present state valid for ever. Any thread may read them.</summary>
     public void Freeze() => isFrozen = true;
 
-    private List<StoredRegister> Writable(int page)
+    private void Thaw()
     {
         if (isFrozen)
             (pages, generation, isFrozen) = ([.. pages], generation + 1, false);
-        if (pages[page].Generation != generation)
-            pages[page] = new Page([.. pages[page].Registers], generation);
-        return pages[page].Registers;
     }
 
-    private void SplitIfFull(int page)
+    private void Change(Place place, StoredRegister? next)
     {
-        var registers = pages[page].Registers;
-        if (registers.Count < MaxPerPage)
+        Thaw();
+        var page = pages[place.Page] = pages[place.Page].WritableIn(generation);
+        var (count, bytes, earliest) = (page.Registers.Count, page.SizeBytes, page.Earliest);
+        page.Change(place.Index, place.Found, next);
+        Account(page.Registers.Count - count, page.SizeBytes - bytes, earliest, page.Earliest);
+        if (page.Registers.Count >= MaxPerPage || (page.Registers.Count < MinPerPage && pages.Count > 1))
+            Replace(place.Page, 1, page.Registers);
+    }
+
+    // Replaces some pages by pages of valid sizes that hold these registers.
+    private void Replace(int index, int count, List<StoredRegister> registers)
+    {
+        if (registers.Count < MinPerPage && count < pages.Count)
+        {
+            registers = index > 0 ? [.. pages[index - 1].Registers, .. registers] : [.. registers, .. pages[count].Registers];
+            (index, count) = (Math.Max(0, index - 1), count + 1);
+        }
+        foreach (var old in CollectionsMarshal.AsSpan(pages).Slice(index, count))
+            Account(-old.Registers.Count, -old.SizeBytes, old.Earliest, newEarliest: null);
+        pages.RemoveRange(index, count);
+        var half = registers.Count / 2;
+        TablePage[] added = registers.Count < MaxPerPage ? [new(registers, generation)] : [new(registers[..half], generation), new(registers[half..], generation)];
+        pages.InsertRange(index, added);
+        foreach (var page in added)
+            Account(page.Registers.Count, page.SizeBytes, oldEarliest: null, page.Earliest);
+    }
+
+    private void Account(int count, long bytes, StoredRegister? oldEarliest, StoredRegister? newEarliest)
+    {
+        Count += count;
+        SizeBytes += bytes;
+        if (oldEarliest == newEarliest)
             return;
-        pages[page] = new Page(registers[..(registers.Count / 2)], generation);
-        pages.Insert(page + 1, new Page(registers[(registers.Count / 2)..], generation));
+        if (oldEarliest is { } old)
+            byDue.Remove(old);
+        if (newEarliest is { } next)
+            byDue.Add(next);
     }
 
     /// <summary>Where a key is, or would be inserted. It is valid until the table changes.</summary>
     public readonly record struct Place(int Page, int Index, StoredRegister? Found);
 
-    public readonly record struct Page(List<StoredRegister> Registers, ulong Generation);
-
-    private readonly ref struct Sought(ReadOnlySpan<byte> key) : IComparable<StoredRegister>, IComparable<Page>
+    private readonly ref struct Sought(ReadOnlySpan<byte> key) : IComparable<StoredRegister>, IComparable<TablePage>
     {
         private readonly ReadOnlySpan<byte> key = key;
 
         public int CompareTo(StoredRegister other) => key.SequenceCompareTo(other.Key);
 
-        public int CompareTo(Page other) => CompareTo(other.Registers[0]);
+        public int CompareTo(TablePage? other) => CompareTo(other!.Registers[0]);
     }
 }

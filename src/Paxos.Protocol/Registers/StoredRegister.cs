@@ -6,17 +6,22 @@ namespace Paxos.Protocol.Registers;
 /// One version of a register, in one array that never changes. Separate objects for the key and the numbers would need about as much
 /// memory as a typical value.
 /// </summary>
-/// <remarks>The array has the key, the deadline plus one (so "never" is one byte), and the encoded <see cref="RegisterChange"/>.</remarks>
-internal readonly struct StoredRegister
+/// <remarks>The array has the key, the deadline plus one (so "never" is one byte), the session, and the encoded <see cref="RegisterChange"/>.</remarks>
+internal readonly record struct StoredRegister
 {
+    // What the quota counts for a register besides its key and its value. Every release must count the same, or replicas would diverge.
+    private const int OverheadBytes = 256;
+
+    // Two registers are equal only if they share this array.
     private readonly byte[] bytes;
 
     /// <param name="scratch">Its content is replaced.</param>
-    public StoredRegister(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong version, ulong dueMs, CanonicalWriter scratch)
+    public StoredRegister(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ulong version, ulong dueMs, CanonicalWriter scratch, ulong session = 0)
     {
         scratch.Clear();
         scratch.Bytes(key);
         scratch.Number(unchecked(dueMs + 1));
+        scratch.Number(session);
         // The rest must equal RegisterChange.Encode, because Change returns these bytes.
         scratch.Number(version);
         scratch.Flag(true);
@@ -30,6 +35,11 @@ internal readonly struct StoredRegister
 
     /// <summary>In the log's time. <see cref="ulong.MaxValue"/>: never.</summary>
     public ulong DueMs => unchecked(AfterKey().Number() - 1);
+
+    /// <summary>The session that owns the key. 0: none.</summary>
+    public ulong Session => AtSession().Number();
+
+    public long SizeBytes => SizeOf(Encoding.UTF8.GetCharCount(Key), Value.Bytes.Length);
 
     public ulong Version => AtChange().Number();
 
@@ -46,6 +56,11 @@ internal readonly struct StoredRegister
             return Last(reader.Bytes().Length);
         }
     }
+
+    /// <summary>Returns what the quota counts for a register.</summary>
+    public static long SizeOf(int keyCharacters, int valueBytes) => OverheadBytes + (sizeof(char) * keyCharacters) + valueBytes;
+
+    public override string ToString() => ToRow().ToString();
 
     /// <param name="timeMs">The log's time. Null: the row reports no time to live.</param>
     /// <param name="key">The key, if the caller has it as text.</param>
@@ -65,6 +80,13 @@ internal readonly struct StoredRegister
     }
 
     private CanonicalReader AtChange()
+    {
+        var reader = AtSession();
+        reader.Number();
+        return reader;
+    }
+
+    private CanonicalReader AtSession()
     {
         var reader = AfterKey();
         reader.Number();

@@ -27,6 +27,7 @@ public sealed class RecordedHistory
     private readonly Lock gate = new();
     private readonly SortedDictionary<string, List<RegisterOperation>> byKey = new(StringComparer.Ordinal);
     private readonly SortedSet<string> notChecked = new(StringComparer.Ordinal);
+    private readonly HashSet<string> deletedPrefixes = [];
     private readonly TimeProvider time;
     private readonly long start;
     private int last;
@@ -48,13 +49,13 @@ public sealed class RecordedHistory
         }
     }
 
-    /// <summary>Registers that were written with a time to live or an idempotency key.</summary>
+    /// <summary>Registers that were written with a time to live, a session or an idempotency key, in a transaction, or by a prefix delete.</summary>
     public IReadOnlyCollection<string> NotChecked
     {
         get
         {
             lock (gate)
-                return [.. notChecked];
+                return [.. notChecked.Union(byKey.Keys.Where(IsLeftOut)).Order(StringComparer.Ordinal)];
         }
     }
 
@@ -79,7 +80,7 @@ public sealed class RecordedHistory
         {
             foreach (var (key, operations) in byKey)
             {
-                if (!notChecked.Contains(key))
+                if (!IsLeftOut(key))
                     histories.Add((key, [.. operations.Select(operation => operation with { })]));
             }
         }
@@ -99,6 +100,7 @@ public sealed class RecordedHistory
         {
             byKey.Clear();
             notChecked.Clear();
+            deletedPrefixes.Clear();
         }
     }
 
@@ -158,6 +160,14 @@ public sealed class RecordedHistory
         lock (gate)
             notChecked.Add(key);
     }
+
+    internal void LeaveOutPrefix(string prefix)
+    {
+        lock (gate)
+            deletedPrefixes.Add(prefix);
+    }
+
+    private bool IsLeftOut(string key) => notChecked.Contains(key) || deletedPrefixes.Any(prefix => key.StartsWith(prefix, StringComparison.Ordinal));
 
     private static string Text(ReadOnlyMemory<byte> value)
     {

@@ -1,4 +1,5 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.TestKit.Simulation;
 
@@ -8,7 +9,7 @@ namespace Paxos.TestKit.Histories;
 /// <remarks>
 /// Throws the exceptions of <see cref="IRegisterStore"/>, and an <see cref="InvalidOperationException"/> if the history is full.
 /// </remarks>
-public sealed class RecordedRegisters : IRegisterStore
+public sealed class RecordedRegisters : IRegisterStore, IHasContext
 {
     private readonly RecordedHistory history;
     private readonly IRegisterStore registers;
@@ -20,6 +21,8 @@ public sealed class RecordedRegisters : IRegisterStore
         this.registers = registers;
         this.client = client;
     }
+
+    SessionContext? IHasContext.Context => (registers as IHasContext)?.Context;
 
     /// <inheritdoc/>
     public async Task<RegisterItem?> ReadAsync(string key, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
@@ -70,6 +73,47 @@ public sealed class RecordedRegisters : IRegisterStore
     public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default) =>
         registers.WatchAsync(keyOrPrefix, isPrefix, after, ct);
 
+    /// <inheritdoc/>
+    public Task<Written> PutAsync(string key, ReadOnlyMemory<byte> value, RegisterOptions options, CancellationToken ct = default)
+    {
+        if (options is not { Ttl: null, IdempotencyKey: null, Session: null })
+            history.LeaveOut(key);
+        return ChangeAsync(history.Begin(client, key, RegisterAction.Put, value, options.Condition.Version), () => registers.PutAsync(key, value, options, ct));
+    }
+
+    /// <inheritdoc/>
+    public Task<Written> RemoveAsync(string key, RegisterOptions options, CancellationToken ct = default)
+    {
+        if (options.IdempotencyKey is not null)
+            history.LeaveOut(key);
+        return ChangeAsync(
+            history.Begin(client, key, RegisterAction.Delete, condition: options.Condition.Version), () => registers.RemoveAsync(key, options, ct));
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>The history does not check the keys that the transaction may write.</remarks>
+    public Task<RegisterTransactionResult> TransactAsync(RegisterTransaction transaction, string? idempotencyKey = null, CancellationToken ct = default)
+    {
+        foreach (var step in transaction.Then.Concat(transaction.Else).Where(step => step.IsWrite))
+            history.LeaveOut(step.Key);
+        return registers.TransactAsync(transaction, idempotencyKey, ct);
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>The history does not check the keys with this prefix.</remarks>
+    public Task<long> DeletePrefixAsync(string prefix, string? idempotencyKey = null, CancellationToken ct = default)
+    {
+        history.LeaveOutPrefix(prefix);
+        return registers.DeletePrefixAsync(prefix, idempotencyKey, ct);
+    }
+
+    /// <inheritdoc/>
+    public Task<long> ForgetFencingTokensAsync(string prefix, string? idempotencyKey = null, CancellationToken ct = default) =>
+        registers.ForgetFencingTokensAsync(prefix, idempotencyKey, ct);
+
+    /// <inheritdoc/>
+    public Task<IRegisterSession> OpenSessionAsync(TimeSpan timeout, CancellationToken ct = default) => registers.OpenSessionAsync(timeout, ct);
+
     private async Task<Written> ChangeAsync(RegisterOperation operation, Func<Task<Written>> change)
     {
         try
@@ -78,7 +122,7 @@ public sealed class RecordedRegisters : IRegisterStore
             history.Return(operation, written);
             return written;
         }
-        catch (Exception e) when (e is NotAppliedException or ArgumentException or KeyConflictException)
+        catch (Exception e) when (e is NotAppliedException or ArgumentException or KeyConflictException or StaleFencingTokenException)
         {
             history.Withdraw(operation);
             throw;

@@ -1,3 +1,5 @@
+using Paxos.TestKit.Simulation;
+
 namespace Paxos.TestKit.Campaign;
 
 /// <summary>The events that a campaign counts. If one never happens, the campaign has not tested it.</summary>
@@ -48,6 +50,7 @@ internal static class Rare
     public const string KeyRepeated = "a command was repeated with its idempotency key";
     public const string KeysForgotten = "idempotency keys were forgotten early";
     public const string OtherValueDecided = "a proposal got another client's value";
+    public const string DecisionsListed = "decisions were listed";
     public const string WatchReset = "a watch was reset while it ran";
     public const string WatchResumed = "a watch went on after an earlier revision";
     public const string SessionEnded = "a session ended while it held something";
@@ -62,5 +65,5 @@ internal static class Rare
     public const string BehindNotReady = "a node was not ready because it was catching up";
     public const string WriteVisibleFirst = "a write was in the local copy before it was answered";
 
-    public static IEnumerable<string> All => typeof(Rare).GetFields().Select(constant => (string)constant.GetRawConstantValue()!);
+    public static IEnumerable<string> All => typeof(Rare).GetFields().Select(constant => (string)constant.GetRawConstantValue()!).Concat(KeySetHistory.RareEvents);
 }

@@ -30,6 +30,7 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
         var settings = $"""
             paxos.protocol = {protocol ?? drawn}
             paxos.registers.groups = {groups}
+            paxos.registers.group-segments = 3
             paxos.election.spread-leaders = {random.Pick(["on", "off"])}
             paxos.log.snapshot-every-slots = {snapshotEvery}
             paxos.log.snapshot-soonest-slots = {snapshotEvery}

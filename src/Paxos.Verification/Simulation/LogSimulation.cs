@@ -40,6 +40,7 @@ public sealed class LogSimulation
         Groups = [.. Enumerable.Range(0, options.Groups).Select(number => new SimulatedGroup(number, Configuration, Schedule, options, tested, Marks))];
         Decisions = new DecisionChecker(Invariants, Configuration, Marks);
         History = new RegisterHistory(Invariants, Schedule);
+        KeySets = new KeySetHistory(timeoutMs: 400, isExact: true, rare => Marks.Hit(rare));
         Administrator = new Administrator(this);
         if (tested.UsesProposedMembers)
             Changes.Proposed = Administrator.Proposed;
@@ -84,6 +85,8 @@ public sealed class LogSimulation
     internal BankChecker Bank => Groups[0].Bank;
 
     internal RegisterHistory History { get; }
+
+    internal KeySetHistory KeySets { get; }
 
     internal Administrator Administrator { get; }
 
@@ -236,6 +239,8 @@ public sealed class LogSimulation
             new SimulatedApp(number, this).Begin();
         for (var number = 0; number < Options.Deciders; number++)
             new Decider(number, this).Begin();
+        for (var number = 0; number < Options.KeySetCallers; number++)
+            new KeySetCaller(this).Begin();
         foreach (var group in Groups.Skip(1))
             new SideWriter(group, this).Begin();
         for (var number = 1; number <= Options.LeaseOwners; number++)

@@ -125,6 +125,9 @@ public sealed record SimulationOptions
     /// </summary>
     public TimeSpan? NewVersionFrom { get; init; }
 
+    /// <summary>The number of apps that use transactions, prefix deletes, sessions and fencing tokens. They wait for the newest log rules.</summary>
+    public int KeySetCallers { get; init; }
+
     /// <summary>The log rules of the new cluster. If this is not 0, <see cref="NewVersionFrom"/> must be zero.</summary>
     internal ulong FirstRules { get; init; }
 
@@ -219,8 +222,17 @@ public sealed record SimulationOptions
         };
     }
 
-    /// <summary>Draws a storm for a campaign. Every fifth cluster stores leases.</summary>
-    public static SimulationOptions DrawAny(int seed) => seed % 5 == 0 ? DrawWithLeases(seed) : Draw(seed);
+    /// <summary>Draws a storm for a campaign. Every fifth cluster stores leases, and every tenth runs transactions.</summary>
+    public static SimulationOptions DrawAny(int seed) => seed % 5 == 0 ? DrawWithLeases(seed) : seed % 10 == 7 ? DrawWithTransactions(seed) : Draw(seed);
+
+    internal static SimulationOptions DrawWithTransactions(int seed)
+    {
+        var drawn = Draw(seed);
+        // Long faults need quiet periods, which these callers do not keep.
+        return drawn.LongFaultEvery is not null
+            ? drawn
+            : drawn with { KeySetCallers = 3, NewVersionFrom = TimeSpan.Zero, Log = drawn.Log with { QueueBytes = 4000 } };
+    }
 
     // A leader that is cut off must leave more slots behind than its successor writes, so batches are small and the window is large. Calls
     // end early, so that retries come well before the idempotency keys expire.

@@ -65,7 +65,7 @@ public sealed class WatchesSpec : Akka.TestKit.Xunit2.TestKit
         foreach (var watcher in new[] { lamp, behind, door, all })
             watchers.Add(watcher);
         foreach (var change in new[] { Put(1, "on"), Put(2, "off") })
-            watchers.Tell(change.Topic, watcher => watcher.Offer(change));
+            watchers.Offer(change);
         Assert.Equal(["Put 1 on", "Put 2 off"], Taken(lamp, 2));
         Assert.Equal(["Put 1 on", "Put 2 off"], Taken(all, 2));
         Assert.Equal(0, door.Events.Count);

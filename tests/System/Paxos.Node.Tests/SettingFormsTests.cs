@@ -67,6 +67,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (Number, "limits.http.", "max-connections max-connections-per-address max-requests-per-second"),
         (Number, "decisions.", "max-in-flight rounds-a-block max-loaded page-names"),
         (Number, "", "client.max-in-flight hearing.patience hearing.groups-a-round election.max-standing registers.groups"),
+        (Number with { With = "paxos.registers.groups = 2" }, "", "registers.group-segments"),
         (Number, "log.", "newest-rules window eager-slots batch-commands retries-per-second snapshot-every-slots snapshot-soonest-slots retain-slots"),
         (Number, "log.", "max-in-flight session-max-in-flight idempotency-max digest-interval watch-history-events watch-buffer"),
         (Number, "sqlite-journal.", "replay-rows delete-rows"),

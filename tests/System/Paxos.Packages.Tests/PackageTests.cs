@@ -88,6 +88,33 @@ public sealed class PackageTests(Packages packages)
     }
 
     [Fact]
+    public async Task The_example_in_FSharp_runs_with_the_packages()
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, "prices")).FullName;
+        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "guide", "actors.md"));
+        await File.WriteAllTextAsync(Path.Combine(folder, "Program.fs"), page.Split("```fsharp\n")[1].Split("```")[0] + """
+            let cluster = Paxos.TestKit.Clusters.PaxosCluster.Create(1, "paxos.operation-timeout = 60s")
+            let node = cluster.Start "a"
+            node.ReadyAsync().Wait()
+            (raisePrice (cluster.System "a") node).Wait()
+            cluster.DisposeAsync().AsTask().Wait()
+            """);
+        await File.WriteAllTextAsync(Path.Combine(folder, "prices.fsproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <OutputType>Exe</OutputType>
+                <TargetFramework>net10.0</TargetFramework>
+              </PropertyGroup>
+              <ItemGroup>
+                <Compile Include="Program.fs" />
+                <PackageReference Include="Paxos.TestKit" Version="{packages.Version}" />
+              </ItemGroup>
+            </Project>
+            """);
+        Assert.Contains("350 cents", await packages.RunAsync(folder, "run"));
+    }
+
+    [Fact]
     public async Task The_tool_can_be_installed_and_runs_a_node()
     {
         var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, "tool")).FullName;

@@ -10,8 +10,11 @@ internal sealed class GroupCalls(LogGroup group, PaxosSettings settings) : IRegi
 {
     private readonly LogCalls calls = new(group, settings);
 
-    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) =>
-        calls.ApplyAsync(command.Encode(), idempotencyKey, command.Rules, ct);
+    public SessionContext Context => calls.Sessions;
+
+    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) => command.IsUrgent && idempotencyKey is null
+        ? calls.ApplyUrgentAsync(command.Encode(), command.Rules, ct)
+        : calls.ApplyAsync(command.Encode(), command.OnlyReads ? null : idempotencyKey, command.Rules, ct);
 
     public Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct) =>
         calls.AskAsync(machine => ((RegisterMachine)machine).Answer(query, group.Board.Time?.NowMs), isLocal: consistency == Consistency.Local, ct);

@@ -1,3 +1,5 @@
+using Paxos.Actors.Exceptions;
+
 namespace Paxos.Actors.Registers;
 
 /// <summary>Turns values into bytes and back. It must be thread-safe.</summary>
@@ -34,4 +36,16 @@ public interface IRegister<T>
 
     /// <param name="from">The watch begins after this version. Null: it begins with the current value.</param>
     IAsyncEnumerable<Change<T>> WatchAsync(ulong? from = null, CancellationToken ct = default);
+
+    /// <summary>Writes the value with a condition, a time to live, an idempotency key, a session or a fencing token.</summary>
+    /// <returns>Null: the condition did not hold.</returns>
+    async Task<Versioned<T>?> PutAsync(T value, RegisterOptions options, CancellationToken ct = default) =>
+        options with { Condition = default } != default ? throw Unsupported.By(this)
+        : options.Condition.Version is { } version ? await TryReplaceAsync(version, value, ct).ConfigureAwait(false)
+        : await WriteAsync(value, ct).ConfigureAwait(false);
+
+    /// <summary>Deletes the register with a condition, an idempotency key or a fencing token.</summary>
+    /// <returns>False: the register was absent, or the condition did not hold.</returns>
+    Task<bool> RemoveAsync(RegisterOptions options, CancellationToken ct = default) =>
+        options with { Condition = default } == default ? DeleteAsync(options.Condition.Version, ct) : throw Unsupported.By(this);
 }

@@ -1,3 +1,4 @@
+using Paxos.Actors.Log;
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
 
@@ -5,6 +6,8 @@ namespace Paxos.Actors.Registers;
 
 internal interface IRegisterCalls
 {
+    SessionContext Context { get; }
+
     Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct);
 
     Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct);

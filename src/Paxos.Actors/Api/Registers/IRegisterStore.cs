@@ -81,7 +81,14 @@ public enum RegisterEventKind
 /// that were not in the reset are gone.
 /// </param>
 /// <param name="Value">The value of a Put, or of a Reset if the key exists. Otherwise null.</param>
-public sealed record RegisterEvent(RegisterEventKind Kind, ulong Revision, string Key, ReadOnlyMemory<byte>? Value, ulong Version);
+public sealed record RegisterEvent(RegisterEventKind Kind, ulong Revision, string Key, ReadOnlyMemory<byte>? Value, ulong Version)
+{
+    /// <summary>
+    /// True if more puts or deletes with this <see cref="Version"/> follow, because a transaction, a prefix delete or the end of a session has changed
+    /// several watched keys. <see cref="Revision"/> is then one less, so a new watch after it gets all of these changes again.
+    /// </summary>
+    public bool HasMore { get; init; }
+}
 
 /// <summary>
 /// Reads and writes registers as bytes. <see cref="InstanceName"/> has the rules for keys. A value has up to <see cref="MaxValueBytes"/>
@@ -92,8 +99,8 @@ public sealed record RegisterEvent(RegisterEventKind Kind, ulong Revision, strin
 /// not applied. Writes and deletions throw <see cref="OutcomeUnknownException"/> if they may have been applied, and
 /// <see cref="KeyConflictException"/> if the idempotency key belongs to another command.
 /// <para>
-/// If <c>paxos.registers.groups</c> is above 1, versions and revisions have an order only within one group, and a prefix cannot be watched.
-/// A range reads each group at its own moment, and returns the lowest revision.
+/// If <c>paxos.registers.groups</c> is above 1, versions and revisions have an order only within one group, and atomicity holds for each
+/// group. A prefix that spans groups cannot be watched. Its range reads each group at its own moment, and returns the lowest revision.
 /// </para>
 /// </remarks>
 public interface IRegisterStore
@@ -125,4 +132,37 @@ public interface IRegisterStore
     /// <summary>Watches one key, or all keys with a prefix, in the order in which this node applies the changes.</summary>
     /// <param name="after">The watch begins after this revision. Null: it begins with a Reset to the current state.</param>
     IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default);
+
+    /// <summary>Writes a register. Unlike <see cref="WriteAsync"/>, it also takes a session and a fencing token.</summary>
+    Task<Written> PutAsync(string key, ReadOnlyMemory<byte> value, RegisterOptions options, CancellationToken ct = default) =>
+        options is { Session: null, FencingToken: null }
+            ? WriteAsync(key, value, options.Condition, options.Ttl, options.IdempotencyKey, ct)
+            : throw Unsupported.By(this);
+
+    /// <summary>Deletes a register. Unlike <see cref="DeleteAsync"/>, it also takes a fencing token, which counts even if the key is absent.</summary>
+    Task<Written> RemoveAsync(string key, RegisterOptions options, CancellationToken ct = default) =>
+        options is { Ttl: null, Session: null, FencingToken: null }
+            ? DeleteAsync(key, options.Condition, options.IdempotencyKey, ct)
+            : throw Unsupported.By(this);
+
+    /// <summary>Runs a transaction. If one step is refused, none is applied.</summary>
+    /// <exception cref="ArgumentException">The transaction is empty, too large, has a key twice in a branch, or spans groups.</exception>
+    Task<RegisterTransactionResult> TransactAsync(RegisterTransaction transaction, string? idempotencyKey = null, CancellationToken ct = default) =>
+        throw Unsupported.By(this);
+
+    /// <summary>Deletes all registers with the prefix, at one revision in each group, and returns their number.</summary>
+    /// <param name="prefix">Empty: all registers.</param>
+    Task<long> DeletePrefixAsync(string prefix, string? idempotencyKey = null, CancellationToken ct = default) => throw Unsupported.By(this);
+
+    /// <summary>
+    /// Forgets the fencing tokens of all keys with the prefix, and returns their number. This frees their quota, but a former holder of the
+    /// lock can write again. A user needs the permission <c>admin</c>.
+    /// </summary>
+    Task<long> ForgetFencingTokensAsync(string prefix, string? idempotencyKey = null, CancellationToken ct = default) => throw Unsupported.By(this);
+
+    /// <summary>Opens a session, which this process renews until it is disposed. Its keys are deleted when it ends.</summary>
+    /// <param name="timeout">
+    /// 1 second to 1 day. If the process is lost, the session ends after this time. Outside the cluster, use at least 10 seconds.
+    /// </param>
+    Task<IRegisterSession> OpenSessionAsync(TimeSpan timeout, CancellationToken ct = default) => throw Unsupported.By(this);
 }

@@ -6,6 +6,8 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T> co
 {
     public string Key => key;
 
+    public IRegisterStore Store => store;
+
     public async Task<Versioned<T>?> ReadAsync(CancellationToken ct = default) =>
         await store.ReadAsync(key, ct: ct).ConfigureAwait(false) is { } item ? new Versioned<T>(codec.Decode(item.Value), item.Version) : null;
 
@@ -20,6 +22,12 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T> co
 
     public async Task<bool> DeleteAsync(ulong? version = null, CancellationToken ct = default) =>
         (await store.DeleteAsync(key, new Condition(version), ct: ct).ConfigureAwait(false)).Happened;
+
+    public async Task<Versioned<T>?> PutAsync(T value, RegisterOptions options, CancellationToken ct = default) =>
+        await store.PutAsync(key, codec.Encode(value), options, ct).ConfigureAwait(false) is { Happened: true } written ? new(value, written.Version) : null;
+
+    public async Task<bool> RemoveAsync(RegisterOptions options, CancellationToken ct = default) =>
+        (await store.RemoveAsync(key, options, ct).ConfigureAwait(false)).Happened;
 
     public async IAsyncEnumerable<Change<T>> WatchAsync(ulong? from = null, [EnumeratorCancellation] CancellationToken ct = default)
     {

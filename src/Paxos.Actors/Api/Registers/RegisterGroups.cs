@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.IO.Hashing;
-using System.Text;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Protocol;
@@ -29,10 +27,13 @@ public static class RegisterGroups
 
     internal static IRegisterStore Open(IReadOnlyList<LogGroup> groups, PaxosSettings settings) => groups.Count == 1
         ? new ReplicatedRegisters(new GroupCalls(groups[0], settings))
-        : new PartitionedRegisters([.. groups.Select(group => new ReplicatedRegisters(new GroupCalls(group, settings)))]);
+        : new ReplicatedRegisters(new PartitionedCalls([.. groups.Select(group => new GroupCalls(group, settings))], settings.KeyLayout));
 
     /// <summary>Returns the index of the key's group, from 0. It must never change, because the key's data would be lost.</summary>
     /// <param name="count"><c>paxos.registers.groups</c> of the cluster, 1 to <see cref="Max"/>.</param>
-    public static int IndexOf(string key, int count) =>
-        count == 1 ? 0 : (int)(XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(key)) % (ulong)count);
+    public static int IndexOf(string key, int count) => IndexOf(key, count, segments: 0);
+
+    /// <param name="segments"><c>paxos.registers.group-segments</c> of the cluster.</param>
+    /// <inheritdoc cref="IndexOf(string, int)"/>
+    public static int IndexOf(string key, int count, int segments) => new KeyLayout(count, segments).GroupOf(key);
 }

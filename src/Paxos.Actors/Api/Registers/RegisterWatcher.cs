@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Paxos.Actors.Limits;
 using Paxos.Actors.Log;
+using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 
@@ -9,10 +11,20 @@ namespace Paxos.Actors.Registers;
 internal sealed class RegisterWatcher(string keyOrPrefix, bool isPrefix, ulong? after, int buffer, SharedBuffer? memory = null)
     : BufferedWatcher<RegisterEvent>(keyOrPrefix, isPrefix, after, buffer, memory)
 {
+    // A watcher is reset if it gets a large set while earlier ones of this size still wait.
+    private const long MaxSharedBytes = 16 * 1024 * 1024;
+
+    // Only the first event of a revision is in the buffer, so the buffer never ends inside a transaction. This holds the others.
+    private readonly ConcurrentDictionary<ulong, (IEnumerable<RegisterEvent> Events, int Bytes, long SharedBytes)> remainingByRevision =
+        new(concurrencyLevel: 1, capacity: 1);
+
     // The caller's thread reads the rows of a reset, because copying them into the buffer would block an actor.
     private IReadOnlyList<RegisterRow> rows = [];
     private ulong rowsRevision;
     private int nextRow;
+
+    // The rest of the revision that the caller is reading.
+    private IEnumerator<RegisterEvent>? remaining;
 
     public override Action Read(IStateMachine machine, ulong index)
     {
@@ -36,17 +48,29 @@ internal sealed class RegisterWatcher(string keyOrPrefix, bool isPrefix, ulong? 
             Begin(new RegisterEvent(RegisterEventKind.Progress, revision, TopicOrPrefix, null, 0), more);
     }
 
-    protected override int ValueBytesOf(RegisterEvent item) => item.Value?.Length ?? 0;
+    protected override int ValueBytesOf(RegisterEvent item) => item.HasMore ? remainingByRevision[item.Version].Bytes : item.Value?.Length ?? 0;
 
     protected override bool TryTake([MaybeNullWhen(false)] out RegisterEvent next)
     {
         if (nextRow == rows.Count)
-            return base.TryTake(out next);
+            return TryTakeChange(out next);
         next = ToReset(rows[nextRow++], rowsRevision);
         // The rows may keep a frozen view of the whole store in memory.
         if (nextRow == rows.Count)
             (rows, nextRow) = ([], 0);
         return true;
+    }
+
+    private bool TryTakeChange([MaybeNullWhen(false)] out RegisterEvent next)
+    {
+        if (remaining?.MoveNext() == true)
+        {
+            next = remaining.Current;
+            return true;
+        }
+        var isTaken = base.TryTake(out next);
+        remaining = next is { HasMore: true } && remainingByRevision.TryRemove(next.Version, out var others) ? others.Events.GetEnumerator() : null;
+        return isTaken;
     }
 
     private static RegisterEvent ToReset(RegisterRow row, ulong revision) =>
@@ -55,12 +79,38 @@ internal sealed class RegisterWatcher(string keyOrPrefix, bool isPrefix, ulong? 
     public override bool Offer(Notified notified)
     {
         // A node that lags behind repeats changes that the caller has seen.
-        if (notified.Index <= After || !IsAbout(notified.Topic))
+        if (notified.Index <= After)
             return true;
-        var change = RegisterChange.Decode(notified.Notification);
-        return Add(change.Value is { } value
-            ? new RegisterEvent(RegisterEventKind.Put, notified.Index, notified.Topic, value.Bytes, change.Version)
-            : new RegisterEvent(RegisterEventKind.Delete, notified.Index, notified.Topic, null, change.Version));
+        if (notified.Set is not { } set)
+            return !IsAbout(notified.Topic) || Add(ToEvent(notified.Index, notified.Topic, notified.Notification, hasMore: false));
+        var all = EventsOf(notified.Index, set);
+        var first = all.Take(INotificationSet.MaxEager).ToList();
+        // The caller's thread reads a large set. All watchers share its memory, so their common buffer does not count it.
+        var isLarge = first is [.., { HasMore: true }];
+        if (isLarge && remainingByRevision.Values.Sum(waiting => waiting.SharedBytes) > MaxSharedBytes)
+            return false;
+        var bytes = first.Sum(each => EventBytes + (each.Value?.Length ?? 0));
+        if (first.Count > 1)
+            remainingByRevision[notified.Index] = ((isLarge ? all : first).Skip(1), bytes, isLarge ? set.SizeBytes : 0);
+        return first.Count == 0 || Add(first[0]);
+    }
+
+    private IEnumerable<RegisterEvent> EventsOf(ulong revision, INotificationSet set)
+    {
+        using var changes = set.About(TopicOrPrefix, IsPrefix).GetEnumerator();
+        for (var hasMore = changes.MoveNext(); hasMore;)
+        {
+            var (key, notification) = changes.Current;
+            hasMore = changes.MoveNext();
+            yield return ToEvent(revision, key, notification, hasMore);
+        }
+    }
+
+    private static RegisterEvent ToEvent(ulong revision, string key, Value notification, bool hasMore)
+    {
+        var (value, version) = RegisterChange.Decode(notification);
+        var kind = value is null ? RegisterEventKind.Delete : RegisterEventKind.Put;
+        return new RegisterEvent(kind, hasMore ? revision - 1 : revision, key, value?.Bytes, version) { HasMore = hasMore };
     }
 
     public override bool Progress(ulong index) => index < After || Add(new RegisterEvent(RegisterEventKind.Progress, index, TopicOrPrefix, null, 0));

@@ -1,14 +1,24 @@
 using System.Text;
 using Paxos.Actors.Decisions;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Registers;
 
-internal sealed class ReplicatedRegisters(IRegisterCalls calls) : IRegisterStore
+/// <param name="authorize">Refuses a command, or returns the one to propose. Null: all are allowed.</param>
+internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCommand, RegisterCommand>? authorize = null) : IRegisterStore, IHasContext
 {
     private const int MaxLimit = 1000;
     private const ulong MaxTtlMs = long.MaxValue / TimeSpan.TicksPerMillisecond;
+
+    // JavaScript reads numbers up to this one exactly.
+    private const ulong MaxSessionId = (1UL << 53) - 1;
+
+    public SessionContext Context => calls.Context;
+
+    public IRegisterCalls Calls => calls;
 
     public async Task<RegisterItem?> ReadAsync(string key, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
     {
@@ -17,22 +27,67 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls) : IRegisterStore
         return answer.Rows.Count == 0 ? null : ToItem(answer.Rows[0]);
     }
 
-    public async Task<Written> WriteAsync(
+    public Task<Written> WriteAsync(
         string key,
         ReadOnlyMemory<byte> value,
         Condition condition = default,
         TimeSpan? ttl = null,
         string? idempotencyKey = null,
-        CancellationToken ct = default)
-    {
-        var ttlMs = ttl is { } time ? (time < TimeSpan.FromMilliseconds(1) ? 0 : (ulong)Math.Ceiling(time.TotalMilliseconds)) : (ulong?)null;
-        // Encoding copies the value, so the caller may reuse its buffer when this method returns.
-        var put = new RegisterCommand.Put(key, new Value(value), condition.Version, ttlMs) { Versions = condition.Versions };
-        return await ChangeAsync(put, idempotencyKey, ct).ConfigureAwait(false);
-    }
+        CancellationToken ct = default) =>
+        PutAsync(key, value, new RegisterOptions { Condition = condition, Ttl = ttl, IdempotencyKey = idempotencyKey }, ct);
+
+    // Encoding copies the value, so the caller may reuse its buffer when this method returns.
+    public async Task<Written> PutAsync(string key, ReadOnlyMemory<byte> value, RegisterOptions options, CancellationToken ct = default) =>
+        ToWritten(await ApplyAsync(options.ToPut(key, value), options.IdempotencyKey, ct).ConfigureAwait(false));
 
     public Task<Written> DeleteAsync(string key, Condition condition = default, string? idempotencyKey = null, CancellationToken ct = default) =>
-        ChangeAsync(new RegisterCommand.Delete(key, condition.Version) { Versions = condition.Versions }, idempotencyKey, ct);
+        RemoveAsync(key, new RegisterOptions { Condition = condition, IdempotencyKey = idempotencyKey }, ct);
+
+    public async Task<Written> RemoveAsync(string key, RegisterOptions options, CancellationToken ct = default) =>
+        ToWritten(await ApplyAsync(options.ToDelete(key), options.IdempotencyKey, ct).ConfigureAwait(false));
+
+    public async Task<RegisterTransactionResult> TransactAsync(
+        RegisterTransaction transaction, string? idempotencyKey = null, CancellationToken ct = default)
+    {
+        var command = transaction.ToCommand();
+        var (succeeded, revision, found) = TransactionResult.Decode(await ApplyAsync(command, idempotencyKey, ct).ConfigureAwait(false));
+        var steps = succeeded ? command.Then : command.Else;
+        return new(succeeded, revision, [.. steps.Zip(found, (step, before) => new RegisterStepResult(step.Key, before.Version, before.Value?.Bytes))]);
+    }
+
+    public Task<long> DeletePrefixAsync(string prefix, string? idempotencyKey = null, CancellationToken ct = default) =>
+        CountAsync(new RegisterCommand.DeletePrefix(prefix), idempotencyKey, ct);
+
+    public Task<long> ForgetFencingTokensAsync(string prefix, string? idempotencyKey = null, CancellationToken ct = default) =>
+        CountAsync(new RegisterCommand.ForgetFences(prefix), idempotencyKey, ct);
+
+    public Task<IRegisterSession> OpenSessionAsync(TimeSpan timeout, CancellationToken ct = default) => RegisterSession.OpenAsync(this, timeout, ct);
+
+    /// <summary>Opens a session that the caller must renew, and returns its id.</summary>
+    public async Task<ulong> CreateSessionAsync(ulong timeoutMs, CancellationToken ct)
+    {
+        var id = 1 + (BitConverter.ToUInt64(Context.Platform.UniqueBytes(sizeof(ulong))) % MaxSessionId);
+        try
+        {
+            await ApplyAsync(new RegisterCommand.OpenSession(timeoutMs) { Session = id }, idempotencyKey: null, ct).ConfigureAwait(false);
+            return id;
+        }
+        catch (NotAppliedException e) when (e.Reason is not (NotAppliedReason.Contended or NotAppliedReason.Forbidden))
+        {
+            _ = TryCloseSessionAsync(id);
+            throw;
+        }
+    }
+
+    public Task RenewSessionAsync(ulong id, CancellationToken ct) => ApplyAsync(new RegisterCommand.RenewSession { Session = id }, idempotencyKey: null, ct);
+
+    /// <summary>Closes a session that only some groups may have. If that fails, it expires there.</summary>
+    public async Task TryCloseSessionAsync(ulong id) =>
+        await ((Task)CloseSessionAsync(id, idempotencyKey: null, Context.Stopped)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <summary>Returns the number of deleted keys.</summary>
+    public Task<long> CloseSessionAsync(ulong id, string? idempotencyKey, CancellationToken ct) =>
+        CountAsync(new RegisterCommand.CloseSession { Session = id }, idempotencyKey, ct);
 
     public async Task<RegisterPage> RangeAsync(
         string prefix, string? after = null, int limit = 100, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
@@ -53,11 +108,34 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls) : IRegisterStore
         return calls.WatchAsync(keyOrPrefix, isPrefix, after, ct);
     }
 
-    private async Task<Written> ChangeAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct)
+    private async Task<long> CountAsync(RegisterCommand.OfManyKeys command, string? idempotencyKey, CancellationToken ct) =>
+        CountResult.Decode(await ApplyAsync(command, idempotencyKey, ct).ConfigureAwait(false)).Count;
+
+    private async Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct)
     {
         if (command.Problem is { } problem)
             throw new ArgumentException(problem);
-        var result = RegisterResult.Decode(await calls.ApplyAsync(command, idempotencyKey, ct).ConfigureAwait(false));
+        var result = await calls.ApplyAsync(authorize?.Invoke(command) ?? command, idempotencyKey, ct).ConfigureAwait(false);
+        return RegisterRefusal.In(result) is { } refusal ? throw ToException(refusal) : result;
+    }
+
+    private static Exception ToException(RegisterRefusal refusal) => refusal.Kind switch
+    {
+        RefusalKind.SessionEnded =>
+            new SessionExpiredException($"The session {refusal.Number} has ended, or never existed. Nothing was applied.") { RegisterSession = refusal.Number },
+        RefusalKind.SessionOfOtherUser => new NotAppliedException(NotAppliedReason.Forbidden, $"The session {refusal.Number} belongs to another user."),
+        RefusalKind.SessionExists => new NotAppliedException(NotAppliedReason.Contended, "Another session has drawn the same id. Try again."),
+        RefusalKind.SlotFull => new NotAppliedException(
+            NotAppliedReason.Overloaded, "Concurrent transactions read too many bytes. Try again, with a new idempotency key if the call had one."),
+        RefusalKind.StaleToken => new StaleFencingTokenException(refusal.Key, refusal.Number),
+        RefusalKind.ReadsTooLarge => new ArgumentException(
+            $"The transaction would read {refusal.Number} bytes: the limit is {RegisterCommand.MaxValueBytes} bytes. Nothing was applied."),
+        _ => new ArgumentException($"The command was refused for a reason that this version does not know ({refusal.Kind})."),
+    };
+
+    private static Written ToWritten(Value encoded)
+    {
+        var result = RegisterResult.Decode(encoded);
         return new Written(result.Happened, result.Created, result.Version);
     }
 

@@ -44,7 +44,18 @@ internal class StateMachineClient<TCommand, TResult>(
         return new Session(this, await LogSession.OpenAsync(calls, timeout, ct).ConfigureAwait(false));
     }
 
-    private TResult Decode(Value result) => results.Decode(result.Bytes);
+    private TResult Decode(Value result)
+    {
+        try
+        {
+            return results.Decode(result.Bytes);
+        }
+        // An ArgumentException would tell the caller that the command was not applied.
+        catch (ArgumentException e)
+        {
+            throw new FormatException($"The machine has answered, but the codec cannot read its answer: {e.Message}", e);
+        }
+    }
 
     /// <exception cref="ArgumentException">The command cannot be encoded, is too large, or makes no sense.</exception>
     private Value Encode(TCommand command)

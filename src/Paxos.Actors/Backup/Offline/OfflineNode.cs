@@ -6,6 +6,7 @@ using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.Registers;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Offline;
@@ -37,7 +38,7 @@ internal sealed class OfflineNode : IDisposable
 
     public long Records { get; private set; }
 
-    public int RegisterGroups { get; private set; } = 1;
+    public KeyLayout RegisterGroups { get; private set; } = 1;
 
     /// <summary>The group in which the members change comes first.</summary>
     public IReadOnlyList<OfflineLog> Logs { get; private set; } = [];
@@ -219,12 +220,14 @@ internal sealed class OfflineNode : IDisposable
     private void ReadSettings(IEnumerable<PersistenceId> ids)
     {
         const string WayOut = "Restore it as it was when the node last ran, or copy it from another node of this cluster.";
-        if (RegisterGroupsFile.Read(directory) is { } count)
-            RegisterGroups = count;
+        // With a damaged file, the logs say how many groups there are, but not how keys are mapped to them.
+        var logs = ids.Select(id => id.Group).Distinct().Count(Registers.RegisterGroups.IsOne);
+        var loses = logs > 1 ? "the way to most registers, unless paxos.registers.group-segments was 0" : null;
+        if (RegisterGroupsFile.Read(directory) is { } layout)
+            RegisterGroups = layout;
         else
-            Add($"The file {Path.Combine(directory, RegisterGroupsFile.Name)} is damaged", WayOut);
-        // With a damaged file, the logs say how many groups there are.
-        RegisterGroups = Math.Max(RegisterGroups, ids.Select(id => id.Group).Distinct().Count(Registers.RegisterGroups.IsOne));
+            Add($"The file {Path.Combine(directory, RegisterGroupsFile.Name)} is damaged", WayOut, loses);
+        RegisterGroups = RegisterGroups with { Groups = Math.Max(RegisterGroups.Groups, logs) };
         if (ProtocolsFile.Read(directory) is null)
             Add($"The file {Path.Combine(directory, ProtocolsFile.Name)} is damaged", WayOut);
     }

@@ -3,6 +3,7 @@ using Akka.Event;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
+using Paxos.Actors.Wire;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.SingleDecree;
@@ -31,6 +32,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
 
     // All configurations from the log, in order, because EpochsActor needs each one.
     private readonly List<ConfigurationInForce> comeThrough = [];
+    private IActorRef? nameIndex;
     private uint votingEpoch;
     private ulong started;
     private long loadedBytes;
@@ -103,6 +105,12 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
             case CollectNames collect:
                 collectors.Add(Context.Watch(Context.ActorOf(NamesCollector.Props(group, Self, collect))));
                 break;
+            case FindNames find:
+                collectors.Add(Context.Watch(Context.ActorOf(NameLister.Props(group, find))));
+                break;
+            case Terminated terminated when terminated.ActorRef.Equals(nameIndex):
+                nameIndex = null;
+                break;
             case Terminated terminated when collectors.Remove(terminated.ActorRef):
                 break;
             case Terminated terminated when children.Remove(terminated.ActorRef, out var entry):
@@ -135,13 +143,16 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
 
     private void OnDelivery(Delivery delivery)
     {
-        if (delivery.Message is Copies)
+        if (delivery.Message is Copies or NamesListed)
         {
             foreach (var collector in collectors)
                 collector.Tell(delivery);
         }
         switch (delivery.Message)
         {
+            case ListNames list when list.Epoch == votingEpoch && votingEpoch != 0:
+                (nameIndex ??= Context.Watch(Context.ActorOf(NameIndex.Props(group)))).Tell(delivery);
+                break;
             case EpochMessage when Has(NodeRoles.Acceptor):
                 ToRole((RoleNames.Epochs, ""), delivery);
                 break;

@@ -14,7 +14,7 @@ internal abstract class BufferedWatcher<TEvent>(string topicOrPrefix, bool isPre
     : Watcher(topicOrPrefix, isPrefix, after)
 {
     // The approximate size of an event without its value.
-    private const int EventBytes = 128;
+    protected const int EventBytes = 128;
 
     private readonly SharedBuffer.Part? waiting = memory?.NewPart();
     private readonly Channel<TEvent> events = Channel.CreateUnbounded<TEvent>(new UnboundedChannelOptions { AllowSynchronousContinuations = true });

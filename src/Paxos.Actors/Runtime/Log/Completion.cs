@@ -12,4 +12,29 @@ internal abstract class Completion
     public abstract void Succeed(Value result);
 
     public abstract void Fail(Exception reason);
+
+    /// <summary>Completes with the outcome of a task.</summary>
+    public async Task FollowAsync(Task<Value> outcome)
+    {
+        try
+        {
+            Succeed(await outcome.ConfigureAwait(false));
+        }
+        catch (Exception e)
+        {
+            Fail(e);
+        }
+    }
+}
+
+internal sealed class AwaitedCompletion(bool continuesInline) : Completion
+{
+    private readonly TaskCompletionSource<Value> done =
+        new(continuesInline ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public Task<Value> Task => done.Task;
+
+    public override void Succeed(Value result) => done.TrySetResult(result);
+
+    public override void Fail(Exception reason) => done.TrySetException(reason);
 }

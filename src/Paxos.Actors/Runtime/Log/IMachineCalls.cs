@@ -6,7 +6,7 @@ using Paxos.Protocol.Log;
 namespace Paxos.Actors.Log;
 
 /// <summary>Calls for one state machine, on this node or in a cluster of other nodes.</summary>
-internal interface IMachineCalls
+internal interface IMachineCalls : ISessionCalls
 {
     /// <param name="idempotencyKey">1 to 128 bytes as UTF-8, or null.</param>
     Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct);
@@ -16,7 +16,11 @@ internal interface IMachineCalls
 
     /// <param name="after">The last index that the caller has seen. Null: the watch begins with a reset.</param>
     IAsyncEnumerable<TopicEvent> WatchAsync(string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct);
+}
 
+/// <summary>The calls with which a <see cref="LogSession"/> reaches its log.</summary>
+internal interface ISessionCalls
+{
     /// <summary>
     /// Passes on a command of a <see cref="LogSession"/>, and returns its result. The log applies the command once, however often it comes.
     /// </summary>

@@ -40,6 +40,13 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
             : AskAsync(done => client.Tell(new LogCommand(command, idempotencyKey, done, rules)), null, ct)).ConfigureAwait(false);
     }
 
+    /// <summary>Applies a command with <see cref="LogCommand.IsUrgent"/>.</summary>
+    public async Task<Value> ApplyUrgentAsync(Value command, ulong rules, CancellationToken ct)
+    {
+        var client = await group.Client.WaitAsync(ct).ConfigureAwait(false);
+        return await AskAsync(done => client.Tell(new LogCommand(command, null, done, rules) { IsUrgent = true }), null, ct).ConfigureAwait(false);
+    }
+
     public Task<Value> QueryAsync(Value question, bool isLocal, CancellationToken ct) =>
         AskAsync(machine => Answer(machine, question), isLocal, ct);
 
@@ -51,7 +58,7 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            throw new CommandFailedException(e.Message);
+            throw new CommandFailedException(e.Message) { ExceptionType = e.GetType().ToString() };
         }
     }
 
@@ -145,17 +152,5 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
         {
             throw new OutcomeUnknownException("The node stopped before it answered. The command may have been applied.");
         }
-    }
-
-    private sealed class AwaitedCompletion(bool continuesInline) : Completion
-    {
-        private readonly TaskCompletionSource<Value> done =
-            new(continuesInline ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task<Value> Task => done.Task;
-
-        public override void Succeed(Value result) => done.TrySetResult(result);
-
-        public override void Fail(Exception reason) => done.TrySetException(reason);
     }
 }

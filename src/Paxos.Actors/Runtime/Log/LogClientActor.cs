@@ -111,10 +111,12 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     private void OnCommand(LogCommand command)
     {
-        if (!HasRoom(command.Done, command.Payload) || !TryBegin(command.Done, command.Rules, "This needs"))
+        if (!(command.IsUrgent || HasRoom(command.Done, command.Payload)) || !TryBegin(command.Done, command.Rules, "This needs"))
             return;
         if (command.Key is { } key)
             client.SubmitKeyed(lastCall, key, command.Payload, now, effects, command.RepeatedWithinMs);
+        else if (command.IsUrgent)
+            client.SubmitUrgent(lastCall, command.Payload, now, effects);
         else
             client.Submit(lastCall, command.Payload, now, effects);
     }
@@ -150,7 +152,8 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     private bool TryBegin(Completion done, ulong rules, string whatNeeds)
     {
         var refusal = Refusal(isWrite: true);
-        if (refusal is null && open!.Log.Board.Rules < rules)
+        // The entry with the first rules precedes all commands, even if this node has yet to apply it.
+        if (refusal is null && open!.Log.Board.Rules < rules && open.Log.First.FirstRules < rules)
         {
             refusal = new NotAppliedException(
                 NotAppliedReason.Forming,
@@ -304,7 +307,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
                 command.Succeed(result.Value);
                 break;
             case ResultKind.Failed:
-                command.Fail(new CommandFailedException(result.Value.ToString()));
+                command.Fail(new CommandFailedException(result.Failure.Message) { ExceptionType = result.Failure.Type });
                 break;
             case ResultKind.SessionExpired:
                 command.Fail(new SessionExpiredException("The session ended before the command was applied. This attempt did not apply it."));

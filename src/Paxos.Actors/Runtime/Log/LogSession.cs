@@ -15,7 +15,7 @@ internal sealed class LogSession
 {
     private static readonly TimeSpan PauseBeforeRetry = TimeSpan.FromMilliseconds(50);
 
-    private readonly IMachineCalls calls;
+    private readonly ISessionCalls calls;
     private readonly SessionContext context;
     private readonly TimeSpan timeout;
     private readonly CancellationTokenSource ended = new();
@@ -29,7 +29,7 @@ internal sealed class LogSession
     // The log last renewed the session at this time or later. So the session cannot end before its timeout has passed since this time.
     private long renewedAt;
 
-    private LogSession(IMachineCalls calls, TimeSpan timeout, ulong number, long openedAt)
+    private LogSession(ISessionCalls calls, TimeSpan timeout, ulong number, long openedAt)
     {
         (this.calls, this.timeout, Number, renewedAt) = (calls, timeout, number, openedAt);
         context = calls.Sessions;
@@ -55,7 +55,7 @@ internal sealed class LogSession
     /// <param name="timeout">The log ends the session after this time without a command or a sign of life.</param>
     /// <exception cref="NotAppliedException">There is no leader, or a member has a version that does not support this.</exception>
     /// <exception cref="OutcomeUnknownException">The session may open later. It then ends after its timeout.</exception>
-    public static async Task<LogSession> OpenAsync(IMachineCalls calls, TimeSpan timeout, CancellationToken ct)
+    public static async Task<LogSession> OpenAsync(ISessionCalls calls, TimeSpan timeout, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
         var platform = calls.Sessions.Platform;
@@ -125,7 +125,7 @@ internal sealed class LogSession
         await CloseAsync(calls, Number).ConfigureAwait(false);
     }
 
-    private static async Task CloseAsync(IMachineCalls calls, ulong number)
+    private static async Task CloseAsync(ISessionCalls calls, ulong number)
     {
         try
         {
@@ -138,7 +138,7 @@ internal sealed class LogSession
     }
 
     // The caller has stopped waiting. Without this, the session would stay open until its timeout.
-    private static async Task CloseLateAsync(IMachineCalls calls, Task<Value> opening)
+    private static async Task CloseLateAsync(ISessionCalls calls, Task<Value> opening)
     {
         await ((Task)opening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (opening.IsCompletedSuccessfully)

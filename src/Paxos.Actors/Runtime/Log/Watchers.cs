@@ -1,3 +1,5 @@
+using Paxos.Protocol.Log;
+
 namespace Paxos.Actors.Log;
 
 /// <summary>The watchers of one group. A notification costs nothing for the watchers of other topics.</summary>
@@ -19,14 +21,23 @@ internal sealed class Watchers
             byTopic.Add(watcher.TopicOrPrefix, [watcher]);
     }
 
-    /// <param name="tell">Returns false if the watcher has fallen behind, which ends it.</param>
-    public void Tell(string topic, Func<Watcher, bool> tell)
+    public void Offer(Notified notified)
     {
-        if (byTopic.TryGetValue(topic, out var watchers))
-            TellOf(topic, watchers, tell);
-        Tell(ofPrefixes, tell);
+        Func<Watcher, bool> offer = watcher => watcher.Offer(notified);
+        if (notified.Set?.Count > byTopic.Count)
+        {
+            TellAll(offer);
+            return;
+        }
+        foreach (var (topic, _) in notified.Set?.About() ?? [(notified.Topic, default)])
+        {
+            if (byTopic.TryGetValue(topic, out var watchers))
+                TellOf(topic, watchers, offer);
+        }
+        Tell(ofPrefixes, offer);
     }
 
+    /// <param name="tell">Returns false if the watcher has fallen behind, which ends it.</param>
     public void TellAll(Func<Watcher, bool> tell)
     {
         // .NET allows removing entries from a dictionary while it is enumerated.

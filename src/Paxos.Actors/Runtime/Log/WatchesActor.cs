@@ -106,7 +106,7 @@ internal sealed class WatchesActor(LogSection settings) : UntypedActor, IWithTim
             history.Enqueue(item);
             historyBytes += Size(item);
             if (watchers.Count > 0)
-                watchers.Tell(item.Topic, watcher => watcher.Offer(item));
+                watchers.Offer(item);
         }
         while (history.Count > settings.WatchHistoryEvents || historyBytes > settings.WatchHistoryBytes)
         {
@@ -116,7 +116,7 @@ internal sealed class WatchesActor(LogSection settings) : UntypedActor, IWithTim
         }
     }
 
-    private static int Size(Notified notified) => notified.Topic.Length * sizeof(char) + notified.Notification.Bytes.Length;
+    private static long Size(Notified notified) => notified.Set?.SizeBytes ?? (notified.Topic.Length * sizeof(char)) + notified.Notification.Bytes.Length;
 
     private void OnWatch(Watcher watcher)
     {

@@ -153,8 +153,11 @@ internal sealed class FormationActor : JournaledActor
     }
 
     // Nodes with different numbers of groups would look for a key in different groups.
-    private string? DifferenceInGroups(NodeId node, Heartbeat heartbeat) => heartbeat.RegisterGroups == Node.Settings.RegisterGroups ? null
-        : $"Node {node} spreads the registers over {heartbeat.RegisterGroups} groups, and this node over {Node.Settings.RegisterGroups}. Set "
+    private string? DifferenceInGroups(NodeId node, Heartbeat heartbeat) => heartbeat.RegisterGroups == Node.Settings.KeyLayout ? null
+        : heartbeat.RegisterGroups.Groups == Node.Settings.RegisterGroups
+        ? $"Node {node} has paxos.registers.group-segments = {heartbeat.RegisterGroups.Segments}, and this node has {Node.Settings.KeyLayout.Segments}. "
+        + "Set the same number on all nodes. Until then, the two nodes ignore each other."
+        : $"Node {node} spreads the registers over {heartbeat.RegisterGroups.Groups} groups, and this node over {Node.Settings.RegisterGroups}. Set "
         + "paxos.registers.groups to the same number on all nodes. Until then, the two nodes ignore each other.";
 
     private string? DifferenceInProtocols(NodeId node, Heartbeat heartbeat)
@@ -277,7 +280,7 @@ internal sealed class FormationActor : JournaledActor
             new Heartbeat(
                 hello,
                 Node.Settings.HttpAddress,
-                Node.Settings.RegisterGroups,
+                Node.Settings.KeyLayout,
                 Node.Settings.Self.Address,
                 Node.Board.AddressesHeard,
                 formation.OpenEpochFor(peer, Node.Board.OpenEpoch),

@@ -35,6 +35,8 @@ internal abstract record Answer
 
     public sealed record Page(RangeDocument Range) : Settled;
 
+    public sealed record Document<T>(T Content) : Settled;
+
     public sealed record Changed(ConfigurationDocument Configuration) : Settled;
 
     public sealed record Led(LeaderDocument Leader) : Settled;

@@ -49,6 +49,16 @@ internal sealed class NodeClient : IDisposable
         isWrite: false,
         ct);
 
+    /// <summary>Sends a request whose answer is an <see cref="Answer.Document{T}"/>.</summary>
+    public Task<Answer> SendAsync<T>(Uri endpoint, JsonRequest<T> request, CancellationToken ct) => SendAsync(
+        () => request.For(endpoint),
+        async (response, token) => response is { IsSuccessStatusCode: true, Content.Headers.ContentType.MediaType: "application/json" }
+            && await response.Content.ReadFromJsonAsync(request.Answer, token) is { } document
+                ? new Answer.Document<T>(document)
+                : null,
+        isWrite: request.Method != HttpMethod.Get,
+        ct);
+
     /// <summary>Returns null if a server answers, and otherwise the reason.</summary>
     public async Task<Answer.Unreachable?> ProbeAsync(Uri endpoint, CancellationToken ct)
     {
@@ -163,6 +173,7 @@ internal sealed class NodeClient : IDisposable
             503 when problem.Type == Problem.NoLeader && !isWrite => new Answer.Unknown(problem.Detail),
             429 or 503 or 507 => new Answer.Refused(problem.Detail),
             >= 500 => new Answer.Unknown(problem.Detail),
+            _ when problem.Type is Problem.StaleToken or Problem.SessionEnded => new Answer.Invalid(problem.Detail, ExitCode.Refused),
             401 or 403 => new Answer.Invalid(problem.Detail, ExitCode.Refused),
             _ => new Answer.Invalid(problem.Detail),
         };

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Text.Json;
 using Paxos.Actors.Registers;
 using Paxos.Node.Http;
 
@@ -19,17 +20,15 @@ internal sealed class RegisterClient(NodeClient node)
             isWrite: false,
             ct);
 
-    /// <param name="idempotencyKey">With a key, the same write may be sent again, to any node.</param>
-    public Task<Answer> WriteAsync(
-        Uri endpoint, string key, byte[] value, Condition condition, string? ttl, string? idempotencyKey, CancellationToken ct) =>
-        node.SendAsync(
+    /// <param name="options">With an idempotency key, the same write may be sent again, to any node.</param>
+    public Task<Answer> WriteAsync(Uri endpoint, string key, byte[] value, RegisterOptions options, CancellationToken ct) =>
+        NeedsTransaction(options) ? TransactAsync(endpoint, key, value, options, ct) : node.SendAsync(
             () => Conditional(
-                new HttpRequestMessage(HttpMethod.Put, new Uri(endpoint, PathOf(key) + (ttl is null ? "" : $"?ttl={ttl}")))
+                new HttpRequestMessage(HttpMethod.Put, new Uri(endpoint, PathOf(key) + (TtlOf(options) is { } ttl ? $"?ttl={ttl}" : "")))
                 {
                     Content = new ByteArrayContent(value),
                 },
-                condition,
-                idempotencyKey),
+                options),
             (response, token) => Task.FromResult<Answer?>(response.StatusCode switch
             {
                 HttpStatusCode.OK or HttpStatusCode.Created when VersionOf(response) is { } version => new Answer.Written(version),
@@ -39,9 +38,9 @@ internal sealed class RegisterClient(NodeClient node)
             isWrite: true,
             ct);
 
-    public Task<Answer> DeleteAsync(Uri endpoint, string key, Condition condition, string? idempotencyKey, CancellationToken ct) =>
-        node.SendAsync(
-            () => Conditional(new HttpRequestMessage(HttpMethod.Delete, new Uri(endpoint, PathOf(key))), condition, idempotencyKey),
+    public Task<Answer> DeleteAsync(Uri endpoint, string key, RegisterOptions options, CancellationToken ct) =>
+        NeedsTransaction(options) ? TransactAsync(endpoint, key, value: null, options, ct) : node.SendAsync(
+            () => Conditional(new HttpRequestMessage(HttpMethod.Delete, new Uri(endpoint, PathOf(key))), options),
             async (response, token) => response.StatusCode switch
             {
                 HttpStatusCode.NoContent => new Answer.Written(null),
@@ -66,12 +65,44 @@ internal sealed class RegisterClient(NodeClient node)
             ct);
     }
 
+    public Task<Answer> TransactAsync(Uri endpoint, TransactionDocument transaction, string? idempotencyKey, CancellationToken ct)
+    {
+        var body = JsonSerializer.SerializeToUtf8Bytes(transaction, Json.Compact.TransactionDocument);
+        return node.SendAsync<RegisterTransactionResult>(
+            endpoint, new(HttpMethod.Post, MultiKeyRoutes.Transactions, Json.Http.RegisterTransactionResult, idempotencyKey, body), ct);
+    }
+
     public static string PathOf(string key) => RegisterRoutes.Prefix + RequestTarget.Encode(key);
 
     private static string Query(Consistency consistency, char begin) => consistency == Consistency.Local ? $"{begin}consistency=local" : "";
 
-    private static HttpRequestMessage Conditional(HttpRequestMessage request, Condition condition, string? idempotencyKey)
+    private static string? TtlOf(RegisterOptions options) => ((decimal?)options.Ttl?.Ticks / TimeSpan.TicksPerSecond)?.ToString(CultureInfo.InvariantCulture);
+
+    // A node of an earlier version would ignore these as parameters, and write anyway. It refuses a transaction.
+    private static bool NeedsTransaction(RegisterOptions options) => options is not { Session: null, FencingToken: null };
+
+    /// <param name="value">Null: the register is deleted.</param>
+    private async Task<Answer> TransactAsync(Uri endpoint, string key, byte[]? value, RegisterOptions options, CancellationToken ct)
     {
+        var ttl = TtlOf(options) is { } seconds ? JsonElement.Parse(seconds) : (JsonElement?)null;
+        var transaction = new TransactionDocument(
+            If: options.Condition.Version is { } version ? [new(key, version)] : [],
+            Then: [new(value is null ? "delete" : "put", key, value, Ttl: ttl, Session: options.Session, Fence: options.FencingToken)],
+            Else: [new("get", key)]);
+        var answer = await TransactAsync(endpoint, transaction, options.IdempotencyKey, ct);
+        return (answer as Answer.Document<RegisterTransactionResult>)?.Content switch
+        {
+            null => answer,
+            { Succeeded: true } put when value is not null => new Answer.Written(put.Revision),
+            { Results: [{ Version: 0 }] } => new Answer.Absent(),
+            { Succeeded: true } => new Answer.Written(null),
+            var lost => new Answer.Lost(lost.Results[0].Version),
+        };
+    }
+
+    private static HttpRequestMessage Conditional(HttpRequestMessage request, RegisterOptions options)
+    {
+        var (condition, idempotencyKey) = (options.Condition, options.IdempotencyKey);
         if (condition.Version is 0)
             request.Headers.TryAddWithoutValidation("If-None-Match", "*");
         else if (condition.Version is { } version)

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Paxos.Node.Client;
 
 internal sealed record DecideReport(string Name, string Value, bool Mine, string Endpoint);
@@ -55,4 +57,9 @@ internal sealed record DoctorProblem(string Problem, string WayOut);
 /// <param name="Revision">With <c>--from</c>, a later watch begins after this revision.</param>
 /// <param name="Version">0 in a reset: the register does not exist.</param>
 /// <param name="Value">In base64.</param>
-internal sealed record WatchReport(string Event, ulong Revision, string Key, ulong Version, ReadOnlyMemory<byte>? Value);
+internal sealed record WatchReport(string Event, ulong Revision, string Key, ulong Version, ReadOnlyMemory<byte>? Value)
+{
+    /// <summary>True if more changes of this revision follow.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool More { get; init; }
+}

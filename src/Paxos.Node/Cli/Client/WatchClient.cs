@@ -124,7 +124,7 @@ internal sealed class WatchClient(
                 return new Answer.Refused("the node is behind");
             isServing = true;
             if (item.Event == RegisterWatch.Reset || cursor.Advance(revision))
-                await tell(new WatchReport(item.Event, revision, register.Key, register.Version, register.Value));
+                await tell(new WatchReport(item.Event, register.More ? revision - 1 : revision, register.Key, register.Version, register.Value) { More = register.More });
         }
         return new Answer.Refused(why);
     }

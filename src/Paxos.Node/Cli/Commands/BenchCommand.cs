@@ -16,8 +16,9 @@ internal static class BenchCommand
     private const string LocalRead = "local-read";
     private const string Decide = "decide";
     private const string Lease = "lease";
+    private const string Transaction = "txn";
 
-    private static readonly string[] Ops = [Write, Read, LocalRead, Decide, Lease];
+    private static readonly string[] Ops = [Write, Read, LocalRead, Decide, Lease, Transaction];
 
     private static readonly TimeSpan LeaseTtl = TimeSpan.FromSeconds(30);
 
@@ -51,6 +52,10 @@ internal static class BenchCommand
                 var sizeBytes = parsed.GetRequiredValue(size);
                 if (what == Decide && sizeBytes > PaxosExtension.MaxDecisionBytes)
                     throw new UsageException($"--size: a decision has at most {PaxosExtension.MaxDecisionBytes} bytes.");
+                if (what == Transaction && (sizeBytes > IRegisterStore.MaxValueBytes / 2 || parsed.GetValue(keys) < 2))
+                    throw new UsageException($"--op {Transaction} writes two registers, so it needs --keys 2 or more, and --size 512KiB or less.");
+                if (what == Transaction)
+                    ParseProblems.WarnUnused(parsed, $"with --op {Transaction}, which uses one group", groups);
                 var way = parsed.GetRequiredValue(over);
                 if (what == Decide && parsed.GetValue(groups) is not null)
                     throw new UsageException("--groups: only registers have groups, and --op decide uses decisions. Remove --groups.");
@@ -82,11 +87,12 @@ internal static class BenchCommand
                 var values = new BenchValues(sizeBytes, isStamped: watchCount > 0);
                 var registers = what == Lease
                     ? new BenchKeys(BenchKeys.NewPrefix(), clientCount, parsed.GetValue(groups), groupsInCluster)
-                    : new BenchKeys("bench/", parsed.GetRequiredValue(keys), parsed.GetValue(groups), groupsInCluster);
+                    : new BenchKeys("bench/", parsed.GetRequiredValue(keys), what == Transaction ? 1 : parsed.GetValue(groups), groupsInCluster);
                 IBenchOperation operation = what switch
                 {
                     Decide => new DecideOperation(target, values),
                     Write => new WriteOperation(target, values, registers),
+                    Transaction => new TransactionOperation(target, values, registers),
                     Lease => new LeaseOperation(target, values, registers, LeaseTtl),
                     _ => new ReadOperation(target, values, registers, what == Read ? Consistency.Linearizable : Consistency.Local),
                 };

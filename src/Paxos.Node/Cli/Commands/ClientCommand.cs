@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using System.Text.Json;
 using Paxos.Node.Client;
 using Paxos.Node.Configuration;
 
@@ -44,6 +45,25 @@ internal sealed record ClientRun(
                 "--certificate is missing. This command connects to the nodes like an app, and a token alone opens only their HTTP port. "
                 + "Create a certificate with 'paxos certificates DIRECTORY NAME'.");
         }
+    }
+
+    /// <summary>Asks one node after another, and prints the answer or the failure.</summary>
+    /// <param name="lines">The output without --json.</param>
+    /// <returns>The answer is null after a failure.</returns>
+    public async Task<(int Code, T? Answer)> AskAsync<T>(JsonRequest<T> request, Func<T, IEnumerable<string>> lines, CancellationToken ct)
+        where T : class
+    {
+        using var node = Connect();
+        var outcome = await EndpointRound.RunAsync(node, Endpoints, (endpoint, token) => node.SendAsync(endpoint, request, token), ct);
+        if (outcome.Answer is not Answer.Document<T> { Content: var answer })
+        {
+            return request.Method == HttpMethod.Get
+                ? (await FailReadAsync(outcome, "the read got no answer. Reading again is safe:", "no node could read. Try again later:"), null)
+                : (await FailAsync(outcome, "it is not known whether this was applied:", "not applied, for certain. Try again later:"), null);
+        }
+        foreach (var line in Json ? [JsonSerializer.Serialize(answer, request.Answer)] : lines(answer).Select(Printable.Line))
+            await Output.WriteLineAsync(line);
+        return (ExitCode.Done, answer);
     }
 
     public async Task<int> FailReadAsync(Outcome outcome, string unknown, string refused)

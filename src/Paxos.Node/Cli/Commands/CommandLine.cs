@@ -8,7 +8,7 @@ internal static class CommandLine
     private static readonly TimeSpan TerminationTimeout = TimeSpan.FromSeconds(30);
 
     // These print as they go, or give the terminal to another program.
-    private static readonly string[] WithoutProgress = [NodeCommand.Name, "up", "watch", LockCommand.Name];
+    private static readonly string[] WithoutProgress = [NodeCommand.Name, "up", "watch", "renew", LockCommand.Name];
 
     private static readonly string[] Reading = ["get", "watch", "status", "health", "members", "list"];
 
@@ -38,7 +38,7 @@ internal static class CommandLine
             return ExitCode.Usage;
         }
         // A failed read must not exit with 1, which means a missing key, or with 3, which means that it may have taken effect.
-        var isRead = Reading.Contains(command.Name);
+        var isRead = Reading.Contains(command.Name) || path is ["list", _];
         try
         {
             var parsed = TypedArguments.Parse(root, args);
@@ -89,7 +89,10 @@ internal static class CommandLine
         WriteCommands.Set(),
         WriteCommands.CompareAndSet(),
         WriteCommands.Delete(),
+        TransactionCommand.Create(),
+        SessionCommands.Create(),
         WatchCommand.Create(),
+        ListCommand.Create(),
         StatusCommand.Create(),
         HealthCommand.Create(),
         MembersCommand.Create(),

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Paxos.Actors.Registers;
 
 namespace Paxos.Node.Commands;
@@ -21,6 +22,18 @@ internal static class RegisterArguments
     public static Argument<string> Value() => new("VALUE") { Description = "Value to write (up to 1048576 bytes). Use - to read it from standard input" };
 
     public static Option<string?> IfVersion() => new("--if-version") { Description = "Only if the register has this version", HelpName = "N" };
+
+    public static Option<ulong?> Session() => PositiveOption("--session", "ID", "Delete the register when this session ends, see 'paxos session'");
+
+    public static Option<ulong?> Fence() => PositiveOption("--fence", "TOKEN", "Only if no higher fencing token was used on this key");
+
+    private static ulong? Positive(string name, ArgumentResult result)
+    {
+        if (TypedNumber.Parse(result.Tokens[0].Value) is > 0 and var number)
+            return number;
+        result.AddError($"{name}: '{result.Tokens[0].Value}' is no whole number from 1.");
+        return null;
+    }
 
     /// <summary>Also takes etcdctl's order, <c>KEY --prefix</c>.</summary>
     /// <exception cref="UsageException">Both or none are given, or the key is not valid.</exception>
@@ -52,4 +65,7 @@ internal static class RegisterArguments
 
     public static string Print(ReadOnlyMemory<byte>? value) =>
         value is not { } bytes ? "" : ArgumentText.Text(bytes.Span) ?? $"({bytes.Length} bytes that are not UTF-8: --json prints them)";
+
+    private static Option<ulong?> PositiveOption(string name, string helpName, string description) =>
+        new(name) { Description = description, HelpName = helpName, CustomParser = result => Positive(name, result) };
 }

@@ -61,7 +61,7 @@ internal static class WatchCommand
     private static string Line(WatchReport e)
     {
         var value = e.Value is null ? e.Event == RegisterWatch.Reset ? " (absent)" : "" : " " + RegisterArguments.Print(e.Value);
-        return string.Create(CultureInfo.InvariantCulture, $"{e.Event} {e.Revision} {e.Key}{value}");
+        return string.Create(CultureInfo.InvariantCulture, $"{e.Event} {(e.More ? e.Version : e.Revision)} {e.Key}{value}");
     }
 
     private static ulong? Revision(string? text)

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Paxos.Actors.Decisions;
 using Paxos.Actors.Registers;
 using Paxos.Node.Client;
+using Paxos.Node.Http;
 
 namespace Paxos.Node.Commands;
 
@@ -15,15 +17,15 @@ internal static class WriteCommands
         var value = RegisterArguments.Value();
         var ifVersion = RegisterArguments.IfVersion();
         var ifAbsent = new Option<bool>("--if-absent") { Description = "Only if the register does not exist" };
-        var ttl = RegisterArguments.Ttl();
+        var put = new PutOptions();
         return ClientCommand.Create(
             "set",
             "Write a register, and print its new version",
-            [key, value, ifVersion, ifAbsent, ttl],
+            [key, value, ifVersion, ifAbsent, .. put.All],
             async (parsed, run, ct) =>
             {
                 var condition = ConditionOf(parsed.GetValue(ifVersion), parsed.GetValue(ifAbsent));
-                return await WriteAsync(run, parsed.GetRequiredValue(key), parsed.GetRequiredValue(value), condition, parsed.GetValue(ttl), ct);
+                return await WriteAsync(run, parsed.GetRequiredValue(key), parsed.GetRequiredValue(value), put.Read(parsed, condition), ct);
             });
     }
 
@@ -32,51 +34,70 @@ internal static class WriteCommands
         var key = RegisterArguments.Key();
         var version = new Argument<string>("EXPECTED-VERSION") { Description = "Version that the register must have" };
         var value = RegisterArguments.Value();
-        var ttl = RegisterArguments.Ttl();
+        var put = new PutOptions();
         return ClientCommand.Create(
             "cas",
             "Write a register only if it has the expected version, and print the new one",
-            [key, version, value, ttl],
+            [key, version, value, .. put.All],
             (parsed, run, ct) =>
             {
                 var condition = new Condition(RegisterArguments.Version("EXPECTED-VERSION", parsed.GetRequiredValue(version)));
-                return WriteAsync(run, parsed.GetRequiredValue(key), parsed.GetRequiredValue(value), condition, parsed.GetValue(ttl), ct);
+                return WriteAsync(run, parsed.GetRequiredValue(key), parsed.GetRequiredValue(value), put.Read(parsed, condition), ct);
             });
     }
 
     public static Command Delete()
     {
-        var key = RegisterArguments.Key();
-        var ifVersion = RegisterArguments.IfVersion();
+        var key = RegisterArguments.OptionalKey();
+        var prefix = RegisterArguments.Prefix("Delete all registers whose keys begin with P, and print their number");
+        var all = new Option<bool>("--all") { Description = "Allow the empty prefix, which deletes all registers" };
+        var tokens = new Option<bool>("--tokens-only") { Description = "With --prefix: forget the fencing tokens of these keys, and keep the registers" };
+        var (ifVersion, fence) = (RegisterArguments.IfVersion(), RegisterArguments.Fence());
         return ClientCommand.Create(
             "delete",
-            "Delete a register",
-            [key, ifVersion],
+            "Delete a register, or all registers with a prefix",
+            [key, prefix, all, tokens, ifVersion, fence],
             (parsed, run, ct) =>
             {
-                var name = ArgumentText.Name("KEY", parsed.GetRequiredValue(key));
-                var condition = ConditionOf(parsed.GetValue(ifVersion), ifAbsent: false);
-                return SendAsync(run, name, (client, endpoint, once, token) => client.DeleteAsync(endpoint, name, condition, once, token), ct);
+                if (parsed.GetResult(prefix) is null && parsed.GetValue(key) is null)
+                    throw new UsageException("KEY is missing. For many registers, write --prefix P, or --prefix \"\" --all.");
+                var (what, isPrefix) = RegisterArguments.KeyOrPrefix(parsed, key, prefix);
+                Option[] excluded = isPrefix ? [ifVersion, fence] : [all, tokens];
+                if (excluded.FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false }) is { } wrong)
+                    throw new UsageException($"{wrong.Name} {(isPrefix ? "is for one key, and excludes" : "needs")} --prefix.");
+                if (isPrefix)
+                    return DeletePrefixAsync(run, parsed.GetValue(tokens) ? MultiKeyRoutes.Fences : RegisterRoutes.All, what, parsed.GetValue(all), ct);
+                var options = OptionsOf(ConditionOf(parsed.GetValue(ifVersion), ifAbsent: false), parsed.GetValue(fence));
+                return SendAsync(run, what, (client, endpoint, token) => client.DeleteAsync(endpoint, what, options, token), ct);
             });
     }
 
-    private static async Task<int> WriteAsync(ClientRun run, string key, string text, Condition condition, TimeSpan? ttl, CancellationToken ct)
+    private static async Task<int> DeletePrefixAsync(ClientRun run, string path, string prefix, bool isAll, CancellationToken ct)
+    {
+        if (prefix.Length == 0 && !isAll)
+            throw new UsageException("the empty prefix would delete everything. Add --all if you mean that.");
+        ArgumentText.Value("--prefix", prefix, InstanceName.MaxBytes);
+        var request = new JsonRequest<DeletedDocument>(
+            HttpMethod.Delete, $"{path}?prefix={Uri.EscapeDataString(prefix)}&all={isAll}", Json.Http.DeletedDocument, RegisterClient.NewIdempotencyKey());
+        return (await run.AskAsync(request, answer => [$"{answer.Deleted}"], ct)).Code;
+    }
+
+    // If one node has done the write, the idempotency key stops the next node from repeating it.
+    private static RegisterOptions OptionsOf(Condition condition, ulong? fence) =>
+        new() { Condition = condition, FencingToken = fence, IdempotencyKey = RegisterClient.NewIdempotencyKey() };
+
+    private static async Task<int> WriteAsync(ClientRun run, string key, string text, RegisterOptions options, CancellationToken ct)
     {
         ArgumentText.Name("KEY", key);
         var value = await RegisterArguments.ReadValueAsync(run.Terminal, text, ct);
-        var seconds = ((decimal?)ttl?.Ticks / TimeSpan.TicksPerSecond)?.ToString(CultureInfo.InvariantCulture);
-        return await SendAsync(
-            run, key, (client, endpoint, once, token) => client.WriteAsync(endpoint, key, value, condition, seconds, once, token), ct);
+        return await SendAsync(run, key, (client, endpoint, token) => client.WriteAsync(endpoint, key, value, options, token), ct);
     }
 
-    private static async Task<int> SendAsync(
-        ClientRun run, string key, Func<RegisterClient, Uri, string, CancellationToken, Task<Answer>> send, CancellationToken ct)
+    private static async Task<int> SendAsync(ClientRun run, string key, Func<RegisterClient, Uri, CancellationToken, Task<Answer>> send, CancellationToken ct)
     {
         using var node = run.Connect();
         var client = new RegisterClient(node);
-        // If one node has done the write, the idempotency key stops the next node from repeating it.
-        var once = RegisterClient.NewIdempotencyKey();
-        var outcome = await EndpointRound.RunAsync(node, run.Endpoints, (endpoint, token) => send(client, endpoint, once, token), ct);
+        var outcome = await EndpointRound.RunAsync(node, run.Endpoints, (endpoint, token) => send(client, endpoint, token), ct);
         if (outcome.Answer is null)
         {
             return await run.FailAsync(
@@ -112,4 +133,16 @@ internal static class WriteCommands
         (_, false) => new Condition(RegisterArguments.Version("--if-version", ifVersion)),
         _ => throw new UsageException("--if-version and --if-absent exclude each other."),
     };
+
+    private sealed class PutOptions
+    {
+        private readonly DurationOption ttl = RegisterArguments.Ttl();
+        private readonly Option<ulong?> session = RegisterArguments.Session();
+        private readonly Option<ulong?> fence = RegisterArguments.Fence();
+
+        public Option[] All => [ttl, session, fence];
+
+        public RegisterOptions Read(ParseResult parsed, Condition condition) =>
+            OptionsOf(condition, parsed.GetValue(fence)) with { Ttl = parsed.GetValue(ttl), Session = parsed.GetValue(session) };
+    }
 }

@@ -1,12 +1,13 @@
 /** @import { App } from '../app.js' */
 import { h } from '../dom.js';
 import * as decisions from './decisions.js';
+import * as locks from './locks.js';
 import * as registers from './registers.js';
 import * as znodes from './znodes.js';
 
 export const title = 'Data';
 
-const parts = { registers, decisions, znodes };
+const parts = { registers, decisions, locks, znodes };
 
 /**
  * Builds the view.
@@ -28,7 +29,7 @@ export function mount(root, app) {
     end = parts[name].mount(content, app);
   };
   const stop = app.nodes.follow(() => {
-    links[2].hidden = !app.nodes.status?.zooKeeper;
+    links[3].hidden = !app.nodes.status?.zooKeeper;
   });
   addEventListener('hashchange', show);
   show();

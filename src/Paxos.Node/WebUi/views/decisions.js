@@ -2,8 +2,11 @@
 import { ApiError } from '../app.js';
 import { h } from '../dom.js';
 import { encodePath } from '../values.js';
+import { listing } from './listing.js';
 
 export const title = 'Decisions';
+
+const maxShown = 200;
 
 /**
  * Builds the part of the view.
@@ -14,6 +17,9 @@ export const title = 'Decisions';
 export function mount(root, app) {
   const name = h('input', { id: 'decision', required: true, autocomplete: 'off', spellcheck: 'false', class: 'mono' });
   const answer = h('div', { role: 'status', class: 'answer' });
+  const list = listing(app, 'decisions', {
+    Value: (/** @type {{ name: string, value: string }} */ { value }) => value.length > maxShown ? `${value.slice(0, maxShown)}…` : value,
+  });
 
   async function look() {
     try {
@@ -42,6 +48,7 @@ export function mount(root, app) {
       answer.replaceChildren(
         h('p', {}, response.headers.get('Paxos-Decided') === 'mine' ? 'Your value is decided:' : 'Another proposal was first. This value is decided:'),
         h('pre', {}, await response.text()));
+      list.refresh();
     } catch (error) {
       fail(error);
     }
@@ -52,13 +59,13 @@ export function mount(root, app) {
     answer.replaceChildren(h('p', { class: 'problem' }, /** @type {Error} */ (error).message));
   }
 
-  root.append(h('section', { class: 'panel narrow' },
+  root.append(h('div', { class: 'stack' }, h('section', { class: 'panel narrow' },
     h('h2', {}, title),
-    h('p', { class: 'muted' }, 'For each name, the nodes decide on one of the proposed values, forever. There is no list of the names.'),
+    h('p', { class: 'muted' }, 'For each name, the nodes decide on one of the proposed values, forever.'),
     h('form', { class: 'inline', onsubmit: (/** @type {Event} */ e) => {
       e.preventDefault();
       look();
     } }, h('label', { for: 'decision' }, 'Name'), name, h('button', {}, 'Look')),
-    answer));
-  return () => {};
+    answer), list.element));
+  return list.end;
 }

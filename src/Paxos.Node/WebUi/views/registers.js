@@ -5,6 +5,7 @@ import { h, update } from '../dom.js';
 import { eventsIn } from '../sse.js';
 import { preview, valueOf } from '../values.js';
 import { editor } from './editor.js';
+import { confirmPurge } from './purge.js';
 
 export const title = 'Registers';
 
@@ -48,11 +49,13 @@ export function mount(root, app) {
   const back = h('button', { onclick: () => open(pages.slice(0, -1)) }, 'Previous');
   const forth = h('button', { onclick: () => open([...pages, /** @type {string} */ (next)]) }, 'Next');
   const changes = h('ol', { class: 'events' });
+  const purge = h('button', { class: 'danger', onclick: () => confirmPurge(app, prefix.value.trim(), () => open([''])) }, 'Remove all of these');
   const side = editor(app);
 
   /** @param {string[]} wanted */
   async function open(wanted) {
     pages = wanted;
+    purge.hidden = prefix.value.trim() === '';
     reading.abort();
     const { signal } = reading = new AbortController();
     try {
@@ -84,6 +87,8 @@ export function mount(root, app) {
     let last = String(revision);
     while (!signal.aborted) {
       const response = await app.api(`/v1/registers?${new URLSearchParams({ prefix: prefix.value.trim(), watch: 'true' })}`, { signal, headers: { 'Last-Event-ID': last } });
+      /** The changes of one revision are shown together. @type {Change[]} */
+      let together = [];
       try {
         for await (const event of eventsIn(/** @type {ReadableStream<Uint8Array>} */ (response.body))) {
           // The node does not remember all changes any more.
@@ -93,10 +98,14 @@ export function mount(root, app) {
           }
           last = event.id ?? last;
           const item = JSON.parse(event.data);
-          waiting.push({ ...item, name: event.name, value: item.value === null ? null : valueOf(item.value) });
+          together.push({ ...item, name: event.name, value: item.value === null ? null : valueOf(item.value) });
+          if (item.more)
+            continue;
           // Many changes can arrive at once.
-          if (waiting.length === 1)
+          if (waiting.length === 0)
             requestAnimationFrame(showChanges);
+          together.forEach((change) => waiting.push(change));
+          together = [];
         }
       } catch {
         // The connection broke. The next node goes on after the last change.
@@ -146,7 +155,7 @@ export function mount(root, app) {
     h('section', { class: 'panel' },
       h('div', { class: 'inline' },
         h('label', { for: 'prefix' }, 'Keys that begin with'), prefix,
-        h('button', { class: 'primary', onclick: () => side.create(prefix.value.trim()) }, 'New register')),
+        h('button', { class: 'primary', onclick: () => side.create(prefix.value.trim()) }, 'New register'), purge),
       problem,
       h('table', { class: 'registers' },
         h('thead', {}, h('tr', {}, h('th', {}, 'Key'), h('th', {}, 'Value'), h('th', { class: 'number' }, 'Version'))), rows),

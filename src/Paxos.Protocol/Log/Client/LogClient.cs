@@ -47,6 +47,9 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
     /// <param name="callId">The host's number for the call. It must not have been used before.</param>
     public void Submit(ulong callId, Value payload, Now now, Effects effects) => Add(callId, payload, isNumbered: true, now, effects);
 
+    /// <summary>Adds a small command that must get through an overloaded node. Only the session's limit applies, so other calls cannot crowd it out.</summary>
+    public void SubmitUrgent(ulong callId, Value payload, Now now, Effects effects) => Add(callId, payload, isNumbered: true, now, effects, isLimited: false);
+
     /// <summary>Adds a command that has an idempotency key of the caller instead of a place in the client's session.</summary>
     /// <param name="repeatedWithinMs">As in <see cref="Command.Keyed"/>.</param>
     public void SubmitKeyed(ulong callId, string key, Value payload, Now now, Effects effects, ulong repeatedWithinMs = 0)
@@ -209,14 +212,14 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
     }
 
     // Returns null if the call was refused.
-    private ClientCall? Add(ulong callId, Value payload, bool isNumbered, Now now, Effects effects)
+    private ClientCall? Add(ulong callId, Value payload, bool isNumbered, Now now, Effects effects, bool isLimited = true)
     {
         session.UsedMs = now.MonotonicMs;
         var bytes = payload.Bytes.Length;
         // The log refuses commands that are too far above the oldest one that still waits.
         Acknowledge();
         var isSpanFull = isNumbered && session.Sequence - acknowledged + (ulong)queue.Count >= (ulong)log.SessionMaxInFlight;
-        if (isSpanFull || byCall.Count >= settings.MaxPending || pendingBytes + bytes > settings.MaxPendingBytes)
+        if (isSpanFull || (isLimited && (byCall.Count >= settings.MaxPending || pendingBytes + bytes > settings.MaxPendingBytes)))
         {
             effects.Tell(new CallNotApplied(callId, CallRejection.Overloaded));
             return null;

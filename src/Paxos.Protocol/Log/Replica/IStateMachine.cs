@@ -23,6 +23,13 @@ internal interface IOutput
     /// Sends a notification to everyone who watches the topic. A node that was restored from a snapshot lacks the earlier ones.
     /// </summary>
     void Notify(string topic, Value notification);
+
+    /// <summary>Sends notifications that belong together.</summary>
+    void Notify(INotificationSet set)
+    {
+        foreach (var (topic, notification) in set.About())
+            Notify(topic, notification);
+    }
 }
 
 /// <summary>

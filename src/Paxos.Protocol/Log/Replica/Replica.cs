@@ -382,9 +382,9 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
 
     // OutOfMemoryException is not caught, because it is local to this node. Recording it as the command's result would make replicas
     // diverge.
-    private static Result Failed(Exception e) => new(
-        ResultKind.Failed,
-        Value.FromUtf8(e.Message.Length > MaxErrorCharacters ? e.Message[..MaxErrorCharacters] : e.Message));
+    private Result Failed(Exception e) => Result.Failed(
+        e.Message.Length > MaxErrorCharacters ? e.Message[..MaxErrorCharacters] : e.Message,
+        Rules >= LogRules.FailuresHaveTypes ? e.GetType().ToString() : null);
 
     private sealed class Output(RunningDigest digest) : IOutput
     {
@@ -407,6 +407,19 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
             digest.Mix(topic);
             digest.Mix(notification.Bytes.Span);
             effects?.Tell(new Notified(index, topic, notification));
+        }
+
+        public void Notify(INotificationSet set)
+        {
+            if (set.Count == 0)
+                return;
+            digest.Mix((ulong)set.SizeBytes);
+            foreach (var (topic, notification) in set.About().Take(INotificationSet.MaxEager))
+            {
+                digest.Mix(topic);
+                digest.Mix(notification.Bytes.Span);
+            }
+            effects?.Tell(new Notified(index, "", default) { Set = set });
         }
     }
 }

@@ -5,7 +5,7 @@ internal enum ResultKind : byte
     /// <summary>The value is the state machine's result.</summary>
     Done,
 
-    /// <summary>The state machine threw an exception. The value is its message.</summary>
+    /// <summary>The state machine threw an exception. The value is its <see cref="Result.Failure"/>.</summary>
     Failed,
 
     /// <summary>The session is unknown or has expired. Neither this copy nor a later one is applied.</summary>
@@ -35,10 +35,22 @@ internal readonly record struct Result(ResultKind Kind, Value Value)
     // The text of an exception differs between .NET versions, so its length must not decide what a replica forgets.
     private const int FailureBytes = 256;
 
+    // UTF-8 never has this byte.
+    private const byte BeforeType = 0xFF;
+
+    /// <summary>The message and the type of the exception. The type is null in a log with older rules.</summary>
+    public (string Message, string? Type) Failure => Value.Bytes.Span.IndexOf(BeforeType) is >= 0 and var at
+        ? (new Value(Value.Bytes[..at]).ToString(), new Value(Value.Bytes[(at + 1)..]).ToString())
+        : (Value.ToString(), null);
+
     /// <summary>The size for limits, which is the same on all replicas.</summary>
     public int CountedBytes => Kind == ResultKind.Failed ? FailureBytes : Value.Bytes.Length;
 
-    public override string ToString() => Kind == ResultKind.Done ? Value.ToString() : $"{Kind} {Value}".TrimEnd();
+    public static Result Failed(string message, string? type) => new(
+        ResultKind.Failed,
+        type is null ? Value.FromUtf8(message) : new Value((byte[])[.. Value.FromUtf8(message).Bytes.Span, BeforeType, .. Value.FromUtf8(type).Bytes.Span]));
+
+    public override string ToString() => Kind == ResultKind.Done ? Value.ToString() : $"{Kind} {Failure.Message}".TrimEnd();
 }
 
 /// <summary>
@@ -69,7 +81,11 @@ internal sealed record Reconfigured(Configuration Configuration, ulong Slot) : E
 internal sealed record AcceptorWanted : Effect.Told;
 
 /// <param name="Index">The <see cref="Context.Index"/> of the change. A watch can continue after it.</param>
-internal sealed record Notified(ulong Index, string Topic, Value Notification) : Effect.Told;
+internal sealed record Notified(ulong Index, string Topic, Value Notification) : Effect.Told
+{
+    /// <summary>If not null, it replaces the topic and the notification.</summary>
+    public INotificationSet? Set { get; init; }
+}
 
 /// <summary>The log has grown enough for a new snapshot of the current state.</summary>
 internal sealed record SnapshotWanted(ulong Slot) : Effect.Told;

@@ -28,6 +28,18 @@ internal sealed class Decisions(World world)
         OnAnswer(client.Name, name, answer, wasDecided);
     }
 
+    public async Task ListAsync(Client client)
+    {
+        var before = decided.Keys.ToList();
+        var (outcome, page) = await client.CallAsync(ct => client.Paxos.ListDecisionsAsync("decision/", ct: ct));
+        if (outcome != Outcome.Answered || page is not { Next: null })
+            return;
+        world.Count(Rare.DecisionsListed, before.Count > 0);
+        var listed = page.Items.ToDictionary(item => item.Name, item => item.Value);
+        foreach (var name in before.Union(listed.Keys))
+            OnAnswer($"A list at {client.Name}", name, listed.GetValueOrDefault(name), wasDecided: true);
+    }
+
     /// <inheritdoc cref="Receipts.Forget"/>
     public void Forget(TimeSpan since)
     {

@@ -1,15 +1,19 @@
+using System.Text;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Registers;
 using Paxos.TestKit.Protocols;
+using Paxos.TestKit.Simulation;
 
 namespace Paxos.TestKit.Campaign;
 
-/// <summary>Runs all kinds of calls in each process, and checks at the end what the clients were told. It uses only the public API.</summary>
+/// <summary>Runs all kinds of calls in each process, and checks at the end what the clients were told.</summary>
 internal sealed class Workloads
 {
     private readonly World world;
     private readonly UniqueWrites writes;
     private readonly SharedRegisters registers;
+    private readonly KeySetHistory keySets;
     private readonly Decisions decisions;
     private readonly LedgerCalls ledger;
     private readonly Locks locks;
@@ -24,6 +28,7 @@ internal sealed class Workloads
         this.world = world;
         writes = new UniqueWrites(world);
         registers = new SharedRegisters(world);
+        keySets = new KeySetHistory(timeoutMs: 3000, isExact: false, rare => world.Count(rare));
         decisions = new Decisions(world);
         ledger = new LedgerCalls(world, holders);
         locks = new Locks(world, holders);
@@ -35,6 +40,7 @@ internal sealed class Workloads
         Repeat(client, 0.6, () => writes.CallAsync(client));
         Repeat(client, 1.0, () => client.Random.Chance(0.2) ? decisions.CallAsync(client) : registers.CallAsync(client));
         Repeat(client, 3, () => client.HasLeases && client.Random.Chance(0.3) ? locks.ObserveAsync(client) : registers.WatchAsync(client));
+        Repeat(client, 2, () => client.Random.Chance(0.1) ? decisions.ListAsync(client) : CallKeySetAsync(client));
         if (client.HasLedger)
             Repeat(client, 1.0, () => client.Random.Chance(0.07) ? ledger.HoldAsync(client) : ledger.CallAsync(client));
         if (client.HasLeases)
@@ -69,6 +75,8 @@ internal sealed class Workloads
                 await ledger.CheckAsync(node);
             }
 
+            var sets = (await members[0].Registers.RangeAsync("set/", limit: 1000)).Items.ToDictionary(item => item.Key, item => Encoding.UTF8.GetString(item.Value.Span));
+            keySets.ReadAll(key => sets.GetValueOrDefault(key), world.NextUs, world.Era);
             await decisions.CheckAsync(world.Random.Pick(members));
             await locks.CheckAsync(world.Random.Pick(members));
         }
@@ -78,6 +86,20 @@ internal sealed class Workloads
         }
 
         registers.Check();
+        var problem = keySets.FindProblem();
+        world.Require(problem is null, LogInvariant.Linearizable, () => $"For a set of registers, {problem}");
+    }
+
+    // Below the public API, because the history needs the id of a session before its opening is answered.
+    private async Task CallKeySetAsync(Client client)
+    {
+        var operation = keySets.Begin(client.Random, world.NextUs, world.Era);
+        var calls = ((ReplicatedRegisters)client.Paxos.Registers).Calls;
+        var (outcome, result) = await client.CallAsync(ct => calls.ApplyAsync(operation.Command, idempotencyKey: null, ct));
+        if (outcome == Outcome.Answered)
+            keySets.Return(operation, result, world.NextUs);
+        else if (outcome == Outcome.Refused)
+            keySets.Withdraw(operation);
     }
 
     private static async Task ServeAsync(Client app)

@@ -14,14 +14,22 @@ internal static class Linearization
     public static string? Problem(IReadOnlyList<RegisterOperation> history) => Problem(history, out _);
 
     /// <param name="isCertain">False: the search gave up.</param>
-    public static string? Problem(IReadOnlyList<RegisterOperation> history, out bool isCertain)
+    public static string? Problem(IReadOnlyList<RegisterOperation> history, out bool isCertain) =>
+        Problem(history, default(Register), (state, operation) => state.After(operation), out isCertain);
+
+    /// <summary>Searches with another model.</summary>
+    /// <param name="after">Returns the next state, or null if the operation cannot have got its answer in this state.</param>
+    public static string? Problem<TOperation, TState>(
+        IReadOnlyList<TOperation> history, TState first, Func<TState, TOperation, TState?> after, out bool isCertain)
+        where TOperation : ITimedOperation
+        where TState : struct
     {
         isCertain = true;
         var operations = history.OrderBy(operation => operation.InvokedUs).ToArray();
-        var tried = new HashSet<(string Done, Register State)>();
+        var tried = new HashSet<(string Done, TState State)>();
         var best = 0;
-        var todo = new Stack<(bool[] Done, Register State)>();
-        todo.Push((new bool[operations.Length], default));
+        var todo = new Stack<(bool[] Done, TState State)>();
+        todo.Push((new bool[operations.Length], first));
         while (todo.TryPop(out var at))
         {
             var left = Enumerable.Range(0, operations.Length).Where(i => !at.Done[i] && operations[i].ReturnedUs is not null).ToList();
@@ -39,7 +47,8 @@ internal static class Linearization
                 .Where(i => !at.Done[i] && operations[i].InvokedUs <= before)
                 .OrderByDescending(i => operations[i].ReturnedUs ?? long.MaxValue))
             {
-                if (at.State.After(operations[i]) is not { } state)
+                // An unanswered operation without an effect may as well never have happened.
+                if (after(at.State, operations[i]) is not { } state || (operations[i].ReturnedUs is null && state.Equals(at.State)))
                     continue;
                 var done = (bool[])at.Done.Clone();
                 done[i] = true;

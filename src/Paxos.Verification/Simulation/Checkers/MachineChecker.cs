@@ -90,7 +90,7 @@ internal sealed class MachineChecker(LogInvariants invariants, Schedule schedule
                 Answered(key, result, proposedMs);
             if (effect is Completed { Result.Kind: not ResultKind.SessionExpired } completed)
                 Touch(completed, proposedMs);
-            else if (effect is Notified notified && notified.Topic[0] == Expiring)
+            else if (effect is Notified notified && notified.Topic.StartsWith(Expiring))
                 Changed(notified, proposedMs);
         }
     }

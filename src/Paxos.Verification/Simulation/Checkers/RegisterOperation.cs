@@ -7,7 +7,15 @@ internal enum RegisterAction
     Delete,
 }
 
-internal sealed record RegisterOperation(int Number, string Key, RegisterAction Action)
+internal interface ITimedOperation
+{
+    long InvokedUs { get; }
+
+    /// <summary>Null: the client got no answer.</summary>
+    long? ReturnedUs { get; }
+}
+
+internal sealed record RegisterOperation(int Number, string Key, RegisterAction Action) : ITimedOperation
 {
     // The client's name in error messages.
     public string? Client { get; init; }
@@ -20,7 +28,6 @@ internal sealed record RegisterOperation(int Number, string Key, RegisterAction 
 
     public long InvokedUs { get; set; }
 
-    /// <summary>Null: the client got no answer.</summary>
     public long? ReturnedUs { get; set; }
 
     public bool Happened { get; set; }

@@ -103,6 +103,9 @@ internal sealed class Calm(LogSimulation world)
     {
         var replica = world.Administrator.Living.First().Replica!;
         world.History.Check(key => Read(replica, key));
+        world.KeySets.ReadAll(key => Read(replica, key), world.Schedule.NowUs);
+        if (world.KeySets.FindProblem() is { } problem)
+            world.Invariants.Break(LogInvariant.Linearizable, problem);
     }
 
     private static string? Read(CheckedReplica replica, string key)

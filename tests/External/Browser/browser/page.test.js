@@ -103,9 +103,21 @@ test('The first proposal of a name wins', async () => {
   await command('decide t-shirt/color blue');
   await page.getByRole('button', { name: 'Propose' }).click();
   await page.getByText('Another proposal was first.').waitFor();
-  await page.getByText('blue', { exact: true }).waitFor();
+  await page.getByRole('status').getByText('blue', { exact: true }).waitFor();
+  await page.getByRole('row', { name: 't-shirt/color blue' }).waitFor();
   // The question for the undecided name was answered with 404.
   assert.deepEqual(errors.filter((error) => !error.includes('404')), []);
+});
+
+test('A prefix is deleted after a confirmation', async () => {
+  await Promise.all(['old/1', 'old/2', 'older'].map((key) => command(`set ${key} v`)));
+  const { page, errors } = await browser.open(`${cluster.urls[0]}/#data`);
+  await page.getByLabel('Keys that begin with').fill('old/');
+  await page.getByRole('button', { name: 'Remove all of these' }).click();
+  await page.getByRole('button', { name: 'Delete them' }).click();
+  await page.getByText('Deleted registers: 2').waitFor();
+  await page.getByText('No key begins with this.').waitFor();
+  assert.deepEqual(errors, []);
 });
 
 test('The tree of ZooKeeper is shown', async () => {
@@ -154,7 +166,7 @@ test('The page can be used with the keyboard alone', async () => {
 
 test('No view is wider than a phone', async () => {
   const { page } = await browser.open(cluster.urls[0], { viewport: { width: 360, height: 740 }, isMobile: true, hasTouch: true });
-  for (const view of ['cluster', 'data', 'data/decisions', 'data/znodes', 'operate']) {
+  for (const view of ['cluster', 'data', 'data/decisions', 'data/locks', 'data/znodes', 'operate']) {
     await page.goto(`${cluster.urls[0]}/#${view}`);
     await page.locator('main .panel').first().waitFor();
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360, view);

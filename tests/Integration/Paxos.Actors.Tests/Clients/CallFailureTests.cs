@@ -28,10 +28,10 @@ public sealed class CallFailureTests
         }
     }
 
-    // These two are about members and settings. No call throws them.
+    // Two of these are about members and settings. A stale token travels as the result of its command.
     [Fact]
     public void Every_exception_that_a_call_may_throw_is_tried() => Assert.Equal(
-        [typeof(MembershipRefusedException), typeof(PaxosConfigurationException)],
+        [typeof(MembershipRefusedException), typeof(PaxosConfigurationException), typeof(StaleFencingTokenException)],
         typeof(PaxosException).Assembly.GetTypes()
             .Where(type => type.IsSubclassOf(typeof(PaxosException)))
             .Except(Told.Select(failure => failure.GetType()))
@@ -39,13 +39,13 @@ public sealed class CallFailureTests
 
     [Fact]
     public void The_numbers_are_for_ever() =>
-        Assert.Equal([1u, 2u, 3u, 4u, 5u, 6u, 100u, 101u, 102u, 103u, 104u, 105u], Told.Select(failure => CallFailure.ToProto(failure).Failure));
+        Assert.Equal([1u, 2u, 3u, 4u, 5u, 6u, 100u, 101u, 102u, 103u, 104u, 105u, 106u], Told.Select(failure => CallFailure.ToProto(failure).Failure));
 
     [Theory]
     [InlineData(0)]
     [InlineData(7)]
     [InlineData(99)]
-    [InlineData(106)]
+    [InlineData(107)]
     [InlineData(uint.MaxValue)]
     public void A_number_of_a_later_version_says_nothing_of_the_outcome(uint number) =>
         Assert.IsType<OutcomeUnknownException>(CallFailure.FromProto(new Proto.CallFailed { Failure = number, Message = "why" }));

@@ -40,6 +40,17 @@ public sealed class UsersSpec : IAsyncLifetime, IDisposable
         ("range of more", client => client.Registers.RangeAsync("a", after: "a/"), "reader-of-all writer-of-all admin"),
         ("watch", client => FirstAsync(client.Registers.WatchAsync("a/", isPrefix: true)), "reader writer reader-of-all writer-of-all admin"),
         ("watch more", client => FirstAsync(client.Registers.WatchAsync("a", isPrefix: true)), "reader-of-all writer-of-all admin"),
+        ("transact", client => client.Registers.TransactAsync(new() { Then = [RegisterStep.Put("a/x", Blue)] }), "writer writer-of-all admin"),
+        ("read in a transaction", client => client.Registers.TransactAsync(new() { Then = [RegisterStep.Get("a/x")] }), "reader writer reader-of-all writer-of-all admin"),
+        ("compare another", client => client.Registers.TransactAsync(new() { If = [RegisterCheck.Absent("a/x"), RegisterCheck.Absent("b")] }), "reader-of-all writer-of-all admin"),
+        ("write in the other branch", client => client.Registers.TransactAsync(new() { Else = [RegisterStep.Delete("b")] }), "writer-of-all admin"),
+        ("delete a prefix", client => client.Registers.DeletePrefixAsync("a/"), "writer writer-of-all admin"),
+        ("delete more", client => client.Registers.DeletePrefixAsync("a"), "writer-of-all admin"),
+        ("forget tokens", client => client.Registers.ForgetFencingTokensAsync("a/"), "admin"),
+        ("own keys", client => client.Registers.OpenSessionAsync(TimeSpan.FromHours(1)), "writer writer-of-all admin"),
+        ("list decisions", client => client.ListDecisionsAsync("a/"), "reader writer reader-of-all writer-of-all admin"),
+        ("list more decisions", client => client.ListDecisionsAsync("a", after: "a/"), "reader-of-all writer-of-all admin"),
+        ("list leases", client => LeasesOf(client).QueryAsync(LeaseListing.Question(new("lock/", "", 1)), false, default), "reader-of-all writer-of-all admin"),
         ("decide", client => client.DecideAsync("a/x", "blue"), "writer writer-of-all admin"),
         ("read a decision", client => client.ReadDecisionAsync("b"), "reader-of-all writer-of-all admin"),
         ("read a lease", client => LeasesOf(client).QueryAsync(LeaseMachine.Question("lock/a"), false, default), "reader-of-all writer-of-all admin"),
@@ -103,6 +114,16 @@ public sealed class UsersSpec : IAsyncLifetime, IDisposable
                     Assert.True(await RefusalAsync(() => call(client)) is not null, $"{user} may {name}");
             }
         }
+    }
+
+    [Fact]
+    public async Task A_session_of_the_registers_belongs_to_its_user()
+    {
+        var (owner, other) = (Client(files.ClientSettings("writer")).Registers, (ReplicatedRegisters)Client(files.ClientSettings("writer-of-all")).Registers);
+        await using var session = await owner.OpenSessionAsync(TimeSpan.FromHours(1));
+        Assert.Contains("another user", await RefusalAsync(() => other.CloseSessionAsync(session.Id, null, default)));
+        Assert.Contains("another user", await RefusalAsync(() => other.TransactAsync(new() { Then = [RegisterStep.Put("a/x", Blue, session: session.Id)] })));
+        Assert.True((await owner.PutAsync("a/x", Blue, new() { Session = session.Id })).Created);
     }
 
     [Fact]

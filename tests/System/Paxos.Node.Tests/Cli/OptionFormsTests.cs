@@ -24,11 +24,12 @@ public sealed class OptionFormsTests
     private static readonly (string[] Forms, string Options)[] Rows =
     [
         (Flag, "--json,--local,get --version,--raw,--keys-only,--count,--if-absent,--bootstrap,--join,--users,--insecure,--partial,--dry-run,--wait-for-children"),
-        (Flag, "--whole-nodes,--events"),
+        (Flag, "--whole-nodes,--events,--all,--tokens-only"),
         (Number, "--nodes,--days,--acceptors,--proposers,--readers,--learners,--rounds,--crashes,--cores"),
         (LargeNumber, "--http-port,up --zookeeper,--limit,--max-states,--seed,--steps,--runs,--minutes,--clients,--total,--rate,--keys,--groups,--watches"),
+        (LargeNumber, "--session,--fence"),
         (Size, "--size"),
-        (Duration, "--ttl,--wait"),
+        (Duration, "--ttl,--wait,--every"),
         (LongDuration, "--timeout,--grace"),
         (FilePath, "--config,--certificate,--authority,--token-file,--save,--svg,--out,--replay,--logs,up --data,restore --data,recover --data"),
         (Protocol, "--protocol"),

@@ -9,13 +9,14 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Users;
+using Paxos.Coordination;
 using Paxos.Node.Http;
 using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Tests.Http;
 
 /// <summary>Holds docs/reference/openapi.json against the endpoints and the responses of a server with all features.</summary>
-public sealed partial class OpenApiTests : IAsyncLifetime, IDisposable
+public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode>, IAsyncLifetime, IDisposable
 {
     private const string Register = "/v1/registers/{key}";
     private const string Decision = "/v1/decisions/{name}";
@@ -36,11 +37,13 @@ public sealed partial class OpenApiTests : IAsyncLifetime, IDisposable
         users.Open(log);
         var token = Token.Create("root");
         await log.ApplyAsync(new UserChange("root", null, new User { Name = "root", Admin = [""], TokenHash = Token.Hash(token) }));
-        server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), decisions, new StandInRegisters(), _ => { })
+        await log.ApplyAsync(new UserChange("shop", null, new User { Name = "shop", Read = ["r/"], Write = ["w/"], TokenHash = Token.Hash("shop.secret") }));
+        server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), decisions, node.Paxos.Registers, _ => { })
         {
             Members = new MemberHttpTests.StandInMembers(),
             ZooKeeper = new ZooKeeperAdmin(),
             Users = users,
+            Lists = node.Paxos,
             Backup = (_, _) => Task.CompletedTask,
             Activity = activity,
         });
@@ -94,7 +97,7 @@ public sealed partial class OpenApiTests : IAsyncLifetime, IDisposable
         await ExpectAsync(200, "GET", Register, "a/b");
         await ExpectAsync(200, "HEAD", Register, "a/b");
         await ExpectAsync(304, "GET", Register, "a/b", header: ("If-None-Match", "*"));
-        await ExpectAsync(412, "GET", Register, "a/b", header: ("If-Match", "\"9\""));
+        await ExpectAsync(412, "GET", Register, "a/b", header: ("If-Match", "\"999\""));
         await ExpectAsync(200, "GET", "/v1/registers");
         await ExpectAsync(204, "DELETE", Register, "a/b");
         await ExpectAsync(404, "GET", Decision, "d");
@@ -104,6 +107,38 @@ public sealed partial class OpenApiTests : IAsyncLifetime, IDisposable
         await ExpectAsync(503, "POST", Decision, "d", "blue");
         await ExpectAsync(403, "GET", Decision, "d", header: ("Sec-Fetch-Site", "cross-site"));
         await ExpectAsync(401, "GET", Decision, "d", header: ("Authorization", "Bearer wrong"));
+    }
+
+    [Fact]
+    public async Task The_responses_for_transactions_sessions_and_lists_are_as_documented_and_need_permissions()
+    {
+        await using var session = await node.Paxos.Registers.OpenSessionAsync(TimeSpan.FromHours(1));
+        await using var held = await node.Paxos.Lock("l").AcquireAsync();
+        await node.Paxos.DecideAsync("d", "blue");
+        (string Method, string Path, string Suffix, string? Body, int ForShop, int ForRoot)[] requests =
+        [
+            ("POST", "/v1/transactions", "", """{"then": [{"op": "put", "key": "w/1", "text": "", "fence": 2}, {"op": "get", "key": "r/1"}]}""", 200, 200),
+            ("POST", "/v1/transactions", "", """{"else": [{"op": "delete", "key": "r/1"}]}""", 403, 200),
+            ("PUT", Register, "w/1?fence=1", "", 409, 409),
+            ("PUT", Register, $"w/1?session={session.Id}", "", 403, 200),
+            ("POST", "/v1/sessions", "", null, 201, 201),
+            ("PUT", "/v1/sessions/{id}", $"{session.Id}", null, 403, 200),
+            ("DELETE", "/v1/sessions/{id}", $"{session.Id}", null, 403, 200),
+            ("PUT", "/v1/sessions/{id}", $"{session.Id}", null, 410, 410),
+            ("DELETE", "/v1/registers", "?prefix=r/", null, 403, 200),
+            ("DELETE", "/v1/registers", "", null, 403, 400),
+            ("DELETE", "/v1/registers", "?prefix=w/&limit=1", null, 400, 400),
+            ("DELETE", "/v1/fences", "?prefix=w/", null, 403, 200),
+            ("GET", "/v1/decisions", "", null, 403, 200),
+            ("GET", "/v1/locks", "", null, 403, 200),
+            ("GET", "/v1/leases", "?prefix=r/", null, 403, 200),
+            ("GET", "/v1/elections", "", null, 403, 200),
+        ];
+        foreach (var (method, path, rest, body, forShop, forRoot) in requests)
+        {
+            await ExpectAsync(forShop, method, path, rest, body, ("Authorization", "Bearer shop.secret"));
+            await ExpectAsync(forRoot, method, path, rest, body);
+        }
     }
 
     [Fact]
@@ -136,10 +171,10 @@ public sealed partial class OpenApiTests : IAsyncLifetime, IDisposable
         await ExpectAsync(400, "POST", "/v1/scenarios", body: "nonsense");
     }
 
-    /// <param name="rest">Replaces the parameter in the path.</param>
+    /// <param name="rest">Follows the path, in the place of its parameter.</param>
     private async Task ExpectAsync(int status, string method, string path, string rest = "", string? body = null, (string, string)? header = null)
     {
-        using var request = new HttpRequestMessage(new HttpMethod(method), Parameter().Replace(path, rest));
+        using var request = new HttpRequestMessage(new HttpMethod(method), Parameter().Replace(path, "") + rest);
         request.Content = body is null ? null : new StringContent(body);
         if (header is var (name, value))
             request.Headers.Add(name, value);

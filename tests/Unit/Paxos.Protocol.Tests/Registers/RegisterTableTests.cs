@@ -39,6 +39,27 @@ public sealed class RegisterTableTests
     }
 
     [Fact]
+    public void A_cut_keeps_sizes_deadlines_and_frozen_ranges_right()
+    {
+        var random = new Random(2);
+        for (var round = 0; round < 150; round++)
+        {
+            for (var step = 0; step < 600; step++)
+                Change($"{random.Next(1000, 5000)}", random.Next(5) == 0 ? null : (ulong)random.Next(1, 500));
+            var (frozen, before) = (table.Range(""), model.Keys.ToList());
+            table.Freeze();
+            var prefix = round % 40 == 39 ? "" : $"{random.Next(1000, 6000)}"[..random.Next(1, 5)];
+            var cut = table.Cut(prefix);
+            var gone = before.FindAll(key => key.StartsWith(prefix, StringComparison.Ordinal) && model.Remove(key));
+
+            Assert.True(gone.SequenceEqual(cut.Range("").Select(row => row.Key)) && gone.TrueForAll(key => cut.Find(key) is not null));
+            Assert.True(model.Keys.SequenceEqual(table.Range("").Select(row => row.Key)) && before.SequenceEqual(frozen.Select(row => row.Key)));
+            Assert.Equal((gone.Count, model.Count, model.Count * 264L), (cut.Count, table.Count, table.SizeBytes));
+            Assert.Equal(model.OrderBy(each => each.Value).FirstOrDefault().Key, table.Earliest?.ToRow().Key);
+        }
+    }
+
+    [Fact]
     public void A_prefix_may_end_inside_a_surrogate_pair()
     {
         string[] inside = ["a\uD83D\uDC00", "a\uD83D\uDFFFz"];
@@ -67,7 +88,7 @@ public sealed class RegisterTableTests
         var place = table.Locate(Bytes(key));
         Assert.Equal(model.GetValueOrDefault(key), place.Found?.Version ?? 0);
         if (version is { } put)
-            table.Set(place, new StoredRegister(Bytes(key), [], model[key] = put, ulong.MaxValue, new CanonicalWriter()));
+            table.Set(place, new StoredRegister(Bytes(key), [], model[key] = put, dueMs: put, new CanonicalWriter()));
         else if (model.Remove(key))
             table.Remove(place);
     }

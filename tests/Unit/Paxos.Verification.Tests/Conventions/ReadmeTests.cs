@@ -56,6 +56,14 @@ public sealed class ReadmeTests
         Compile(blocks[1], Program("CancellationToken ct = default;\nvar config = ConfigurationFactory.Empty;", blocks[2]));
     }
 
+    [Fact]
+    public void The_examples_for_registers_and_actors_compile()
+    {
+        const string Given = "Paxos.Actors.IPaxos paxos = null!; Akka.Actor.ActorSystem system = null!; CancellationToken ct = default;";
+        var actors = Blocks("docs/guide/actors.md", 2);
+        Compile(actors[0], Program([Given, .. Blocks("docs/guide/registers.md", 4), actors[1]]));
+    }
+
     // The other examples of this page are files in Paxos.TestKit.Tests.
     [Fact]
     public void The_example_for_specs_in_real_time_compiles() => Compile(Program(Blocks("docs/guide/testkit.md", 6)[^1]));

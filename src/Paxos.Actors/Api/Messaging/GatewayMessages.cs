@@ -1,0 +1,52 @@
+using Akka.Actor;
+using Akka.Event;
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Actors.Messaging;
+
+/// <summary>A message for a <see cref="PaxosGateway"/> in the same actor system. Its sender gets exactly one <see cref="GatewayReply"/>.</summary>
+/// <param name="Request">Any object. Every reply and event carries it back.</param>
+public abstract record GatewayRequest(object? Request) : INoSerializationVerificationNeeded;
+
+/// <summary>A request that is one call of the cluster.</summary>
+public abstract record GatewayCall(object? Request) : GatewayRequest(Request)
+{
+    internal abstract Task<GatewayReply> RunAsync(IPaxos paxos);
+}
+
+/// <summary>
+/// A request for events. The sender gets <see cref="Subscribed"/>. The subscriber gets events until it stops or is unsubscribed, or until a
+/// <see cref="RequestFailed"/> tells it that the subscription has ended. An equal subscription replaces an earlier one.
+/// </summary>
+public abstract record GatewaySubscription(IActorRef Subscriber, object? Request) : GatewayRequest(Request)
+{
+    internal abstract (string? Machine, string Key) Target { get; }
+
+    internal abstract IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, CancellationToken ct);
+}
+
+/// <summary>Ends the subscriber's subscriptions to a key, prefix or topic. No event of them follows <see cref="Unsubscribed"/>.</summary>
+public sealed record Unsubscribe(string Key, IActorRef Subscriber, object? Request = null) : GatewayRequest(Request)
+{
+    /// <summary>The state machine that has the topic. Null: the registers.</summary>
+    public string? Machine { get; init; }
+}
+
+public abstract record GatewayReply : INoSerializationVerificationNeeded, IDeadLetterSuppression
+{
+    /// <summary>The <see cref="GatewayRequest.Request"/> of the message that this one answers.</summary>
+    public object? Request { get; init; }
+}
+
+public sealed record Subscribed(string Key) : GatewayReply;
+
+public sealed record Unsubscribed(string Key) : GatewayReply;
+
+/// <param name="Original">The message that has failed.</param>
+/// <param name="Cause">The exception that the method for the same call throws.</param>
+public sealed record RequestFailed(GatewayRequest Original, Exception Cause) : GatewayReply
+{
+    /// <summary>False if the request certainly had no effect.</summary>
+    public bool MayHaveBeenApplied =>
+        Cause is not (NotAppliedException or SessionExpiredException or StaleFencingTokenException or KeyConflictException or ArgumentException);
+}

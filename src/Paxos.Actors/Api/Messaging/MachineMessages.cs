@@ -1,0 +1,48 @@
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Paxos.Actors.Registers;
+using Paxos.Actors.StateMachines;
+
+namespace Paxos.Actors.Messaging;
+
+/// <summary>Applies a command to a state machine. The reply is <see cref="MachineResult{TResult}"/>.</summary>
+public sealed record Apply<TCommand, TResult>(string Machine, TCommand Command, object? Request = null) : GatewayCall(Request)
+{
+    public string? IdempotencyKey { get; init; }
+
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos) =>
+        new MachineResult<TResult>(Machine, await paxos.StateMachine<TCommand, TResult>(Machine).ApplyAsync(Command, IdempotencyKey).ConfigureAwait(false));
+}
+
+/// <summary>Queries a state machine. The reply is <see cref="MachineResult{TResult}"/>.</summary>
+public sealed record Query<TCommand, TResult>(string Machine, TCommand Question, object? Request = null) : GatewayCall(Request)
+{
+    public Consistency Consistency { get; init; }
+
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos) =>
+        new MachineResult<TResult>(Machine, await paxos.StateMachine<TCommand, TResult>(Machine).QueryAsync(Question, Consistency).ConfigureAwait(false));
+}
+
+/// <summary>Subscribes to <see cref="MachineChanged{TResult}"/>.</summary>
+/// <param name="Key">The topic of the machine's notifications.</param>
+public sealed record Subscribe<TCommand, TResult>(string Machine, string Key, IActorRef Subscriber, object? Request = null)
+    : GatewaySubscription(Subscriber, Request)
+{
+    /// <summary>True: <see cref="Key"/> is a prefix.</summary>
+    public bool IsPrefix { get; init; }
+
+    /// <summary>The events begin after this index. Null: they begin with a reset.</summary>
+    public ulong? After { get; init; }
+
+    internal override (string? Machine, string Key) Target => (Machine, Key);
+
+    internal override async IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, [EnumeratorCancellation] CancellationToken ct)
+    {
+        await foreach (var @event in paxos.StateMachine<TCommand, TResult>(Machine).WatchAsync(Key, IsPrefix, After, ct).ConfigureAwait(false))
+            yield return new MachineChanged<TResult>(Machine, @event);
+    }
+}
+
+public sealed record MachineResult<TResult>(string Machine, TResult Result) : GatewayReply;
+
+public sealed record MachineChanged<TResult>(string Machine, MachineEvent<TResult> Event) : GatewayReply;

@@ -1,0 +1,121 @@
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Paxos.Actors.Registers;
+
+namespace Paxos.Actors.Messaging;
+
+/// <summary>Reads a register. The reply is <see cref="GetSuccess{T}"/> or <see cref="NotFound"/>.</summary>
+public sealed record Get<T>(string Key, object? Request = null) : GatewayCall(Request)
+{
+    public Consistency Consistency { get; init; }
+
+    /// <summary>Null: the default codec of the type.</summary>
+    public ICodec<T>? Codec { get; init; }
+
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos) =>
+        await paxos.Registers.ReadAsync(Key, Consistency).ConfigureAwait(false) is { } item
+            ? new GetSuccess<T>(Key, (Codec ?? Codecs.For<T>()).Decode(item.Value), item.Version)
+            : new NotFound(Key);
+}
+
+/// <summary>Writes a register. The reply is <see cref="PutSuccess"/> or <see cref="VersionMismatch"/>.</summary>
+public record Put<T>(string Key, T Value, object? Request = null) : GatewayCall(Request)
+{
+    public RegisterOptions Options { get; init; }
+
+    /// <inheritdoc cref="Get{T}.Codec"/>
+    public ICodec<T>? Codec { get; init; }
+
+    private protected virtual Condition Condition => Options.Condition;
+
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos)
+    {
+        var bytes = (Codec ?? Codecs.For<T>()).Encode(Value);
+        var written = await paxos.Registers.PutAsync(Key, bytes, Options with { Condition = Condition }).ConfigureAwait(false);
+        return written.Happened ? new PutSuccess(Key, written.Version) : new VersionMismatch(Key, written.Version);
+    }
+}
+
+/// <summary>Writes a register if it has this version. 0: it must be absent.</summary>
+public sealed record CompareAndSet<T>(string Key, ulong Version, T Value, object? Request = null) : Put<T>(Key, Value, Request)
+{
+    private protected override Condition Condition => new(Version);
+}
+
+/// <summary>Deletes a register. The reply is <see cref="DeleteSuccess"/>, <see cref="NotFound"/> or <see cref="VersionMismatch"/>.</summary>
+public sealed record Delete(string Key, object? Request = null) : GatewayCall(Request)
+{
+    public RegisterOptions Options { get; init; }
+
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos) =>
+        await paxos.Registers.RemoveAsync(Key, Options).ConfigureAwait(false) switch
+        {
+            { Happened: true } => new DeleteSuccess(Key, Count: 1),
+            { Version: 0 } => new NotFound(Key),
+            { Version: var current } => new VersionMismatch(Key, current),
+        };
+}
+
+/// <summary>Deletes all registers with a prefix. The reply is <see cref="DeleteSuccess"/>.</summary>
+public sealed record DeletePrefix(string Prefix, object? Request = null) : GatewayCall(Request)
+{
+    public string? IdempotencyKey { get; init; }
+
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos) =>
+        new DeleteSuccess(Prefix, await paxos.Registers.DeletePrefixAsync(Prefix, IdempotencyKey).ConfigureAwait(false));
+}
+
+/// <summary>Runs a transaction. The reply is <see cref="Transacted"/>, whichever branch ran.</summary>
+public sealed record Transact(RegisterTransaction Transaction, object? Request = null) : GatewayCall(Request)
+{
+    public string? IdempotencyKey { get; init; }
+
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos) =>
+        new Transacted(await paxos.Registers.TransactAsync(Transaction, IdempotencyKey).ConfigureAwait(false));
+}
+
+/// <summary>Subscribes to <see cref="Changed{T}"/>. A value that the codec refuses ends the subscription.</summary>
+public sealed record Subscribe<T>(string Key, IActorRef Subscriber, object? Request = null) : GatewaySubscription(Subscriber, Request)
+{
+    /// <summary>True: <see cref="Key"/> is a prefix.</summary>
+    public bool IsPrefix { get; init; }
+
+    /// <summary>The events begin after this revision. Null: they begin with a reset.</summary>
+    public ulong? After { get; init; }
+
+    /// <inheritdoc cref="Get{T}.Codec"/>
+    public ICodec<T>? Codec { get; init; }
+
+    internal override (string? Machine, string Key) Target => (null, Key);
+
+    internal override async IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var codec = Codec ?? Codecs.For<T>();
+        await foreach (var (revision, isReset, events) in paxos.Registers.WatchBatchesAsync(Key, IsPrefix, After, ct).ConfigureAwait(false))
+        {
+            if (isReset || events.Count > 0)
+                yield return new Changed<T>(Key, revision, isReset, [.. events.Select(each => new Change<T>(each.Key, ValueOf(each), revision, isReset))]);
+        }
+
+        Versioned<T>? ValueOf(RegisterEvent change) => change.Value is { } bytes ? new(codec.Decode(bytes), change.Version) : null;
+    }
+}
+
+public sealed record GetSuccess<T>(string Key, T Value, ulong Version) : GatewayReply;
+
+public sealed record NotFound(string Key) : GatewayReply;
+
+public sealed record PutSuccess(string Key, ulong Version) : GatewayReply;
+
+/// <param name="Current">The version of the register. 0: it is absent.</param>
+public sealed record VersionMismatch(string Key, ulong Current) : GatewayReply;
+
+/// <param name="Key">The key or the prefix.</param>
+public sealed record DeleteSuccess(string Key, long Count) : GatewayReply;
+
+public sealed record Transacted(RegisterTransactionResult Result) : GatewayReply;
+
+/// <summary>All changes of the subscribed keys at one revision.</summary>
+/// <param name="Key">The key or the prefix of the subscription.</param>
+/// <param name="IsReset">True: the changes are all subscribed keys that exist, and replace what the subscriber has.</param>
+public sealed record Changed<T>(string Key, ulong Revision, bool IsReset, IReadOnlyList<Change<T>> Changes) : GatewayReply;

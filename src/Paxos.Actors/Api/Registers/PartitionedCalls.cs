@@ -1,0 +1,73 @@
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
+using Paxos.Protocol;
+using Paxos.Protocol.Registers;
+
+namespace Paxos.Actors.Registers;
+
+/// <summary>Sends each call to the group of its keys, or to all groups.</summary>
+internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, KeyLayout layout) : IRegisterCalls
+{
+    public SessionContext Context => groups[0].Context;
+
+    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) => layout.GroupOf(command) is { } only
+        ? groups[only].ApplyAsync(command, idempotencyKey, ct)
+        : CombineAsync(command, [.. groups.Select(group => group.ApplyAsync(command, idempotencyKey, ct))]);
+
+    public Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct) =>
+        query is not RegisterQuery.Range range ? groups[layout.GroupOf(((RegisterQuery.Get)query).Key)].QueryAsync(query, consistency, ct)
+        : layout.GroupOfPrefix(range.Prefix) is { } only ? groups[only].QueryAsync(query, consistency, ct)
+        : MergeAsync(range, consistency, ct);
+
+    public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct) =>
+        (isPrefix ? layout.GroupOfPrefix(keyOrPrefix) : layout.GroupOf(keyOrPrefix)) is { } only
+            ? groups[only].WatchAsync(keyOrPrefix, isPrefix, after, ct)
+            : throw new ArgumentException(
+                $"Keys are spread over {groups.Count} groups (paxos.registers.groups), and changes have no common order across groups, so this prefix "
+                + $"can't be watched. Watch each key alone. {layout.Advice}", nameof(isPrefix));
+
+    /// <summary>Returns one result for a command that all groups got.</summary>
+    /// <remarks>Invariant: an error or a refusal says "not applied" only if no group has removed anything, or may still do so.</remarks>
+    public static async Task<Value> CombineAsync(RegisterCommand command, IReadOnlyList<Task<Value>> parts)
+    {
+        var all = Task.WhenAll(parts);
+        await ((Task)all).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var results = parts.Where(part => part.IsCompletedSuccessfully).ToLookup(part => RegisterRefusal.In(part.Result) is null, part => part.Result);
+        var (applied, refusals) = (results[true].ToList(), results[false].ToList());
+        var removes = command is not (RegisterCommand.OpenSession or RegisterCommand.RenewSession);
+        if (removes && all.Exception?.InnerExceptions is { } failures
+            && (applied.Count > 0 || parts.Any(part => part.IsCanceled) || failures.Any(failure => failure is OutcomeUnknownException)))
+        {
+            var advice = failures.Any(failure => failure is KeyConflictException) ? "Repeat it with a new idempotency key" : "Repeat it";
+            throw new OutcomeUnknownException(
+                $"Only {applied.Count} of {parts.Count} groups have confirmed the command. {advice}. Another group reported: {failures[0].Message}");
+        }
+        await all.ConfigureAwait(false);
+        // A session lives only while all groups have it, but it can be closed while any group has it.
+        return refusals.Count > 0 && (!removes || applied.Count == 0)
+            ? refusals[0]
+            : new CountResult(applied.Sum(result => CountResult.Decode(result).Count)).Encode();
+    }
+
+    private async Task<RegisterAnswer> MergeAsync(RegisterQuery.Range range, Consistency consistency, CancellationToken ct)
+    {
+        var pages = await Task.WhenAll(groups.Select(group => group.QueryAsync(range, consistency, ct))).ConfigureAwait(false);
+        // A group may have more keys after its page. So the combined page must end where the first of these pages ends.
+        var end = pages.Select(page => page.Next).OfType<string>().Min(RegisterKey.ByBytes);
+        var rows = new List<RegisterRow>();
+        var bytes = 0L;
+        var isCut = false;
+        foreach (var row in pages.SelectMany(page => page.Rows).OrderBy(row => row.Key, RegisterKey.ByBytes))
+        {
+            bytes += row.Value.Bytes.Length;
+            isCut = (end is not null && RegisterKey.ByBytes.Compare(row.Key, end) > 0)
+                || rows.Count == range.Limit
+                || (rows.Count > 0 && bytes > RegisterQuery.MaxPageBytes);
+            if (isCut)
+                break;
+            rows.Add(row);
+        }
+        // A watch that begins after the lowest revision misses no change of these keys.
+        return new RegisterAnswer(pages.Min(page => page.Revision), new([.. rows]), isCut || end is not null ? rows[^1].Key : null);
+    }
+}

@@ -1,0 +1,48 @@
+using Paxos.Actors.Exceptions;
+using Paxos.Protocol;
+using Paxos.Protocol.Registers;
+
+namespace Paxos.Actors.Registers;
+
+/// <summary>The options of one put or delete. A put replaces the key's earlier time to live and session, also if it has none.</summary>
+public readonly record struct RegisterOptions
+{
+    public Condition Condition { get; init; }
+
+    /// <summary>At least 1 ms. The key is deleted after this time, not sooner. Only for a put.</summary>
+    public TimeSpan? Ttl { get; init; }
+
+    /// <summary>1 to 128 bytes as UTF-8. A repeated call with the same key returns the first result, and is not applied again.</summary>
+    public string? IdempotencyKey { get; init; }
+
+    /// <summary>
+    /// The <see cref="IRegisterSession.Id"/> of the session with which the key ends. Only for a put, which throws
+    /// <see cref="SessionExpiredException"/> if the session has ended.
+    /// </summary>
+    public ulong? Session { get; init; }
+
+    /// <summary>
+    /// The token of a lock, 1 or more. The call throws <see cref="StaleFencingTokenException"/> if a higher token was used on this key, even
+    /// if the key was deleted since. Writes without a token are not checked.
+    /// </summary>
+    public ulong? FencingToken { get; init; }
+
+    internal RegisterCommand ToPut(string key, ReadOnlyMemory<byte> value)
+    {
+        var ttlMs = Ttl is { } time ? (time < TimeSpan.FromMilliseconds(1) ? 0 : (ulong)Math.Ceiling(time.TotalMilliseconds)) : (ulong?)null;
+        return new RegisterCommand.Put(key, new Value(value), Condition.Version, ttlMs)
+        {
+            Versions = Condition.Versions,
+            Session = NotZero(Session, "session"),
+            Fence = NotZero(FencingToken, "fencing token"),
+        };
+    }
+
+    internal RegisterCommand ToDelete(string key) => Ttl is null && Session is null
+        ? new RegisterCommand.Delete(key, Condition.Version) { Versions = Condition.Versions, Fence = NotZero(FencingToken, "fencing token") }
+        : throw new ArgumentException("A delete has no time to live and no session.");
+
+    // In a command, 0 means none. A caller's 0 is a variable that was never set.
+    private static ulong NotZero(ulong? number, string what) =>
+        number is 0 ? throw new ArgumentException($"The {what} is 0: give 1 or more, or none.") : number ?? 0;
+}

@@ -1,0 +1,121 @@
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Actors.Registers;
+
+/// <summary>
+/// A copy of all registers with a prefix, which a watch keeps current. It is stale while the cluster is unreachable, and never goes back to
+/// an earlier revision. Any thread may use it.
+/// </summary>
+public sealed class RegisterView<T> : IAsyncDisposable
+{
+    private static readonly TimeSpan PauseBeforeRetry = TimeSpan.FromMilliseconds(200);
+
+    private readonly CancellationTokenSource ending;
+    private volatile Published published = new(RegisterViewState<T>.Empty);
+    private bool isDisposed;
+
+    private RegisterView(IRegisterStore store, string prefix, ICodec<T> codec)
+    {
+        ending = CancellationTokenSource.CreateLinkedTokenSource((store as IHasContext)?.Context?.Stopped ?? default);
+        Completion = RunAsync(store, prefix, codec, ending.Token);
+    }
+
+    /// <summary>The newest state. Reading it never waits.</summary>
+    public RegisterViewState<T> Current => published.State;
+
+    /// <summary>
+    /// Completes when the view is disposed or its actor system ends. It fails if the view cannot go on, for example without a permission.
+    /// </summary>
+    public Task Completion { get; }
+
+    /// <summary>Returns the current state as soon as it meets the condition. The condition may miss states that last only briefly.</summary>
+    /// <exception cref="ObjectDisposedException">The view has ended. If it has failed, the call throws the exception of <see cref="Completion"/>.</exception>
+    public async Task<RegisterViewState<T>> WaitUntilAsync(Func<RegisterViewState<T>, bool> condition, CancellationToken ct = default)
+    {
+        while (true)
+        {
+            var seen = published;
+            if (condition(seen.State))
+                return seen.State;
+            if (!await seen.IsReplaced.Task.WaitAsync(ct).ConfigureAwait(false))
+            {
+                await Completion.ConfigureAwait(false);
+                throw new ObjectDisposedException(nameof(RegisterView<>));
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (Interlocked.Exchange(ref isDisposed, true))
+            return;
+        await ending.CancelAsync().ConfigureAwait(false);
+        await Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        ending.Dispose();
+    }
+
+    internal static async Task<RegisterView<T>> OpenAsync(IRegisterStore store, string prefix, ICodec<T> codec, CancellationToken ct)
+    {
+        // A watch begins with the node's own state, which may be stale.
+        var revision = (await store.RangeAsync(prefix, limit: 1, ct: ct).ConfigureAwait(false)).Revision;
+        var view = new RegisterView<T>(store, prefix, codec);
+        try
+        {
+            await view.WaitUntilAsync(state => IsLoaded(state) && state.Revision >= revision, ct).ConfigureAwait(false);
+            return view;
+        }
+        catch
+        {
+            await view.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private static bool IsLoaded(RegisterViewState<T> state) => !ReferenceEquals(state, RegisterViewState<T>.Empty);
+
+    private async Task RunAsync(IRegisterStore store, string prefix, ICodec<T> codec, CancellationToken ct)
+    {
+        try
+        {
+            while (true)
+            {
+                await FollowAsync(store.WatchBatchesAsync(prefix, isPrefix: true, IsLoaded(Current) ? Current.Revision : null, ct), codec).ConfigureAwait(false);
+                await Task.Delay(PauseBeforeRetry, IHasContext.PlatformOf(store).Time, ct).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            // The view was disposed, or its actor system has ended.
+        }
+        finally
+        {
+            published.IsReplaced.SetResult(false);
+        }
+    }
+
+    // Returns if another watch may succeed.
+    private async Task FollowAsync(IAsyncEnumerable<RegisterBatch> batches, ICodec<T> codec)
+    {
+        try
+        {
+            await foreach (var batch in batches.ConfigureAwait(false))
+            {
+                var before = published;
+                if (batch.Revision < before.State.Revision)
+                    return;
+                published = new Published(before.State.After(batch, codec));
+                before.IsReplaced.SetResult(true);
+            }
+        }
+        catch (Exception e) when (e is NotAppliedException { Reason: not NotAppliedReason.Forbidden } or OutcomeUnknownException)
+        {
+            // The cluster is unreachable for now.
+        }
+    }
+
+    private sealed record Published(RegisterViewState<T> State)
+    {
+        /// <summary>False: this state is the last one.</summary>
+        public TaskCompletionSource<bool> IsReplaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}

@@ -1,0 +1,47 @@
+using Google.Protobuf;
+using Paxos.Actors.Log;
+using Paxos.Actors.Monitoring.Reports;
+using Paxos.Protocol;
+using Paxos.Protocol.Log;
+using Proto = Paxos.Actors.Wire.Proto;
+
+namespace Paxos.Actors.Clients;
+
+// These put the outcome of a call into the ReplyBox of its app.
+
+internal sealed class CommandCall(ulong id, ReplyBox box) : Completion
+{
+    public override void Succeed(Value result)
+    {
+        if (Span is not null)
+            Spans.End(Span);
+        box.Add(new Proto.Reply { Id = id, Result = UnsafeByteOperations.UnsafeWrap(result.Bytes) });
+    }
+
+    public override void Fail(Exception reason)
+    {
+        Span?.Fail(reason);
+        if (Span is not null)
+            Spans.End(Span);
+        box.Add(new Proto.Reply { Id = id, Failed = CallFailure.ToProto(reason) });
+    }
+}
+
+internal sealed class QueryCall(ulong id, ReplyBox box, Func<IStateMachine, Proto.Reply> answer) : Question
+{
+    public override void Ask(Protocol.Log.Replica replica)
+    {
+        try
+        {
+            var reply = replica.Query(answer);
+            reply.Id = id;
+            box.AddRead(reply);
+        }
+        catch (Exception e)
+        {
+            Fail(e);
+        }
+    }
+
+    public override void Fail(Exception reason) => box.Add(new Proto.Reply { Id = id, Failed = CallFailure.ToProto(reason) });
+}

@@ -1,0 +1,63 @@
+using Akka.Actor;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Roles;
+using Paxos.Actors.Wire;
+using Paxos.Protocol;
+
+namespace Paxos.Actors.SingleDecree;
+
+/// <summary>Asks for the first names in a range, sorted, and for more than its limit if there are more. Some may have no decision.</summary>
+internal sealed record FindNames(NameRange Range, TaskCompletionSource<IReadOnlyList<string>> Done) : INoSerializationVerificationNeeded;
+
+/// <summary>Asks a quorum of the voters for one page of names.</summary>
+/// <remarks>
+/// Invariant: the page misses no decision that was made before the request. Each decision of the epoch was accepted by a voter of the
+/// quorum, which stored the name first. The voters have copied the earlier decisions, and no later epoch opens while a quorum votes in this one.
+/// </remarks>
+internal sealed class NameLister(GroupContext group, FindNames request) : UntypedActor, IWithTimers
+{
+    private readonly Configuration configuration = group.Configuration;
+    private readonly ListNames question = new((ulong)group.Node.Platform.Random.NextInt64(), group.Configuration.VoterEpoch, request.Range);
+    private readonly List<NodeId> silent = [.. group.Configuration.Voters.Select(voter => voter.Id)];
+    private readonly SortedSet<string> names = new(StringComparer.Ordinal);
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(GroupContext group, FindNames request) => Akka.Actor.Props.Create(() => new NameLister(group, request));
+
+    protected override void PreStart()
+    {
+        Timers.StartPeriodicTimer(Again.Instance, Again.Instance, TimeSpan.Zero, group.Node.Settings.Retry.Max);
+        Timers.StartSingleTimer(PoisonPill.Instance, PoisonPill.Instance, group.Node.Settings.OperationTimeout);
+    }
+
+    protected override void PostStop() => request.Done.TrySetException(new NotAppliedException(
+        NotAppliedReason.NoQuorum,
+        $"No majority of the voters has listed its decisions in time. These are down, still loading the names, or changing: {string.Join(", ", silent)}."));
+
+    protected override void OnReceive(object message)
+    {
+        if (message is Again)
+            silent.ForEach(Ask);
+        if (message is not Delivery { Message: NamesListed answer } delivery || answer.Id != question.Id || !silent.Remove(delivery.From))
+            return;
+        names.UnionWith(answer.Names);
+        if (configuration.Voters.Length - silent.Count < configuration.Rule.Phase1)
+            return;
+        request.Done.TrySetResult([.. names]);
+        Context.Stop(Self);
+    }
+
+    private void Ask(NodeId voter)
+    {
+        if (voter == group.Node.Self.Id)
+            Context.Parent.Tell(new Delivery(voter, "", question));
+        else
+            group.Send(voter, "", question);
+    }
+
+    private sealed record Again : INoSerializationVerificationNeeded
+    {
+        public static readonly Again Instance = new();
+    }
+}

@@ -1,0 +1,99 @@
+using System.CommandLine;
+using System.Globalization;
+using Paxos.Node.Client;
+using Paxos.Node.Http;
+
+namespace Paxos.Node.Commands;
+
+/// <summary><c>paxos session open|renew|close</c></summary>
+internal static class SessionCommands
+{
+    private const string Name = "session";
+
+    public static Command Create() => new(Name, "Manage sessions, whose registers are deleted when they end") { Open(), Renew(), Close() };
+
+    private static Command Open()
+    {
+        var timeout = new DurationOption(
+            "--timeout",
+            $"The session ends after this time without a renewal [default: {MultiKeyRoutes.DefaultTimeoutSeconds}s]",
+            TimeSpan.FromSeconds(1),
+            TimeSpan.FromDays(1));
+        return ClientCommand.Create(
+            "open",
+            "Open a session, and print its id for 'paxos set --session'",
+            [timeout],
+            async (parsed, run, ct) =>
+            {
+                var query = parsed.GetValue(timeout) is { } time ? string.Create(CultureInfo.InvariantCulture, $"?timeout={time.TotalSeconds}") : "";
+                var request = new JsonRequest<SessionDocument>(HttpMethod.Post, MultiKeyRoutes.Sessions + query, Json.Http.SessionDocument);
+                return (await run.AskAsync(request, session => [$"{session.Id}"], ct)).Code;
+            },
+            Name);
+    }
+
+    private static Command Renew()
+    {
+        var id = Id();
+        var every = new DurationOption(
+            "--every", "Renew at this interval, until Ctrl-C or the end of the session. Use a third of its timeout", TimeSpan.FromSeconds(0.1), TimeSpan.FromDays(1));
+        return ClientCommand.Create(
+            "renew",
+            "Keep a session for another timeout",
+            [id, every],
+            async (parsed, run, ct) =>
+            {
+                var request = new JsonRequest<SessionDocument>(HttpMethod.Put, PathOf(parsed.GetRequiredValue(id)), Json.Http.SessionDocument);
+                var (code, _) = await run.AskAsync(request, _ => [], ct);
+                return code == ExitCode.Done && parsed.GetValue(every) is { } interval ? await KeepAsync(run, request, interval, ct) : code;
+            },
+            Name);
+    }
+
+    // An outage does not end the loop, because the log's time stands still without a leader.
+    private static async Task<int> KeepAsync(ClientRun run, JsonRequest<SessionDocument> renewal, TimeSpan interval, CancellationToken ct)
+    {
+        using var node = run.Connect();
+        using var timer = new PeriodicTimer(interval);
+        try
+        {
+            for (var wasRenewed = true; await timer.WaitForNextTickAsync(ct);)
+            {
+                var outcome = await EndpointRound.RunAsync(node, run.Endpoints, (endpoint, token) => node.SendAsync(endpoint, renewal, token), ct);
+                ct.ThrowIfCancellationRequested();
+                if (outcome is { Answer: null, Endpoint: not null })
+                    return await run.FailAsync(outcome, "the renewal got no answer:", "the session was not renewed:");
+                if (wasRenewed && outcome.Answer is null)
+                    run.Terminal.Warn("no node has renewed the session, so it may end. Trying again.");
+                wasRenewed = outcome.Answer is not null;
+            }
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            // Ctrl-C is the normal end.
+        }
+        return ExitCode.Done;
+    }
+
+    private static Command Close()
+    {
+        var id = Id();
+        return ClientCommand.Create(
+            "close",
+            "End a session, and print the number of its deleted registers",
+            [id],
+            async (parsed, run, ct) =>
+            {
+                var request = new JsonRequest<DeletedDocument>(
+                    HttpMethod.Delete, PathOf(parsed.GetRequiredValue(id)), Json.Http.DeletedDocument, RegisterClient.NewIdempotencyKey());
+                return (await run.AskAsync(request, answer => [$"{answer.Deleted}"], ct)).Code;
+            },
+            Name);
+    }
+
+    private static Argument<string> Id() => new("ID") { Description = "Id of the session, as 'paxos session open' prints it" };
+
+    private static string PathOf(string id) => TypedNumber.Parse(id) is > 0 and var number
+        ? $"{MultiKeyRoutes.Sessions}/{number}"
+        : throw new UsageException($"ID: '{id}' is no session. Give the number that 'paxos session open' has printed.");
+}

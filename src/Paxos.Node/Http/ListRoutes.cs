@@ -1,0 +1,43 @@
+using Paxos.Actors;
+using Paxos.Actors.Clients;
+using Paxos.Actors.Leases;
+using Paxos.Actors.Users;
+using Paxos.Coordination;
+
+namespace Paxos.Node.Http;
+
+/// <summary>Serves the lists of decisions, locks, leases and elections, page by page.</summary>
+internal sealed class ListRoutes(IPaxos paxos)
+{
+    private static readonly RequestInputs Paging = RequestInputs.Query("prefix", "after", "limit");
+
+    public void Map(IEndpointRouteBuilder app)
+    {
+        Resource.Map(app, "/v1/decisions", Rule.Prefix).GetAndHead(DecisionsAsync, Paging);
+        Resource.Map(app, "/v1/locks", Rule.CurrentUser).GetAndHead(context => LeasesAsync(context, LeaseNames.Lock), Paging);
+        Resource.Map(app, "/v1/leases", Rule.CurrentUser).GetAndHead(context => LeasesAsync(context, LeaseNames.Lease), Paging);
+        Resource.Map(app, "/v1/elections", Rule.CurrentUser).GetAndHead(context => LeasesAsync(context, LeaseNames.Election), Paging);
+    }
+
+    private static (string Prefix, string? After, int Limit) PagingOf(HttpContext context) =>
+        (RequestTarget.Parameter(context, "prefix") ?? "", RequestTarget.Parameter(context, "after"), RegisterInputs.Limit(context));
+
+    private async Task<Problem?> DecisionsAsync(HttpContext context)
+    {
+        var (prefix, after, limit) = PagingOf(context);
+        var page = await paxos.ListDecisionsAsync(prefix, after, limit, context.RequestAborted);
+        RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Name.Length + item.Value.Length));
+        return await Json.AnswerAsync(context, page, Json.Http.DecisionPage);
+    }
+
+    private async Task<Problem?> LeasesAsync(HttpContext context, string kind)
+    {
+        var (prefix, after, limit) = PagingOf(context);
+        CallerCheck.Demand(Caller.Of(context)?.User, Access.Read, kind + prefix);
+        if (paxos is ILeaseSource { Leases: null })
+            return Problem.NotFound("This node has no locks, leases and elections, because paxos.leases is off.");
+        var page = await LeaseLists.ListAsync(paxos, kind, prefix, after, limit, context.RequestAborted);
+        RequestMemory.Of(context).Reserve(page.Items.Sum(item => item.Name.Length + item.Value.Length + item.Waiters.Sum(waiter => waiter.Length)));
+        return await Json.AnswerAsync(context, page, Json.Http.LeasePage);
+    }
+}

@@ -1,0 +1,93 @@
+using Paxos.Actors.Registers;
+
+namespace Paxos.Node.Http;
+
+/// <param name="Deleted">The number of registers or fencing tokens.</param>
+internal sealed record DeletedDocument(long Deleted);
+
+internal sealed record SessionDocument(ulong Id);
+
+/// <summary>Serves transactions, prefix deletes and sessions.</summary>
+internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
+{
+    public const string Transactions = "/v1/transactions";
+    public const string Sessions = "/v1/sessions";
+    public const string Fences = "/v1/fences";
+    public const int DefaultTimeoutSeconds = 15;
+
+    private static readonly RequestInputs Keyed = new([], [RegisterRoutes.IdempotencyKey]);
+    private static readonly RequestInputs OfPrefix = Keyed with { Parameters = ["prefix", "all"] };
+
+    /// <param name="all">The resource of all registers.</param>
+    public void Map(IEndpointRouteBuilder app, Resource all)
+    {
+        all.Delete(context => DeleteAsync(context, StoreOf(context).DeletePrefixAsync), OfPrefix);
+        Resource.Map(app, Fences, Rule.CurrentUser).Delete(context => DeleteAsync(context, StoreOf(context).ForgetFencingTokensAsync), OfPrefix);
+        Resource.Map(app, Transactions, Rule.CurrentUser).Post(TransactAsync, Keyed);
+        Resource.Map(app, Sessions, Rule.CurrentUser).Post(OpenAsync, RequestInputs.Query("timeout"));
+        Resource.Map(app, Sessions + "/", Rule.CurrentUser).Put(RenewAsync).Delete(CloseAsync, Keyed);
+    }
+
+    private static async Task<Problem?> DeleteAsync(HttpContext context, Func<string, string?, CancellationToken, Task<long>> delete)
+    {
+        RefuseIgnoredInputs(context);
+        var prefix = RequestTarget.Parameter(context, "prefix") ?? "";
+        var isAll = RequestTarget.Parameter(context, "all") is { } text
+            && (QueryValues.Boolean(text) ?? throw new ArgumentException($"all: '{text}' is neither true nor false."));
+        if (prefix.Length == 0 && !isAll)
+            return Problem.BadRequest("The prefix is empty. To delete everything, add all=true.");
+        var count = await delete(prefix, RegisterInputs.IdempotencyKey(context), context.RequestAborted);
+        return await Json.AnswerAsync(context, new DeletedDocument(count), Json.Http.DeletedDocument);
+    }
+
+    // The client may rely on that input to limit the change, as with If-Match or limit=1.
+    private static void RefuseIgnoredInputs(HttpContext context)
+    {
+        if (context.Response.Headers[RequestInputs.WarningHeader] is [{ } warning, ..])
+            throw new ArgumentException($"Nothing was applied, because the request has an input without effect. {warning}");
+    }
+
+    private static ulong SessionOf(HttpContext context) => RegisterInputs.Number("session", RequestTarget.Rest(context));
+
+    private ReplicatedRegisters StoreOf(HttpContext context) => Caller.Restrict(context, registers);
+
+    private async Task<Problem?> TransactAsync(HttpContext context)
+    {
+        RefuseIgnoredInputs(context);
+        if (await RequestBody.ReadAsync(context, TransactionDocument.MaxBytes) is not { } body)
+            return Problem.TransactionTooLarge(TransactionDocument.MaxBytes);
+        var transaction = TransactionDocument.Parse(body);
+        var result = await StoreOf(context).TransactAsync(transaction, RegisterInputs.IdempotencyKey(context), context.RequestAborted);
+        // A refusal says that nothing was applied, so it is possible only if the branch has written nothing.
+        if (!(result.Succeeded ? transaction.Then : transaction.Else).Any(step => step.IsWrite))
+            RequestMemory.Of(context).Reserve(result.Results.Sum(found => found.Value?.Length ?? 0));
+        return await Json.AnswerAsync(context, result, Json.Http.RegisterTransactionResult);
+    }
+
+    private async Task<Problem?> OpenAsync(HttpContext context)
+    {
+        RefuseIgnoredInputs(context);
+        var text = RequestTarget.Parameter(context, "timeout");
+        if ((text is null ? DefaultTimeoutSeconds : QueryValues.Seconds(text)) is not ({ } seconds and >= 1 and <= TimeSpan.SecondsPerDay))
+            return Problem.BadRequest($"timeout: '{text}' is no time from 1 second to 1 day.");
+        if (context.Request.ContentLength > 0)
+            return Problem.BadRequest("This request takes no body. Give the timeout as a parameter, like ?timeout=15s.");
+        var id = await StoreOf(context).CreateSessionAsync((ulong)Math.Ceiling(seconds * TimeSpan.MillisecondsPerSecond), context.RequestAborted);
+        context.Response.StatusCode = StatusCodes.Status201Created;
+        context.Response.Headers.Location = $"{Sessions}/{id}";
+        return await Json.AnswerAsync(context, new SessionDocument(id), Json.Http.SessionDocument);
+    }
+
+    private async Task<Problem?> RenewAsync(HttpContext context)
+    {
+        var id = SessionOf(context);
+        await StoreOf(context).RenewSessionAsync(id, context.RequestAborted);
+        return await Json.AnswerAsync(context, new SessionDocument(id), Json.Http.SessionDocument);
+    }
+
+    private async Task<Problem?> CloseAsync(HttpContext context)
+    {
+        var count = await StoreOf(context).CloseSessionAsync(SessionOf(context), RegisterInputs.IdempotencyKey(context), context.RequestAborted);
+        return await Json.AnswerAsync(context, new DeletedDocument(count), Json.Http.DeletedDocument);
+    }
+}

@@ -1,0 +1,97 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Unicode;
+using Paxos.Actors.Registers;
+
+namespace Paxos.Node.Http;
+
+/// <summary>A transaction in JSON. An unknown field is an error, because ignoring it might drop a condition.</summary>
+internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IReadOnlyList<StepDocument?>? Then, IReadOnlyList<StepDocument?>? Else)
+{
+    /// <summary>Enough for the largest transaction in base64.</summary>
+    public const int MaxBytes = 2 * 1024 * 1024;
+
+    /// <exception cref="ArgumentException">The bytes are not a transaction.</exception>
+    public static RegisterTransaction Parse(byte[] body)
+    {
+        if (body is not ([0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]) && !Utf8.IsValid(body))
+            throw new ArgumentException("The transaction is not UTF-8.");
+        var text = RequestBody.TextOf(body);
+        try
+        {
+            var document = string.IsNullOrWhiteSpace(text) ? null : JsonSerializer.Deserialize(text, Json.Strict.TransactionDocument);
+            return new RegisterTransaction
+            {
+                If = Convert("if", document?.If, check => check.ToCheck()),
+                Then = Convert("then", document?.Then, step => step.ToStep()),
+                Else = Convert("else", document?.Else, step => step.ToStep()),
+            };
+        }
+        catch (JsonException e)
+        {
+            throw new ArgumentException(
+                $"The transaction is invalid in line {e.LineNumber + 1}, at {e.Path}: " + (
+                    e.InnerException is JsonException syntax ? syntax.Message
+                    : e.Path?.EndsWith(".value", StringComparison.Ordinal) == true ? "give one value in base64, or use the field text."
+                    : "this field is unknown, is there twice, or has the wrong type. A transaction has the lists if (key, version, value, text, exists, "
+                        + "relation), then and else (op, key, value, text, ttl, session, fence)."),
+                e);
+        }
+    }
+
+    private static List<TItem> Convert<TDocument, TItem>(string list, IReadOnlyList<TDocument?>? documents, Func<TDocument, TItem> convert)
+    {
+        var items = new List<TItem>();
+        try
+        {
+            foreach (var document in documents ?? [])
+                items.Add(convert(document ?? throw new ArgumentException("It is null.")));
+            return items;
+        }
+        // JsonElement throws InvalidOperationException for half of a surrogate pair.
+        catch (Exception e) when (e is ArgumentException or InvalidOperationException)
+        {
+            throw new ArgumentException($"{list}[{items.Count}]: {e.Message}", e);
+        }
+    }
+}
+
+/// <param name="Value">In base64.</param>
+internal sealed record CheckDocument(string? Key, ulong? Version = null, byte[]? Value = null, string? Text = null, bool? Exists = null, string? Relation = null)
+{
+    // In the order of RegisterRelation.
+    private static readonly string[] Relations = ["=", "!=", "<", ">"];
+
+    public RegisterCheck ToCheck()
+    {
+        var key = Key ?? throw new ArgumentException("The key is missing.");
+        var relation = (RegisterRelation)Array.IndexOf(Relations, QueryValues.Choice("relation", Relation is null or "==" ? "=" : Relation, Relations));
+        return (Version, Value, Text, Exists) switch
+        {
+            ({ } version, null, null, null) => RegisterCheck.Version(key, version, relation),
+            (null, { } value, null, null) => RegisterCheck.Value(key, value, relation),
+            (null, null, { } text, null) => RegisterCheck.Value(key, Encoding.UTF8.GetBytes(text), relation),
+            (null, null, null, { } exists) when Relation is null => exists ? RegisterCheck.Exists(key) : RegisterCheck.Absent(key),
+            _ => throw new ArgumentException("Give exactly one of version, value, text and exists. The field exists takes no relation."),
+        };
+    }
+}
+
+/// <param name="Value">In base64.</param>
+/// <param name="Ttl">Seconds, or a text with units.</param>
+internal sealed record StepDocument(
+    string? Op, string? Key, byte[]? Value = null, string? Text = null, JsonElement? Ttl = null, ulong? Session = null, ulong? Fence = null)
+{
+    public RegisterStep ToStep()
+    {
+        var key = Key ?? throw new ArgumentException("The key is missing.");
+        var isBare = this is { Value: null, Text: null, Ttl: null, Session: null };
+        return QueryValues.Choice("op", Op ?? "", ["get", "put", "delete"]) switch
+        {
+            "get" => isBare && Fence is null ? RegisterStep.Get(key) : throw new ArgumentException("A get takes only a key."),
+            "delete" => isBare ? RegisterStep.Delete(key, Fence) : throw new ArgumentException("A delete takes only a key and a fence."),
+            _ when (Value is null) == (Text is null) => throw new ArgumentException("A put needs either a value in base64, or a text."),
+            _ => RegisterStep.Put(key, Value ?? Encoding.UTF8.GetBytes(Text!), RegisterInputs.Ttl(Ttl?.ToString()), Session, Fence),
+        };
+    }
+}

@@ -1,0 +1,19 @@
+namespace Paxos.Protocol;
+
+/// <summary>Asks for one page of the names with a prefix, in ordinal order.</summary>
+/// <param name="After">The page begins after this name. Empty: with the first one.</param>
+internal sealed record NameRange(string Prefix, string After, int Limit)
+{
+    public const int MaxLimit = 1000;
+
+    /// <summary>A page ends when it has about this many bytes, so that it fits into a message.</summary>
+    public const int PageBytes = 512 * 1024;
+
+    /// <summary>What is wrong with the range, or null.</summary>
+    public string? Problem => Limit is < 1 or > MaxLimit ? $"The limit is {Limit}, but must be 1 to {MaxLimit}."
+        : ProblemOf("prefix", Prefix) ?? ProblemOf("name in 'after'", After);
+
+    public bool Contains(string name) => name.StartsWith(Prefix, StringComparison.Ordinal) && string.CompareOrdinal(name, After) > 0;
+
+    private static string? ProblemOf(string what, string text) => text is "" ? null : TextRules.Problem(what, text, TextRules.MaxNameBytes);
+}

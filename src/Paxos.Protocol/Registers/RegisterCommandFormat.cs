@@ -1,0 +1,160 @@
+using System.Collections.Immutable;
+
+namespace Paxos.Protocol.Registers;
+
+/// <summary>The form of a <see cref="RegisterCommand"/> in the log: optional extras, an optional set of versions, and the command.</summary>
+internal static class RegisterCommandFormat
+{
+    // Everything in an encoded put except the key and the value.
+    private const int OverheadBytes = 8 + CanonicalWriter.MaxNumberBytes;
+
+    private enum Tag : ulong
+    {
+        Put = 1,
+        Delete = 2,
+        Versions = 3,
+        Extras = 4,
+        Get = 5,
+        Transaction = 6,
+        DeletePrefix = 7,
+        ForgetFences = 8,
+        OpenSession = 9,
+        RenewSession = 10,
+        CloseSession = 11,
+    }
+
+    public static Value Encode(RegisterCommand command)
+    {
+        var writer = new CanonicalWriter(EstimatedBytes(command));
+        Write(writer, command);
+        return writer.Taken;
+    }
+
+    public static RegisterCommand Decode(Value command) =>
+        RegisterFormat.Decode(command, static (Value whole, ref CanonicalReader reader) => Read(whole, ref reader, isStep: false));
+
+    private static int EstimatedBytes(RegisterCommand command) => OverheadBytes + command.Key.Length + command switch
+    {
+        RegisterCommand.Put put => put.Value.Bytes.Length,
+        RegisterCommand.Transaction transaction => transaction.Steps.Sum(EstimatedBytes),
+        _ => 0,
+    };
+
+    private static void Write(CanonicalWriter writer, RegisterCommand command)
+    {
+        if (command.HasExtras)
+        {
+            writer.Number((ulong)Tag.Extras);
+            writer.Number(command.Session);
+            writer.Number(command.Fence);
+            writer.Text(command.User);
+        }
+        if (command.Versions is { } versions)
+        {
+            writer.Number((ulong)Tag.Versions);
+            versions.Write(writer);
+        }
+        writer.Number((ulong)TagOf(command));
+        if (command is not (RegisterCommand.Transaction or RegisterCommand.OfSession))
+            writer.Text(command.Key);
+        switch (command)
+        {
+            case RegisterCommand.Put put:
+                RegisterFormat.Write(writer, put.Condition);
+                RegisterFormat.Write(writer, put.TtlMs);
+                writer.Bytes(put.Value.Bytes.Span);
+                break;
+            case RegisterCommand.Delete:
+                RegisterFormat.Write(writer, command.Condition);
+                break;
+            case RegisterCommand.Transaction transaction:
+                WriteList(writer, transaction.If, Write);
+                WriteList(writer, transaction.Then, Write);
+                WriteList(writer, transaction.Else, Write);
+                break;
+            case RegisterCommand.OpenSession open:
+                writer.Number(open.TimeoutMs);
+                break;
+        }
+    }
+
+    private static Tag TagOf(RegisterCommand command) => command switch
+    {
+        RegisterCommand.Put => Tag.Put,
+        RegisterCommand.Delete => Tag.Delete,
+        RegisterCommand.Get => Tag.Get,
+        RegisterCommand.Transaction => Tag.Transaction,
+        RegisterCommand.DeletePrefix => Tag.DeletePrefix,
+        RegisterCommand.ForgetFences => Tag.ForgetFences,
+        RegisterCommand.OpenSession => Tag.OpenSession,
+        RegisterCommand.RenewSession => Tag.RenewSession,
+        RegisterCommand.CloseSession => Tag.CloseSession,
+        _ => throw new ArgumentException("This command has no form in the log.", nameof(command)),
+    };
+
+    private static void Write(CanonicalWriter writer, KeyComparison comparison)
+    {
+        writer.Text(comparison.Key);
+        writer.Number((ulong)comparison.Relation);
+        writer.Number(comparison.Version);
+        writer.Value(comparison.Value);
+    }
+
+    private static void WriteList<T>(CanonicalWriter writer, EquatableArray<T> items, Action<CanonicalWriter, T> write)
+        where T : IEquatable<T>
+    {
+        writer.Number((ulong)items.Count);
+        foreach (var item in items.AsSpan())
+            write(writer, item);
+    }
+
+    private static RegisterCommand Read(Value whole, ref CanonicalReader reader, bool isStep)
+    {
+        var (session, fence, user, versions) = (0UL, 0UL, "", (VersionSet?)null);
+        var first = (Tag)reader.Number();
+        var tag = first;
+        if (tag == Tag.Extras)
+            (session, fence, user, tag) = (reader.Number(), reader.Number(), RegisterFormat.Text(ref reader), (Tag)reader.Number());
+        if (tag == Tag.Versions)
+            (versions, tag) = (VersionSet.Read(ref reader), (Tag)reader.Number());
+        RegisterCommand command = tag switch
+        {
+            Tag.Put => new RegisterCommand.Put(
+                RegisterFormat.Text(ref reader),
+                Condition: RegisterFormat.Number(ref reader),
+                TtlMs: RegisterFormat.Number(ref reader),
+                Value: RegisterFormat.Value(whole, ref reader)),
+            Tag.Delete => new RegisterCommand.Delete(RegisterFormat.Text(ref reader), RegisterFormat.Number(ref reader)),
+            Tag.Get when isStep => new RegisterCommand.Get(RegisterFormat.Text(ref reader)),
+            _ when isStep => throw new FormatException("no such step"),
+            Tag.Transaction => new RegisterCommand.Transaction(
+                ReadList(whole, ref reader, ReadComparison), ReadList(whole, ref reader, ReadStep), ReadList(whole, ref reader, ReadStep)),
+            Tag.DeletePrefix => new RegisterCommand.DeletePrefix(RegisterFormat.Text(ref reader)),
+            Tag.ForgetFences => new RegisterCommand.ForgetFences(RegisterFormat.Text(ref reader)),
+            Tag.OpenSession => new RegisterCommand.OpenSession(reader.Number()),
+            Tag.RenewSession => new RegisterCommand.RenewSession(),
+            Tag.CloseSession => new RegisterCommand.CloseSession(),
+            _ => throw new FormatException("no such command"),
+        };
+        return tag == first ? command : command with { Session = session, Fence = fence, User = user, Versions = versions };
+    }
+
+    private static RegisterCommand ReadStep(Value whole, ref CanonicalReader reader) => Read(whole, ref reader, isStep: true);
+
+    private static KeyComparison ReadComparison(Value whole, ref CanonicalReader reader) => new(
+        RegisterFormat.Text(ref reader),
+        reader.Number() is <= (ulong)Relation.Greater and var relation ? (Relation)relation : throw new FormatException("no such relation"),
+        reader.Number(),
+        reader.Flag() ? RegisterFormat.Value(whole, ref reader) : null);
+
+    private static ImmutableArray<T> ReadList<T>(Value whole, ref CanonicalReader reader, RegisterFormat.Reading<T> read)
+    {
+        var count = reader.Count();
+        if (count > RegisterCommand.Transaction.MaxItems)
+            throw new FormatException("a list of the transaction is too long");
+        var items = ImmutableArray.CreateBuilder<T>(count);
+        while (items.Count < count)
+            items.Add(read(whole, ref reader));
+        return items.MoveToImmutable();
+    }
+}

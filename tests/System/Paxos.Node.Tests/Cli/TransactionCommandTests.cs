@@ -1,0 +1,90 @@
+using System.Text;
+using Paxos.Actors.Registers;
+using Paxos.Coordination;
+using Paxos.Node.Http;
+using Paxos.Node.Tests.Http;
+
+namespace Paxos.Node.Tests.Cli;
+
+public sealed class TransactionCommandTests(RealNode node) : IClassFixture<RealNode>, IAsyncLifetime
+{
+    private HttpServer server = null!;
+
+    public async Task InitializeAsync() => server = await HttpServer.StartAsync(
+        new(new HostPort("127.0.0.1", 0), new NodeDecisions(node.Paxos), node.Paxos.Registers, _ => { }) { Lists = node.Paxos });
+
+    public Task DisposeAsync() => server.DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task The_exit_code_names_the_branch_and_a_value_stays_on_its_line()
+    {
+        const string Json = """
+            {"if": [{"key": "t", "exists": false}], "Then": [{"op": "put", "key": "t", "text": "1\n2", "ttl": 3600}], "else": [{"op": "get", "key": "t"}]}
+            """;
+        Assert.StartsWith("then ", await RunAsync(0, "txn -", Json));
+        Assert.EndsWith(@" t 1\n2", await RunAsync(4, "txn -", "\uFEFF" + Json));
+    }
+
+    [Theory]
+    [InlineData("", "is empty")]
+    [InlineData("{", "line 1")]
+    [InlineData("""{"compare": []}""", "$.compare")]
+    [InlineData("""{"if": [{"key": "a", "version": 1}], "if": []}""", "twice")]
+    [InlineData("""{"if": [{"key": "a"}]}""", "if[0]: Give exactly one")]
+    [InlineData("""{"then": [null]}""", "then[0]")]
+    [InlineData("""{"then": [{"op": "put", "key": "a", "value": "plain text"}]}""", "base64")]
+    [InlineData("""{"then": [{"op": "put", "key": "a", "text": "", "fence": 0}]}""", "token is 0")]
+    public async Task An_invalid_transaction_names_the_cause(string json, string cause) => Assert.Contains(cause, await RunAsync(2, "txn -", json));
+
+    [Fact]
+    public async Task Sessions_fences_and_prefixes_work_from_a_shell()
+    {
+        var session = await RunAsync(0, "session open --timeout 1h");
+        await RunAsync(0, $"set s/1 v --session {session} --fence 5");
+        await RunAsync(0, $"session renew {session}");
+        Assert.Equal("1", await RunAsync(0, $"session close {session}"));
+        Assert.Contains("has ended", await RunAsync(1, $"session renew {session} --every 1s"));
+        Assert.Contains("token 5", await RunAsync(1, "delete s/1 --fence 4"));
+        Assert.Equal("1", await RunAsync(0, "delete --prefix s/ --tokens-only"));
+        Assert.Contains("nothing is at", await RunAsync(1, "delete s/1 --fence 4"));
+        var version = await RunAsync(0, "set s/1 v --fence 4 --ttl 1h");
+        Assert.Contains($"has the version {version}", await RunAsync(1, "set s/1 v --fence 4 --if-absent"));
+        Assert.Contains("--all", await RunAsync(2, "delete --prefix "));
+        Assert.Contains("excludes", await RunAsync(2, "delete --prefix s/ --if-version 1"));
+        Assert.Equal("1", await RunAsync(0, "delete s/ --prefix"));
+        await RunAsync(0, "delete --all --prefix ");
+    }
+
+    [Fact]
+    public async Task Lists_have_one_line_for_each_name()
+    {
+        await Task.WhenAll("cab".Select(name => node.Paxos.DecideAsync($"{name}", "\n")));
+        await using var leader = await node.Paxos.Election("e").CampaignAsync("mine");
+        Assert.Equal("a \\n\nb \\n", await RunAsync(0, "list decisions --limit 2"));
+        Assert.EndsWith($"token {leader.Token}, value mine", await RunAsync(0, "list elections"));
+    }
+
+    [Fact]
+    public async Task An_interrupted_watcher_gets_the_whole_transaction_again()
+    {
+        using var http = new HttpClient();
+        using var source = new EventSource(http, $"{server.Url}/v1/registers?prefix=w/&watch=true");
+        await source.OpenAsync();
+        await source.NextAsync();
+        await node.Paxos.Registers.TransactAsync(new() { Then = [.. ((string[])["w/1", "w/2", "x"]).Select(key => RegisterStep.Put(key, new byte[30_000]))] });
+        var first = await source.NextAsync();
+        await source.OpenAsync();
+
+        Assert.Equal(first, await source.NextAsync());
+        Assert.Contains("\"more\":true", first.Data);
+        Assert.DoesNotContain("\"more\"", (await source.NextAsync()).Data);
+    }
+
+    private async Task<string> RunAsync(int exitCode, string command, string input = "")
+    {
+        var run = await CommandLineRun.Of(
+            process => process with { OpenInput = () => new MemoryStream(Encoding.UTF8.GetBytes(input)) }, [.. command.Split(' '), "--endpoints", server.Url]);
+        Assert.True(run.ExitCode == exitCode, $"{command}: {run}");
+        return (run.Output + run.Error).Trim();
+    }
+}

@@ -1,0 +1,167 @@
+using Paxos.Protocol.Log;
+using Paxos.Protocol.Registers;
+using static Paxos.Protocol.Registers.RegisterCommand;
+
+namespace Paxos.Protocol.Tests.Registers;
+
+/// <summary>Each command also goes to a machine that was just restored from a snapshot, and both must agree.</summary>
+public sealed class RegisterTransactionTests
+{
+    private readonly RegisterMachine machine = new();
+    private ulong index;
+    private ulong nowMs;
+
+    [Fact]
+    public void A_transaction_runs_one_branch_at_one_revision()
+    {
+        Apply(Set("b"));
+        var move = new Transaction(
+            new([new("b", Relation.Equal, 1), new("a", Relation.Equal, 0)]), new([new Delete("b"), Set("a")]), new([new Get("a"), new Get("b")]));
+        Assert.Equal(["-b@2", "+a@2"], Apply(move).Events);
+        var again = Apply(move);
+        Assert.Empty(again.Events);
+        Assert.Equal(new TransactionResult(false, 3, new([new(Value.FromUtf8("v"), 2), new(null, 0)])), TransactionResult.Decode(again.Value));
+    }
+
+    [Theory]
+    [InlineData("a", "v", "Equal")]
+    [InlineData("a", "va", "NotEqual Less")]
+    [InlineData("a", "", "NotEqual Greater")]
+    [InlineData("absent", "", "")]
+    public void Values_are_compared_bytewise(string key, string operand, string holding)
+    {
+        Apply(Set("a"));
+        Assert.Equal(holding, string.Join(' ', Enum.GetValues<Relation>().Where(relation =>
+            TransactionResult.Decode(Apply(Then() with { If = new([new(key, relation, 0, Value.FromUtf8(operand))]) }).Value).Succeeded)));
+    }
+
+    [Fact]
+    public void A_transaction_with_a_refused_step_changes_nothing()
+    {
+        Apply(Then(new Put("large", new Value(new byte[MaxValueBytes])), Set("fenced") with { Fence = 5 }));
+        Apply(new OpenSession(1000) { Session = 8, User = "ann" });
+        var (first, size) = (Set("first") with { Fence = 1 }, machine.SizeBytes);
+        Assert.Equal(RefusalKind.StaleToken, Apply(Then(first, new Delete("fenced") { Fence = 4 })).Refusal);
+        Assert.Equal(RefusalKind.SessionEnded, Apply(Then(first, Set("b") with { Session = 7 })).Refusal);
+        Assert.Equal(RefusalKind.SessionOfOtherUser, Apply(Then(first, Set("b") with { Session = 8 }) with { User = "bob" }).Refusal);
+        Assert.Equal(RefusalKind.ReadsTooLarge, Apply(Then(first, new Get("large"), new Get("fenced"))).Refusal);
+        Assert.Equal(RefusalKind.SessionExists, Apply(new OpenSession(1000) { Session = 8, User = "bob" }).Refusal);
+        Assert.Equal(size, machine.SizeBytes);
+    }
+
+    [Fact]
+    public void A_fencing_token_outlives_its_key_until_it_is_forgotten()
+    {
+        Apply(Set("a") with { Fence = 5 });
+        Assert.Null(Apply(Set("a") with { Fence = 9, Condition = 0 }).Refusal);
+        Assert.Single(Apply(new Delete("a") { Fence = 5 }).Events);
+        Apply(new Delete("a") { Fence = 6 });
+        Apply(Set("a"));
+        Apply(new DeletePrefix(""));
+        Assert.Equal(new RegisterRefusal(RefusalKind.StaleToken, 6, "a"), RegisterRefusal.In(Apply(Set("a") with { Fence = 5 }).Value));
+        Assert.Equal(1, CountResult.Decode(Apply(new ForgetFences("a")).Value).Count);
+        Assert.Equal(0, machine.SizeBytes);
+    }
+
+    [Fact]
+    public void A_session_ends_a_timeout_after_its_renewal_with_the_keys_that_it_still_owns()
+    {
+        Apply(new OpenSession(1000) { Session = 7 });
+        // More keys than the later commands sweep.
+        foreach (var keys in Enumerable.Range(1000, 2000).Chunk(100))
+            Apply(Then([.. keys.Select(key => Set($"cut/{key}") with { Session = 7, TtlMs = 1200 })]));
+        Apply(Then([.. "cba".Select(key => Set($"{key}") with { Session = 7 })]));
+        Assert.Equal(2000, Apply(new DeletePrefix("cut/")).Events.Count);
+        Apply(Then(Set("b"), Set("cut/1000")));
+        nowMs = 900;
+        Apply(new RenewSession { Session = 7 });
+        Assert.Empty(At(1899));
+        Assert.Equal([$"-a@{index + 1}", $"-c@{index + 1}"], At(1900));
+        Assert.Equal((2, ulong.MaxValue), (machine.Count, machine.DueMs));
+    }
+
+    [Fact]
+    public void The_reads_of_one_slot_have_a_limit()
+    {
+        Apply(new Put("large", new Value(new byte[MaxValueBytes])));
+        Assert.All(Enumerable.Range(0, 16), _ => Assert.Null(ReadIn(slot: 2)));
+        Assert.Equal(RefusalKind.SlotFull, ReadIn(slot: 2));
+        Assert.Null(ReadIn(slot: 3));
+
+        RefusalKind? ReadIn(ulong slot)
+        {
+            var output = new Output();
+            machine.Apply(new Context(slot, ++index, 0, 0, 0, 0), Then(new Get("large")).Encode(), output);
+            return output.Refusal;
+        }
+    }
+
+    [Fact]
+    public void Only_growth_counts_for_the_quota()
+    {
+        Apply(Set("a"));
+        RegisterCommand[] growing = [Then(Set("b")), Set("a") with { Fence = 1 }, new Delete("b") { Fence = 1 }, new OpenSession(1000) { Session = 1 }];
+        RegisterCommand[] others =
+            [Then(new Delete("a"), Set("b")), new Delete("a") { Fence = 1 }, new DeletePrefix(""), new RenewSession { Session = 1 }, Then() with { Else = new([Set("b")]) }];
+        Assert.Equal(growing, growing.Concat(others).Where(command => machine.MayGrow(command.Encode())));
+    }
+
+    [Fact]
+    public void An_invalid_transaction_says_why()
+    {
+        Assert.Contains("is empty", Then().Problem);
+        Assert.Contains("'a' is twice", Then(new Get("a"), Set("a")).Problem);
+        Assert.Contains("129 items", Then([.. Enumerable.Range(0, 129).Select(key => Set($"{key}"))]).Problem);
+        Assert.Contains("1200082 bytes", Then([.. "ab".Select(key => new Put($"{key}", new Value(new byte[600_000])))]).Problem);
+        Assert.Contains("surrogate", new DeletePrefix("a\uD83D").Problem);
+        Assert.Throws<FormatException>(() => Decode(Then(Then(Set("a"))).Encode()));
+    }
+
+    private static Put Set(string key) => new(key, Value.FromUtf8("v"));
+
+    private static Transaction Then(params RegisterCommand[] steps) => new(default, new([.. steps]), default);
+
+    private static byte[] SnapshotOf(RegisterMachine of)
+    {
+        using var stream = new MemoryStream();
+        of.Freeze().Write(stream);
+        return stream.ToArray();
+    }
+
+    private Output Apply(RegisterCommand command) => OnBoth((each, context, output) => each.Apply(context, command.Encode(), output));
+
+    private List<string> At(ulong timeMs)
+    {
+        nowMs = timeMs;
+        return OnBoth((each, context, output) => each.OnTime(context, output)).Events;
+    }
+
+    private Output OnBoth(Action<RegisterMachine, Context, Output> call)
+    {
+        var (restored, context, output, other) = (new RegisterMachine(), new Context(1, ++index, nowMs, 0, 0, 0), new Output(), new Output());
+        restored.Restore(new MemoryStream(SnapshotOf(machine)));
+        call(machine, context, output);
+        call(restored, context, other);
+        Assert.Equal(output.Events, other.Events);
+        Assert.Equal((output.Value, machine.SizeBytes, machine.DueMs), (other.Value, restored.SizeBytes, restored.DueMs));
+        Assert.Equal(SnapshotOf(machine), SnapshotOf(restored));
+        return output;
+    }
+
+    private sealed class Output : IOutput
+    {
+        public Value Value { get; private set; }
+
+        public List<string> Events { get; } = [];
+
+        public RefusalKind? Refusal => RegisterRefusal.In(Value)?.Kind;
+
+        public void Result(Value result) => Value = result;
+
+        public void Notify(string topic, Value notification)
+        {
+            var change = RegisterChange.Decode(notification);
+            Events.Add($"{(change.Value is null ? '-' : '+')}{topic}@{change.Version}");
+        }
+    }
+}
