@@ -22,11 +22,13 @@ const (
 	operationTimeout = 10 * time.Second
 )
 
-type operation func(ctx context.Context, client *clientv3.Client, key string) error
+type operation func(ctx context.Context, client *clientv3.Client, n int64) error
+
+func key(n int64) string { return fmt.Sprintf("k%d", n%keys) }
 
 func main() {
 	log.SetFlags(0)
-	op := flag.String("op", "write", "operation to measure: write or read (linearizable)")
+	op := flag.String("op", "write", "operation to measure: write, txn or read (linearizable)")
 	endpoints := flag.String("endpoints", "", "client URLs of the members, separated by commas")
 	clients := flag.Int("clients", 1, "number of clients; each one waits for an answer before its next operation")
 	connections := flag.Int("connections", 1, "number of connections that the clients share")
@@ -35,18 +37,29 @@ func main() {
 	flag.Parse()
 
 	value := strings.Repeat("x", *size)
-	write := func(ctx context.Context, client *clientv3.Client, key string) error {
-		_, err := client.Put(ctx, key, value)
+	write := func(ctx context.Context, client *clientv3.Client, n int64) error {
+		_, err := client.Put(ctx, key(n), value)
 		return err
 	}
-	read := func(ctx context.Context, client *clientv3.Client, key string) error {
-		answer, err := client.Get(ctx, key)
+	read := func(ctx context.Context, client *clientv3.Client, n int64) error {
+		answer, err := client.Get(ctx, key(n))
 		if err == nil && len(answer.Kvs) != 1 {
-			err = fmt.Errorf("key %s does not exist", key)
+			err = fmt.Errorf("key %s does not exist", key(n))
 		}
 		return err
 	}
-	measured, known := map[string]operation{"write": write, "read": read}[*op]
+	txn := func(ctx context.Context, client *clientv3.Client, n int64) error {
+		first, second := key(n), key(n+1)
+		answer, err := client.Txn(ctx).
+			If(clientv3.Compare(clientv3.ModRevision(first), ">", 0), clientv3.Compare(clientv3.ModRevision(second), ">", 0)).
+			Then(clientv3.OpPut(first, value), clientv3.OpPut(second, value)).
+			Commit()
+		if err == nil && !answer.Succeeded {
+			err = fmt.Errorf("key %s or %s does not exist", first, second)
+		}
+		return err
+	}
+	measured, known := map[string]operation{"write": write, "read": read, "txn": txn}[*op]
 	if !known || *clients < 1 || *connections < 1 || *total < 1 {
 		log.Fatalf("etcdbench: invalid arguments: op=%s clients=%d connections=%d total=%d", *op, *clients, *connections, *total)
 	}
@@ -59,7 +72,7 @@ func main() {
 		}
 		opened = append(opened, client)
 	}
-	if *op == "read" {
+	if *op != "write" {
 		run(opened, *clients, keys, write)
 	}
 	warmUp := *clients * warmUpOfEach
@@ -99,7 +112,7 @@ func run(opened []*clientv3.Client, clients int, total int, ask operation) []tim
 				}
 				ctx, cancel := context.WithTimeout(context.Background(), operationTimeout)
 				started := time.Now()
-				if err := ask(ctx, client, fmt.Sprintf("k%d", n%keys)); err != nil {
+				if err := ask(ctx, client, n); err != nil {
 					log.Fatalf("etcdbench: operation %d failed: %v", n, err)
 				}
 				latencies[n] = time.Since(started)
