@@ -41,8 +41,9 @@ internal static class TextRules
             return $"The {what} '{name}' begins with a slash. Remove the leading slash.";
         if (name.EndsWith('/'))
             return $"The {what} '{name}' ends with a slash. Remove the trailing slash.";
-        foreach (var segment in name.Split('/'))
+        foreach (var range in name.AsSpan().Split('/'))
         {
+            var segment = name.AsSpan(range);
             if (segment is "")
                 return $"The {what} '{name}' has an empty segment between two slashes. Remove one of them.";
             if (segment is "." or "..")

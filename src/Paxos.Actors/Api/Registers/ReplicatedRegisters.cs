@@ -38,13 +38,13 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
 
     // Encoding copies the value, so the caller may reuse its buffer when this method returns.
     public async Task<Written> PutAsync(string key, ReadOnlyMemory<byte> value, RegisterOptions options, CancellationToken ct = default) =>
-        ToWritten(await ApplyAsync(options.ToPut(key, value), options.IdempotencyKey, ct).ConfigureAwait(false));
+        ToWritten(await SendAsync(options.ToPut(key, value), options.IdempotencyKey, ct).ConfigureAwait(false));
 
     public Task<Written> DeleteAsync(string key, Condition condition = default, string? idempotencyKey = null, CancellationToken ct = default) =>
         RemoveAsync(key, new RegisterOptions { Condition = condition, IdempotencyKey = idempotencyKey }, ct);
 
     public async Task<Written> RemoveAsync(string key, RegisterOptions options, CancellationToken ct = default) =>
-        ToWritten(await ApplyAsync(options.ToDelete(key), options.IdempotencyKey, ct).ConfigureAwait(false));
+        ToWritten(await SendAsync(options.ToDelete(key), options.IdempotencyKey, ct).ConfigureAwait(false));
 
     public async Task<RegisterTransactionResult> TransactAsync(
         RegisterTransaction transaction, string? idempotencyKey = null, CancellationToken ct = default)
@@ -111,13 +111,15 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     private async Task<long> CountAsync(RegisterCommand.OfManyKeys command, string? idempotencyKey, CancellationToken ct) =>
         CountResult.Decode(await ApplyAsync(command, idempotencyKey, ct).ConfigureAwait(false)).Count;
 
-    private async Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct)
-    {
-        if (command.Problem is { } problem)
-            throw new ArgumentException(problem);
-        var result = await calls.ApplyAsync(authorize?.Invoke(command) ?? command, idempotencyKey, ct).ConfigureAwait(false);
-        return RegisterRefusal.In(result) is { } refusal ? throw ToException(refusal) : result;
-    }
+    private async Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) =>
+        Unrefused(await SendAsync(command, idempotencyKey, ct).ConfigureAwait(false));
+
+    // Puts and deletes call it directly, which saves a task.
+    private Task<Value> SendAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) => command.Problem is { } problem
+        ? throw new ArgumentException(problem)
+        : calls.ApplyAsync(authorize?.Invoke(command) ?? command, idempotencyKey, ct);
+
+    private static Value Unrefused(Value result) => RegisterRefusal.In(result) is { } refusal ? throw ToException(refusal) : result;
 
     private static Exception ToException(RegisterRefusal refusal) => refusal.Kind switch
     {
@@ -135,7 +137,7 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
 
     private static Written ToWritten(Value encoded)
     {
-        var result = RegisterResult.Decode(encoded);
+        var result = RegisterResult.Decode(Unrefused(encoded));
         return new Written(result.Happened, result.Created, result.Version);
     }
 
