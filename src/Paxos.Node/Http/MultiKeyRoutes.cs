@@ -44,7 +44,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
     private static void RefuseIgnoredInputs(HttpContext context)
     {
         if (context.Response.Headers[RequestInputs.WarningHeader] is [{ } warning, ..])
-            throw new ArgumentException($"Nothing was applied, because the request has an input without effect. {warning}");
+            throw new ArgumentException($"Nothing was applied, because the request has an input without effect. {warning.Replace("was ignored", "is not supported")}");
     }
 
     private static ulong SessionOf(HttpContext context) => RegisterInputs.Number("session", RequestTarget.Rest(context));
@@ -69,7 +69,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
         RefuseIgnoredInputs(context);
         var text = RequestTarget.Parameter(context, "timeout");
         if ((text is null ? DefaultTimeoutSeconds : QueryValues.Seconds(text)) is not ({ } seconds and >= 1 and <= TimeSpan.SecondsPerDay))
-            return Problem.BadRequest($"timeout: '{text}' is no time from 1 second to 1 day.");
+            return Problem.BadRequest($"timeout: '{text}' must be a duration between 1 second and 1 day.");
         if (context.Request.ContentLength > 0)
             return Problem.BadRequest("This request takes no body. Give the timeout as a parameter, like ?timeout=15s.");
         var id = await StoreOf(context).CreateSessionAsync((ulong)Math.Ceiling(seconds * TimeSpan.MillisecondsPerSecond), context.RequestAborted);

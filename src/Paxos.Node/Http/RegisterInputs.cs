@@ -16,7 +16,7 @@ internal static class RegisterInputs
     public static ulong Number(string name, string text) =>
         ulong.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
             ? number
-            : throw new ArgumentException($"{name}: '{text}' is no whole number from 1.");
+            : throw new ArgumentException($"{name}: '{text}' must be a positive integer.");
 
     public static TimeSpan? Ttl(string? text)
     {

@@ -29,15 +29,22 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
         }
         catch (JsonException e)
         {
-            throw new ArgumentException(
-                $"The transaction is invalid in line {e.LineNumber + 1}, at {e.Path}: " + (
-                    e.InnerException is JsonException syntax ? syntax.Message
-                    : e.Path?.EndsWith(".value", StringComparison.Ordinal) == true ? "give one value in base64, or use the field text."
-                    : "this field is unknown, is there twice, or has the wrong type. A transaction has the lists if (key, version, value, text, exists, "
-                        + "relation), then and else (op, key, value, text, ttl, session, fence)."),
-                e);
+            throw new ArgumentException($"The transaction is invalid in line {e.LineNumber + 1}, at {e.Path}: {Explain(e)}", e);
         }
     }
+
+    // The serializer's own messages name .NET types.
+    private static string Explain(JsonException e) => e.InnerException is JsonException syntax ? syntax.Message : e.Path?.ToLowerInvariant().Split('.') switch
+    {
+        ["$"] or [.., [.., ']']] => "this must be an object.",
+        ["$", "if" or "then" or "else"] => "this must be a list, and must not appear twice.",
+        [_, _, "value"] => "give one value in base64, or use the field text.",
+        [_, _, "key" or "text"] or [_, ['i', ..], "relation"] or [_, [not 'i', ..], "op"] => "give one string in quotes.",
+        [_, ['i', ..], "version"] or [_, [not 'i', ..], "session" or "fence"] => "give one integer that is not negative.",
+        [_, ['i', ..], "exists"] => "give either true or false.",
+        _ => "this field is not expected here. A transaction has the lists if (key, version, value, text, exists, relation), then and else "
+            + "(op, key, value, text, ttl, session, fence).",
+    };
 
     private static List<TItem> Convert<TDocument, TItem>(string list, IReadOnlyList<TDocument?>? documents, Func<TDocument, TItem> convert)
     {
@@ -86,7 +93,7 @@ internal sealed record StepDocument(
     {
         var key = Key ?? throw new ArgumentException("The key is missing.");
         var isBare = this is { Value: null, Text: null, Ttl: null, Session: null };
-        return QueryValues.Choice("op", Op ?? "", ["get", "put", "delete"]) switch
+        return QueryValues.Choice("op", Op is "set" ? "put" : Op ?? "", ["get", "put", "delete"]) switch
         {
             "get" => isBare && Fence is null ? RegisterStep.Get(key) : throw new ArgumentException("A get takes only a key."),
             "delete" => isBare ? RegisterStep.Delete(key, Fence) : throw new ArgumentException("A delete takes only a key and a fence."),

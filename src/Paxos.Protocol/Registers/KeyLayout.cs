@@ -49,7 +49,8 @@ internal readonly record struct KeyLayout(int Groups, int Segments = 0)
     /// <summary>Tells a user how keys stay in one group.</summary>
     public string Advice => Segments == 0
         ? "A new cluster keeps related keys in one group with paxos.registers.group-segments."
-        : $"Keys are in one group if they are equal up to slash number {Segments} (paxos.registers.group-segments).";
+        : $"Keys are in one group if they share a prefix like '{string.Concat(Enumerable.Repeat("name/", Segments))}', including its last slash "
+            + $"(paxos.registers.group-segments = {Segments}).";
 
     /// <summary>The form in files. A version that does not know segments refuses a file that has them.</summary>
     public override string ToString() => Segments == 0 ? $"{Groups}" : $"{Groups}/{Segments}";

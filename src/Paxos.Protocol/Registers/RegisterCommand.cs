@@ -134,7 +134,7 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
             foreach (var earlier in branch[..i])
             {
                 if (earlier.Key == step.Key)
-                    return $"The key '{step.Key}' is twice in one branch of the transaction: use each key once.";
+                    return $"The key '{step.Key}' appears twice in one branch of the transaction: use each key once.";
             }
             bytes += Encoding.UTF8.GetByteCount(step.Key) + (step is Put put ? put.Value.Bytes.Length : 0);
         }

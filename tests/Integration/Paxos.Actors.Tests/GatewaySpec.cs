@@ -36,6 +36,7 @@ public sealed class GatewaySpec
         ];
         Assert.Equal(expected, replies[..8].Select(reply => reply with { Request = null }));
         Assert.True(replies[8..10] is [Transacted { Result.Succeeded: false }, RequestFailed { Cause: ArgumentException, MayHaveBeenApplied: false }]);
+        Assert.Equal([true, false], replies[10..].Select(reply => ((RequestFailed)reply).MayHaveBeenApplied));
         Assert.All(replies[10..].Select(reply => (CommandFailedException)((RequestFailed)reply).Cause), failure =>
             Assert.Equal(("System.DivideByZeroException", "Attempted to divide by zero."), (failure.ExceptionType, failure.Message)));
     });

@@ -11,6 +11,8 @@ public abstract record GatewayRequest(object? Request) : INoSerializationVerific
 /// <summary>A request that is one call of the cluster.</summary>
 public abstract record GatewayCall(object? Request) : GatewayRequest(Request)
 {
+    internal virtual bool IsRead => false;
+
     internal abstract Task<GatewayReply> RunAsync(IPaxos paxos);
 }
 
@@ -47,6 +49,6 @@ public sealed record Unsubscribed(string Key) : GatewayReply;
 public sealed record RequestFailed(GatewayRequest Original, Exception Cause) : GatewayReply
 {
     /// <summary>False if the request certainly had no effect.</summary>
-    public bool MayHaveBeenApplied =>
-        Cause is not (NotAppliedException or SessionExpiredException or StaleFencingTokenException or KeyConflictException or ArgumentException);
+    public bool MayHaveBeenApplied => Original is GatewayCall { IsRead: false }
+        && Cause is not (NotAppliedException or SessionExpiredException or StaleFencingTokenException or KeyConflictException or ArgumentException);
 }

@@ -19,6 +19,8 @@ public sealed record Query<TCommand, TResult>(string Machine, TCommand Question,
 {
     public Consistency Consistency { get; init; }
 
+    internal override bool IsRead => true;
+
     internal override async Task<GatewayReply> RunAsync(IPaxos paxos) =>
         new MachineResult<TResult>(Machine, await paxos.StateMachine<TCommand, TResult>(Machine).QueryAsync(Question, Consistency).ConfigureAwait(false));
 }

@@ -9,6 +9,8 @@ public sealed record Get<T>(string Key, object? Request = null) : GatewayCall(Re
 {
     public Consistency Consistency { get; init; }
 
+    internal override bool IsRead => true;
+
     /// <summary>Null: the default codec of the type.</summary>
     public ICodec<T>? Codec { get; init; }
 

@@ -24,7 +24,7 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
             ? groups[only].WatchAsync(keyOrPrefix, isPrefix, after, ct)
             : throw new ArgumentException(
                 $"Keys are spread over {groups.Count} groups (paxos.registers.groups), and changes have no common order across groups, so this prefix "
-                + $"can't be watched. Watch each key alone. {layout.Advice}", nameof(isPrefix));
+                + $"can't be watched. Watch single keys, or a prefix within one group. {layout.Advice}");
 
     /// <summary>Returns one result for a command that all groups got.</summary>
     /// <remarks>Invariant: an error or a refusal says "not applied" only if no group has removed anything, or may still do so.</remarks>

@@ -4,7 +4,7 @@ using Paxos.Protocol.Registers;
 namespace Paxos.Actors.Registers;
 
 /// <summary>Compares registers, and then runs one of two lists of steps, atomically and at one revision.</summary>
-/// <remarks>Each key may be once in each branch, and all keys must be in one group. The values that are read may have 1 MiB together.</remarks>
+/// <remarks>Each key may appear once in each branch, and all keys must be in one group. The values that are read may have 1 MiB together.</remarks>
 public sealed record RegisterTransaction
 {
     /// <summary>The maximum length of each of the three lists.</summary>

@@ -31,7 +31,7 @@ internal static class RegisterArguments
     {
         if (TypedNumber.Parse(result.Tokens[0].Value) is > 0 and var number)
             return number;
-        result.AddError($"{name}: '{result.Tokens[0].Value}' is no whole number from 1.");
+        result.AddError($"{name}: '{result.Tokens[0].Value}' must be a positive integer.");
         return null;
     }
 

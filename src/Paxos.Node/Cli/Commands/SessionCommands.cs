@@ -65,6 +65,8 @@ internal static class SessionCommands
                     return await run.FailAsync(outcome, "the renewal got no answer:", "the session was not renewed:");
                 if (wasRenewed && outcome.Answer is null)
                     run.Terminal.Warn("no node has renewed the session, so it may end. Trying again.");
+                if (!wasRenewed && outcome.Answer is not null)
+                    await run.Error.WriteLineAsync($"{run.Name}: the session is renewed again.");
                 wasRenewed = outcome.Answer is not null;
             }
         }

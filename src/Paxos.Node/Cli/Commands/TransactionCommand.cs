@@ -33,6 +33,8 @@ internal static class TransactionCommand
     {
         if (file == "-")
             return await terminal.ReadInputAsync(TransactionDocument.MaxBytes, ct);
+        if (Directory.Exists(file))
+            throw new UsageException($"FILE: '{file}' is a directory. Name a file.");
         try
         {
             await using var input = File.OpenRead(Paths.Resolve(file, terminal.Warn));

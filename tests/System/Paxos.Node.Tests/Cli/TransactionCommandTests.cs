@@ -27,6 +27,7 @@ public sealed class TransactionCommandTests(RealNode node) : IClassFixture<RealN
 
     [Theory]
     [InlineData("", "is empty")]
+    [InlineData("""{"then": [{"op": "put", "key": "a", "text": 1}]}""", "string in quotes")]
     [InlineData("{", "line 1")]
     [InlineData("""{"compare": []}""", "$.compare")]
     [InlineData("""{"if": [{"key": "a", "version": 1}], "if": []}""", "twice")]

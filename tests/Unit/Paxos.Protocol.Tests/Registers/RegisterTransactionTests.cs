@@ -110,7 +110,7 @@ public sealed class RegisterTransactionTests
     public void An_invalid_transaction_says_why()
     {
         Assert.Contains("is empty", Then().Problem);
-        Assert.Contains("'a' is twice", Then(new Get("a"), Set("a")).Problem);
+        Assert.Contains("'a' appears twice", Then(new Get("a"), Set("a")).Problem);
         Assert.Contains("129 items", Then([.. Enumerable.Range(0, 129).Select(key => Set($"{key}"))]).Problem);
         Assert.Contains("1200082 bytes", Then([.. "ab".Select(key => new Put($"{key}", new Value(new byte[600_000])))]).Problem);
         Assert.Contains("surrogate", new DeletePrefix("a\uD83D").Problem);
