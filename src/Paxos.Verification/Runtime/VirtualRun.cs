@@ -109,7 +109,7 @@ internal sealed class VirtualRun
     private RunResult Run(Func<Task> code)
     {
         var task = Loop.Outside.RunAsync(code);
-        if (!Loop.RunUntil(() => task.IsCompleted || Loop.Failure is not null, options.TimeLimit))
+        if (!Loop.RunToEnd(() => task.IsCompleted || Loop.Failure is not null, options.TimeLimit, options.MaxBlocked / 2))
         {
             // Work on a real thread may be what the code waits for.
             Loop.Guests.AwaitQuiet();
@@ -122,7 +122,7 @@ internal sealed class VirtualRun
         var cleanup = Loop.Outside.RunAsync(() => Task.WhenAll(parts.Select(part => part.EndAsync())));
         // Code that never rests keeps the time from advancing during the cleanup too.
         var lastStep = Loop.Steps + VirtualLoop.MaxStepsAtOneTime;
-        Loop.RunUntil(() => cleanup.IsCompleted || Loop.Steps > lastStep, Loop.Now + CleanupLimit);
+        Loop.RunToEnd(() => cleanup.IsCompleted || Loop.Steps > lastStep, Loop.Now + CleanupLimit, options.MaxBlocked / 2);
         // Akka.NET runs most callbacks of a system after it has reported its end. Until they have run, its meters keep it in memory.
         Loop.RunUntil(() => Loop.Steps > lastStep, Loop.Now);
         Loop.Abandon();

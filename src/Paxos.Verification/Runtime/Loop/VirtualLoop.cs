@@ -85,6 +85,14 @@ internal sealed class VirtualLoop
         return true;
     }
 
+    /// <summary>Like <see cref="RunUntil"/>, for a condition whose absence fails the run.</summary>
+    /// <param name="patience">
+    /// The real time to wait for the thread pool before giving up. A pool thread that has taken a task, but has lost the CPU, is invisible to
+    /// <see cref="GuestThreads.AwaitQuiet"/>.
+    /// </param>
+    public bool RunToEnd(Func<bool> condition, TimeSpan deadline, TimeSpan patience) =>
+        RunUntil(condition, deadline) || (pool is null && SpinWait.SpinUntil(() => RunUntil(condition, deadline), patience));
+
     /// <summary>Drops all work, so that the thread pool does not inherit it from this thread.</summary>
     public void Abandon()
     {

@@ -155,6 +155,19 @@ public sealed class VirtualTimeTests
     [Fact]
     public Task The_fallback_runs_a_cluster() => VirtualTime.RunAsync(new VirtualTimeOptions { TakesPoolQueue = false }, FailOverAsync);
 
+    // The delay is the fault: it stands for a pool thread that has lost the CPU.
+    [Fact]
+    public Task The_fallback_waits_for_a_late_thread() => VirtualTime.RunAsync(new VirtualTimeOptions { TakesPoolQueue = false }, async () =>
+    {
+        var late = new TaskCompletionSource();
+        new Thread(() =>
+        {
+            Thread.Sleep(200);
+            late.SetResult();
+        }).UnsafeStart();
+        await late.Task;
+    });
+
     [Fact]
     public async Task A_failure_in_the_fallback_says_that_the_seed_does_not_repeat_it()
     {
