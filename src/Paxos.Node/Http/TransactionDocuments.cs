@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Paxos.Actors.Registers;
+using Paxos.Actors.Settings;
 
 namespace Paxos.Node.Http;
 
@@ -42,9 +43,14 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
         [_, _, "key" or "text"] or [_, ['i', ..], "relation"] or [_, [not 'i', ..], "op"] => "give one string in quotes.",
         [_, ['i', ..], "version"] or [_, [not 'i', ..], "session" or "fence"] => "give one integer that is not negative.",
         [_, ['i', ..], "exists"] => "give either true or false.",
-        _ => "this field is not expected here. A transaction has the lists if (key, version, value, text, exists, relation), then and else "
-            + "(op, key, value, text, ttl, session, fence).",
+        [_, var field] => Unknown(field, "if", "then", "else"),
+        [_, ['i', ..], var field] => Unknown(field, "key", "version", "value", "text", "exists", "relation"),
+        [_, _, var field] => Unknown(field, "op", "key", "value", "text", "ttl", "session", "fence"),
+        _ => "this is not expected here.",
     };
+
+    private static string Unknown(string field, params string[] known) =>
+        $"this field is not expected here. Use {string.Join(", ", known)}, each at most once.{Spelling.Hint(field, known)}";
 
     private static List<TItem> Convert<TDocument, TItem>(string list, IReadOnlyList<TDocument?>? documents, Func<TDocument, TItem> convert)
     {

@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Paxos.Actors.Monitoring;
@@ -12,7 +13,7 @@ namespace Paxos.Node.Tests.Http;
 
 /// <summary>Common spellings of a request give the same result as the documented one, and no input is silently ignored.</summary>
 [Trait("Tier", "ci")]
-public sealed class RequestFormsTests
+public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
 {
     private const string Hash = "abababababababababababababababababababababababababababababababab";
 
@@ -60,22 +61,49 @@ public sealed class RequestFormsTests
             $"\"tokenHash\":\"{Hash}\"", $"\"token_hash\":\"{Hash.ToUpperInvariant()}\"", $"\"tokenHsh\":\"{Hash}\""),
     ];
 
+    // No stand-in serves these, so they share one node.
+    private static readonly Form[] FormsOfRealNode =
+    [
+        new("PUT /v1/registers/{key}", "session", "PUT /v1/registers/owned?@", "session=7", "Session=7+", "sesion=7"),
+        new("PUT /v1/registers/{key}", "fence", "PUT /v1/registers/fenced?@", "fence=1", "FENCE=1", "fense=1"),
+        new("DELETE /v1/registers/{key}", "fence", "DELETE /v1/registers/fenced?@", "fence=1", "Fence=+1", "fenc=1"),
+        new("POST /v1/sessions", "timeout", "POST /v1/sessions?@", "timeout=300", "Time-Out=5m", "timout=300"),
+        new("DELETE /v1/sessions/{id}", "Idempotency-Key", "DELETE /v1/sessions/7 @", "Idempotency-Key: s", "idempotency-key: s", "IdempotencyKey: s"),
+        new("POST /v1/transactions", "Idempotency-Key", "POST /v1/transactions @\n{\"if\":[{\"key\":\"a\",\"version\":0}]}",
+            "Idempotency-Key: t", "idempotency-key: t", "IdempotencyKey: t"),
+        new("POST /v1/transactions", "if", """POST /v1/transactions {"@":[{"key":"a","exists":true}]}""", "if", "If", "iff"),
+        new("POST /v1/transactions", "then", """POST /v1/transactions {"@":[{"op":"get","key":"a"}]}""", "then", "THEN", "than"),
+        new("POST /v1/transactions", "else", """POST /v1/transactions {"@":[{"op":"get","key":"a"}]}""", "else", "Else", "els"),
+        .. ((string[])["registers", "fences"]).SelectMany(kind => (Form[])
+        [
+            new($"DELETE /v1/{kind}", "prefix", $"DELETE /v1/{kind}?@", "prefix=f", "Prefix=f", "prefx=f"),
+            new($"DELETE /v1/{kind}", "all", $"DELETE /v1/{kind}?@", "all=true", "ALL", "alll=true"),
+            new($"DELETE /v1/{kind}", "Idempotency-Key", $"DELETE /v1/{kind}?all @", $"Idempotency-Key: {kind}", $"idempotency-key: {kind}", "IdempotencyKey: k"),
+        ]),
+        .. ((string[])["GET /v1/decisions", "GET /v1/locks", "GET /v1/leases", "GET /v1/elections"]).SelectMany(list => (Form[])
+        [
+            new(list, "prefix", $"{list}?@", "prefix=b", "Prefix=b", "prefx=b"),
+            new(list, "after", $"{list}?@", "after=a", "AFTER=a", "aftr=a"),
+            new(list, "limit", $"{list}?@", "limit=1", "Limit=+1+", "limt=1"),
+        ]),
+    ];
+
     public static TheoryData<string, string, string, string, string> Rows()
     {
         var rows = new TheoryData<string, string, string, string, string>();
-        foreach (var form in Forms)
+        foreach (var form in Forms.Concat(FormsOfRealNode))
             rows.Add(form.Name, form.Request, form.Clean, form.Ordinary, form.Typo);
         return rows;
     }
 
     [Fact]
     public void Every_documented_parameter_header_and_field_has_a_row() =>
-        Assert.Empty(Documented(withFields: true).Except(Forms.Select(form => $"{form.Operation} {form.Name}")));
+        Assert.Empty(Documented(withFields: true).Except(Forms.Concat(FormsOfRealNode).Select(form => $"{form.Operation} {form.Name}")));
 
     [Fact]
     public async Task The_operations_take_the_documented_parameters_and_headers()
     {
-        await using var node = await Rig.StartAsync();
+        await using var node = await Rig.StartAsync(real: real);
         var taken =
             from endpoint in node.Server.Services.GetRequiredService<EndpointDataSource>().Endpoints
             let resource = endpoint.Metadata.GetRequiredMetadata<Resource>()
@@ -84,7 +112,7 @@ public sealed class RequestFormsTests
             from name in inputs.Parameters.Concat(inputs.Headers)
             select $"{endpoint.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods[0]} {resource.Path} {name}";
         var documented = Documented(withFields: false)
-            .Select(input => input.Replace("{key}", "", StringComparison.Ordinal).Replace("{name}", "", StringComparison.Ordinal));
+            .Select(input => Regex.Replace(input, @"\{\w+\}", ""));
 
         Assert.Equal(documented.Order(), taken.Order());
     }
@@ -94,12 +122,13 @@ public sealed class RequestFormsTests
     public async Task An_ordinary_form_has_the_result_of_the_clean_one_and_a_typo_gets_a_hint(
         string name, string request, string clean, string ordinary, string typo)
     {
-        var expected = await SendAsync(request.Replace("@", clean, StringComparison.Ordinal));
+        var node = FormsOfRealNode.Any(form => form.Request == request) ? real : null;
+        var expected = await SendAsync(request.Replace("@", clean, StringComparison.Ordinal), real: node);
 
         Assert.NotEqual(400, expected.Status);
         Assert.Equal("", expected.Warnings);
-        Assert.Equal(expected, await SendAsync(request.Replace("@", ordinary, StringComparison.Ordinal)));
-        var mistyped = await SendAsync(request.Replace("@", typo, StringComparison.Ordinal));
+        Assert.Equal(expected, await SendAsync(request.Replace("@", ordinary, StringComparison.Ordinal), real: node));
+        var mistyped = await SendAsync(request.Replace("@", typo, StringComparison.Ordinal), real: node);
         Assert.Contains($"Did you mean '{name}'?", mistyped.Status == 400 ? mistyped.Body : mistyped.Warnings);
     }
 
@@ -173,22 +202,27 @@ public sealed class RequestFormsTests
         node?["$ref"] is { } target ? $"{target}".Split('/').Skip(1).Aggregate(Document, (parent, name) => parent[name]!) : node;
 
     // Each request has its own server, so that two forms meet the same state.
-    private static async Task<Result> SendAsync(string text, bool hasUsers = true)
+    private static async Task<Result> SendAsync(string text, bool hasUsers = true, RealNode? real = null)
     {
-        await using var node = await Rig.StartAsync(hasUsers);
+        await using var node = await Rig.StartAsync(hasUsers, real);
         var parts = text.Split(' ', 3);
         using var request = new HttpRequestMessage(new HttpMethod(parts[0]), node.Server.Url + parts[1]);
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", node.RootToken);
-        if (parts is [_, _, var header] && header.Split(": ") is [var name, var value])
-            Assert.True(request.Headers.TryAddWithoutValidation(name, value));
-        else if (parts is [_, _, var body])
-            request.Content = new ByteArrayContent(Encoding.UTF8.GetBytes(body));
+        foreach (var line in parts.Skip(2).SelectMany(rest => rest.Split('\n')))
+        {
+            if (line.Split(": ") is [var name, var value])
+                Assert.True(request.Headers.TryAddWithoutValidation(name, value));
+            else
+                request.Content = new ByteArrayContent(Encoding.UTF8.GetBytes(line));
+        }
         using var http = new HttpClient(new SocketsHttpHandler { MaxResponseDrainSize = 0 });
         using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
         var isStream = response.Content.Headers.ContentType?.MediaType == RegisterWatch.ContentType;
+        var content = isStream ? "a stream" : await response.Content.ReadAsStringAsync();
         return new Result(
             (int)response.StatusCode,
-            isStream ? "a stream" : await response.Content.ReadAsStringAsync(),
+            // The shared node never repeats a revision or the id of a session.
+            real is null ? content : Regex.Replace(content, @"""(revision|id)"":\d+", ""),
             response.Headers.TryGetValues(RequestInputs.WarningHeader, out var warnings) ? string.Join(' ', warnings) : "",
             $"{string.Join(' ', node.Registers.Reads)} {string.Join(' ', node.Registers.Writes.Select(write => (write.Ttl, write.IdempotencyKey)))}");
     }
@@ -200,7 +234,7 @@ public sealed class RequestFormsTests
 
     private sealed record Rig(HttpServer Server, StandInRegisters Registers, string RootToken) : IAsyncDisposable
     {
-        public static async Task<Rig> StartAsync(bool hasUsers = true)
+        public static async Task<Rig> StartAsync(bool hasUsers = true, RealNode? real = null)
         {
             var users = new UserDirectory(TimeSpan.FromHours(1), TimeProvider.System);
             var log = new StandInUserLog(users.NewMachine());
@@ -210,9 +244,13 @@ public sealed class RequestFormsTests
             var registers = new StandInRegisters();
             await registers.WriteAsync("a", "1"u8.ToArray());
             await registers.WriteAsync("b", "2"u8.ToArray());
-            var server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), new StandInDecisions { HasLeader = true }, registers, _ => { })
+            if (real is not null)
+                await real.Paxos.Registers.PutAsync("fenced", "3"u8.ToArray(), new() { FencingToken = 2 });
+            var store = real?.Paxos.Registers ?? registers;
+            var server = await HttpServer.StartAsync(new(new HostPort("127.0.0.1", 0), new StandInDecisions { HasLeader = true }, store, _ => { })
             {
                 Members = new MemberHttpTests.StandInMembers(),
+                Lists = real?.Paxos,
                 ZooKeeper = new ZooKeeperAdmin(),
                 Users = hasUsers ? users : null,
                 Activity = new RecentActivity(new CallTimes(TimeProvider.System), TimeProvider.System),
