@@ -21,7 +21,7 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct)
     {
         var call = new Proto.Call { Command = UnsafeByteOperations.UnsafeWrap(command.Encode().Bytes) };
-        // These may be repeated at another member.
+        // These commands are safe to retry at another member.
         return command.IsUrgent
             ? client.SendAsync(call, isLimited: false, ct)
             : client.ApplyAsync(call, idempotencyKey, ct);

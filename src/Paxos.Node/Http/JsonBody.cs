@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using System.Text.Unicode;
 
 namespace Paxos.Node.Http;
 
@@ -13,7 +12,7 @@ internal static class JsonBody
         var body = await RequestBody.ReadAsync(context, maxBytes) ?? throw new ArgumentException($"The body has more than {maxBytes} bytes.");
         string[] names = [.. type.Properties.Where(property => property.Get is not null).Select(property => property.Name)];
         // A prefix with replacement characters would grant a permission for other keys than intended.
-        if (body is not ([0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]) && !Utf8.IsValid(body))
+        if (!RequestBody.IsText(body))
             throw new ArgumentException("The body is not UTF-8.");
         using var document = Parse(RequestBody.TextOf(body), names);
         try

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 using Paxos.Actors.Exceptions;
 
 namespace Paxos.Node.Http;
@@ -26,6 +27,9 @@ internal static class RequestBody
             throw new BadHttpRequestException($"The body can't be read: {e.Message}", e);
         }
     }
+
+    /// <summary>Returns true if the body is valid UTF-8, or starts with a UTF-16 byte order mark.</summary>
+    public static bool IsText(byte[] body) => body is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..] || Utf8.IsValid(body);
 
     /// <summary>Decodes UTF-8, or the encoding that a byte order mark names. Windows PowerShell writes files in UTF-16.</summary>
     public static string TextOf(byte[] body)

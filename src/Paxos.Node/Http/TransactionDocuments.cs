@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using System.Text.Unicode;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 
@@ -15,7 +14,7 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
     /// <exception cref="ArgumentException">The bytes are not a transaction.</exception>
     public static RegisterTransaction Parse(byte[] body)
     {
-        if (body is not ([0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]) && !Utf8.IsValid(body))
+        if (!RequestBody.IsText(body))
             throw new ArgumentException("The transaction is not UTF-8.");
         var text = RequestBody.TextOf(body);
         try

@@ -49,7 +49,7 @@ internal sealed record LeaseListing(IReadOnlyList<ListedLease> Items, bool HasMo
         return writer.Taken;
     }
 
-    /// <summary>Returns null if a version without lists has answered.</summary>
+    /// <summary>Returns null if the answer comes from an older version that can't list leases.</summary>
     public static LeaseListing? Decode(Value answer)
     {
         var reader = new CanonicalReader(answer.Bytes.Span);

@@ -9,7 +9,7 @@ public sealed record DecisionPage(IReadOnlyList<Decision.Decided> Items, string?
 {
     private const int ReadsAtOnce = 64;
 
-    /// <param name="names">Sorted, and more than the limit if a further page follows. Some may have no decision.</param>
+    /// <param name="names">The sorted names, which may include undecided ones. More names than the limit mean that another page follows.</param>
     /// <param name="hasTime">Returns false if the page must end, so that the call meets its deadline.</param>
     internal static async Task<DecisionPage> ReadAsync(IReadOnlyList<string> names, int limit, Func<string, Task<string?>> read, Func<bool> hasTime)
     {

@@ -18,10 +18,10 @@ public static class PaxosGateway
 
 internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor
 {
-    // By sender. Only the first call of each is running, because the log may reorder calls that are in flight together.
+    // The queued calls of each sender. Only the first one runs, because the log may reorder calls that are in flight together.
     private readonly Dictionary<IActorRef, Queue<GatewayCall>> calls = [];
 
-    // By subscriber.
+    // The open watches of each subscriber.
     private readonly Dictionary<IActorRef, List<Watch>> watches = [];
 
     protected override void OnReceive(object message)

@@ -45,7 +45,7 @@ public interface IRegister<T>
         : await WriteAsync(value, ct).ConfigureAwait(false);
 
     /// <summary>Deletes the register with a condition, an idempotency key or a fencing token.</summary>
-    /// <returns>False: the register was absent, or the condition did not hold.</returns>
+    /// <returns>False if the register was absent, or the condition did not hold.</returns>
     Task<bool> RemoveAsync(RegisterOptions options, CancellationToken ct = default) =>
         options with { Condition = default } == default ? DeleteAsync(options.Condition.Version, ct) : throw Unsupported.By(this);
 }

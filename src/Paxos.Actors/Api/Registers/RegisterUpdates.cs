@@ -27,6 +27,7 @@ public static class RegisterUpdates
                 return written;
             if (attempt == maxAttempts)
                 throw new NotAppliedException(NotAppliedReason.Contended, $"Other writers changed '{register.Key}' before each of {maxAttempts} attempts.");
+            // A random backoff keeps competing writers from colliding again.
             var pause = TimeSpan.FromMilliseconds(platform.Random.NextDouble() * Math.Min(Math.Pow(2, attempt), MaxPauseMs));
             await Task.Delay(pause, platform.Time, ct).ConfigureAwait(false);
         }

@@ -80,6 +80,7 @@ public sealed class RegisterView<T> : IAsyncDisposable
             while (true)
             {
                 await FollowAsync(store.WatchBatchesAsync(prefix, isPrefix: true, IsLoaded(Current) ? Current.Revision : null, ct), codec).ConfigureAwait(false);
+                // A refused watch fails at once, so this loop would spin without a pause.
                 await Task.Delay(PauseBeforeRetry, IHasContext.PlatformOf(store).Time, ct).ConfigureAwait(false);
             }
         }
@@ -93,7 +94,7 @@ public sealed class RegisterView<T> : IAsyncDisposable
         }
     }
 
-    // Returns if another watch may succeed.
+    // Returns normally when the watch should be opened again, and throws otherwise.
     private async Task FollowAsync(IAsyncEnumerable<RegisterBatch> batches, ICodec<T> codec)
     {
         try

@@ -81,7 +81,7 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
 
     public Task RenewSessionAsync(ulong id, CancellationToken ct) => ApplyAsync(new RegisterCommand.RenewSession { Session = id }, idempotencyKey: null, ct);
 
-    /// <summary>Closes a session that only some groups may have. If that fails, it expires there.</summary>
+    /// <summary>Closes a session that may be open in only some groups. Ignores a failure, because the session then expires.</summary>
     public async Task TryCloseSessionAsync(ulong id) =>
         await ((Task)CloseSessionAsync(id, idempotencyKey: null, Context.Stopped)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 

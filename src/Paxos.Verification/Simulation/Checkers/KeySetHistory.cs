@@ -4,10 +4,10 @@ using Paxos.Protocol.Registers;
 namespace Paxos.TestKit.Simulation;
 
 /// <summary>
-/// Draws transactions, fenced writes, prefix deletes and commands for sessions, and checks that their answers are linearizable. Both
+/// Generates random transactions, fenced writes, prefix deletes and session commands, and checks that their answers are linearizable. Both
 /// simulators use it. The keys of one set share their first three segments.
 /// </summary>
-/// <param name="timeoutMs">Of the sessions.</param>
+/// <param name="timeoutMs">The timeout of each session.</param>
 /// <param name="isExact">
 /// False: a session may end in another group first, and a client may repeat a close. So their answers say less about the keys' group.
 /// </param>

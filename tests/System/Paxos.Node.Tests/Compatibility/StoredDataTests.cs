@@ -49,6 +49,7 @@ public sealed class StoredDataTests : IDisposable
             Assert.Equal(target == "segments", Directory.Exists(Path.Combine(Data, "segments")));
             var doctor = await CommandLineRun.Of("doctor", Data);
             Assert.True(doctor.ExitCode == 0 && doctor.Output.Contains($"logs in {target}", StringComparison.Ordinal), doctor.Output);
+            Assert.Contains("nothing is damaged", doctor.Output);
         }
         await CheckAsync(fixture);
     }
