@@ -92,7 +92,7 @@ internal sealed class SleepingScheduler : ActionScheduler, IDisposable
         lock (alarms)
         {
             TimeSpan now;
-            while (!isDisposed && (sleepsUntil = alarms.Min?.Due ?? TimeSpan.MaxValue) > (now = HighResMonotonicClock))
+            while (!isDisposed && (sleepsUntil = NextDue()) > (now = HighResMonotonicClock))
                 Monitor.Wait(alarms, (int)Math.Min(Math.Ceiling((sleepsUntil - now).TotalMilliseconds), int.MaxValue));
             (sleepsUntil, now) = (TimeSpan.Zero, HighResMonotonicClock);
             while (alarms.Min is { } alarm && alarm.Due <= now)
@@ -106,6 +106,9 @@ internal sealed class SleepingScheduler : ActionScheduler, IDisposable
             return !isDisposed;
         }
     }
+
+    // A method of its own, because unoptimized code would keep the alarm and its message on the stack of the sleeping thread.
+    private TimeSpan NextDue() => alarms.Min?.Due ?? TimeSpan.MaxValue;
 
     private sealed class Alarm(SleepingScheduler owner, TimeSpan? interval, Action action, CancellationToken cancelled)
     {

@@ -78,8 +78,18 @@ public sealed class SleepingSchedulerTests : IDisposable
     private WeakReference ScheduleAndCancel()
     {
         var message = new object();
-        scheduler.ScheduleTellOnceCancelable(Never, ActorRefs.Nobody, message, ActorRefs.NoSender).Cancel();
+        var timer = scheduler.ScheduleTellOnceCancelable(Never, ActorRefs.Nobody, message, ActorRefs.NoSender);
+        AwaitSleep();
+        timer.Cancel();
         return new WeakReference(message);
+    }
+
+    // Afterwards, the scheduler's thread has looked at the next timer, and sleeps until it is due.
+    private void AwaitSleep()
+    {
+        Thread? thread = null;
+        Actions.ScheduleOnce(Soon, () => Volatile.Write(ref thread, Thread.CurrentThread));
+        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref thread)?.ThreadState.HasFlag(ThreadState.WaitSleepJoin) == true, Eventually.Bound));
     }
 
     private string Next() => fired.TryTake(out var next, Eventually.Bound) ? next : "nothing";
