@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Coordination;
 using Akka.Event;
 using Paxos.Actors;
@@ -229,11 +230,13 @@ public sealed class PaxosLease : Lease
     private IPaxos Paxos()
     {
         var config = system.Settings.Config;
+        if (ClusterRole.In(config) is not "")
+            return PaxosByRole.For(system).Client;
         if (system.HasExtension<PaxosExtension>())
             return PaxosExtension.For(system);
-        if (SettingReader.TextsOf(config.GetValue("paxos.client.contacts")) is not [])
+        if (SettingReader.TextsOf(config.GetValue("paxos.client.contacts")) is not [] || !string.IsNullOrEmpty(config.GetString("paxos.client.discovery.method")))
             return PaxosClient.For(system);
-        if (string.IsNullOrEmpty(config.GetString("paxos.node")))
+        if (string.IsNullOrEmpty(config.GetString("paxos.node")) && !new SettingReader(config.GetConfig("paxos") ?? Config.Empty, "paxos").Flag("auto-join"))
         {
             throw new PaxosConfigurationException(
                 "The lease needs Paxos, but this actor system has no settings for it. Add the section paxos for a member, or paxos.client for "

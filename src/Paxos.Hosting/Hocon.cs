@@ -11,7 +11,10 @@ internal static class Hocon
 
     /// <summary>Returns the section with all settings that have a value.</summary>
     public static string Section(string path, params (string Name, object? Value)[] settings) =>
-        $"{path} {JsonSerializer.Serialize(settings.Where(setting => setting.Value is not null).ToDictionary(), Format)}";
+        $"{path} {JsonSerializer.Serialize(Settings(settings), Format)}";
+
+    /// <summary>Returns the value for a section inside another one.</summary>
+    public static object Settings(params (string Name, object? Value)[] settings) => settings.Where(setting => setting.Value is not null).ToDictionary();
 
     public static string? Duration(TimeSpan? duration) =>
         duration is { } time ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds}ms") : null;

@@ -9,8 +9,11 @@ public sealed class PaxosClientOptions
     /// <summary>The name of the members' actor systems. The default is <c>paxos</c>.</summary>
     public string? System { get; set; }
 
-    /// <summary>The addresses of some members' remoting, each as HOST:PORT. They must be set here or in HOCON.</summary>
+    /// <summary>The addresses of some members' remoting, each as HOST:PORT. Without <see cref="Discovery"/>, they must be set here or in HOCON.</summary>
     public IList<string>? Contacts { get; set; }
+
+    /// <summary>How the app finds more contacts.</summary>
+    public PaxosDiscoveryOptions? Discovery { get; set; }
 
     /// <summary>The token from <c>paxos users add</c>, if the cluster has users. Without it, the user is the one in the app's certificate.</summary>
     public string? Token { get; set; }
@@ -22,6 +25,7 @@ public sealed class PaxosClientOptions
         "paxos.client",
         ("system", System),
         ("contacts", Contacts),
+        ("discovery", Discovery?.ToSettings()),
         ("token", Token),
         ("operation-timeout", Hocon.Duration(OperationTimeout)));
 }

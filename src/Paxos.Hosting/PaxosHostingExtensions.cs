@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Paxos.Actors;
 using Paxos.Actors.Registers;
+using Paxos.Actors.Settings;
 
 namespace Paxos.Hosting;
 
@@ -24,7 +25,8 @@ public static class PaxosHostingExtensions
             builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("hostname", own.Host), ("port", own.Port)), HoconAddMode.Append);
         if (options.Setup is { } setup)
             builder.AddSetup(setup);
-        return builder.AddSetup(NodeListenGuard.Setup).WithDefaults().WithExtension<PaxosExtensionProvider>();
+        builder.AddSetup(NodeListenGuard.Setup).WithDefaults();
+        return ClusterRole.In(builder.Configuration.Value) is "" ? builder.WithExtension<PaxosExtensionProvider>() : builder.WithExtension<PaxosByRoleProvider>();
     }
 
     /// <inheritdoc cref="WithPaxos(AkkaConfigurationBuilder, PaxosOptions)"/>
@@ -92,10 +94,13 @@ public static class PaxosHostingExtensions
     /// </summary>
     public static IServiceCollection AddPaxos(this IServiceCollection services)
     {
-        services.TryAddSingleton(provider => Started<PaxosExtension>(provider) ?? throw Missing("WithPaxos"));
+        services.TryAddSingleton(provider => Started<PaxosExtension>(provider) ?? throw (Started<PaxosByRole>(provider) is null
+            ? Missing("WithPaxos")
+            : new InvalidOperationException("This node is a client, because it lacks the role in paxos.cluster-role. Inject IPaxos.")));
         services.TryAddSingleton(provider => Started<PaxosClient>(provider) ?? throw Missing("WithPaxosClient"));
         services.TryAddSingleton<IPaxos>(provider =>
-            (IPaxos?)Started<PaxosExtension>(provider) ?? Started<PaxosClient>(provider) ?? throw Missing("WithPaxos or WithPaxosClient"));
+            Started<PaxosByRole>(provider)?.Client
+            ?? (IPaxos?)Started<PaxosExtension>(provider) ?? Started<PaxosClient>(provider) ?? throw Missing("WithPaxos or WithPaxosClient"));
         services.TryAddSingleton(provider => provider.GetRequiredService<IPaxos>().Registers);
         return services;
     }
@@ -116,7 +121,7 @@ public static class PaxosHostingExtensions
     // Null: the settings do not name the node's address. When the node starts, it says what is wrong.
     private static Address? OwnAddress(Config config)
     {
-        var node = config.GetString("paxos.node")?.Trim('\'', '"');
+        var node = config.GetString("paxos.node")?.Trim('\'', '"') is { Length: > 0 } id ? id : PaxosSettings.ShortHostName;
         var text = config.GetString($"paxos.members.\"{node}\".address") ?? config.GetString("paxos.address");
         if (text?.Contains("://", StringComparison.Ordinal) == false)
             text = $"akka.tcp://node@{text}";

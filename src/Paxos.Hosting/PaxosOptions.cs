@@ -11,7 +11,7 @@ public sealed class PaxosOptions
     /// <summary>The name of the cluster, the same on all nodes. The default is <c>paxos</c>.</summary>
     public string? Cluster { get; set; }
 
-    /// <summary>The name of this node. It must be set here or in HOCON.</summary>
+    /// <summary>The name of this node. It must be set here or in HOCON. With <see cref="AutoJoin"/>, the default is the host name.</summary>
     public string? Node { get; set; }
 
     /// <summary>
@@ -32,6 +32,21 @@ public sealed class PaxosOptions
     /// </summary>
     public bool? Join { get; set; }
 
+    /// <summary>True: if the data directory is empty, this node joins the cluster if one exists, and otherwise founds it with the others.</summary>
+    public bool? AutoJoin { get; set; }
+
+    /// <summary>The ids of the nodes that form the cluster. Use it instead of <see cref="Members"/> if their addresses are discovered.</summary>
+    public IList<string>? Founders { get; set; }
+
+    /// <summary>How this node finds the addresses of the others.</summary>
+    public PaxosDiscoveryOptions? Discovery { get; set; }
+
+    /// <summary>A role of Akka.Cluster. Its nodes use <see cref="AutoJoin"/>, and all other nodes are clients. Gossip gives the addresses.</summary>
+    public string? ClusterRole { get; set; }
+
+    /// <summary>Lets the leader add nodes and replace lost voters.</summary>
+    public PaxosHealingOptions? Healing { get; set; }
+
     /// <summary>The address of this node, as HOST:PORT. Only needed if this node is not one of <see cref="Members"/>.</summary>
     public string? Address { get; set; }
 
@@ -51,6 +66,11 @@ public sealed class PaxosOptions
         ("members", Members?.ToDictionary(member => member.Key, member => new { address = member.Value })),
         ("bootstrap", Bootstrap),
         ("join", Join),
+        ("auto-join", AutoJoin),
+        ("founders", Founders),
+        ("discovery", Discovery?.ToSettings()),
+        ("cluster-role", ClusterRole),
+        ("healing", Healing?.ToSettings()),
         ("address", Address),
         ("data-dir", DataDirectory),
         ("operation-timeout", Hocon.Duration(OperationTimeout)));

@@ -7,7 +7,7 @@ namespace Paxos.Hosting;
 
 /// <summary>
 /// Healthy if the node serves calls. Otherwise the description says what is missing. A node whose leader is being replaced gets a moment
-/// before the check fails.
+/// before the check fails. With <c>paxos.cluster-role</c>, the check is a read, because all nodes call the cluster as clients.
 /// </summary>
 public sealed class PaxosReadinessCheck : IAkkaHealthCheck
 {
@@ -17,6 +17,8 @@ public sealed class PaxosReadinessCheck : IAkkaHealthCheck
     /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(AkkaHealthCheckContext context, CancellationToken cancellationToken = default)
     {
+        if (context.ActorSystem.TryGetExtension<PaxosByRole>(out var byRole))
+            return await ReadAsync(byRole, context.Registration.FailureStatus, cancellationToken).ConfigureAwait(false);
         if (!context.ActorSystem.TryGetExtension<PaxosExtension>(out var paxos))
             return new HealthCheckResult(context.Registration.FailureStatus, "This actor system is not a node. Call WithPaxos.");
         using var limit = new CancellationTokenSource(Patience, paxos.Settings.Time);
@@ -29,6 +31,19 @@ public sealed class PaxosReadinessCheck : IAkkaHealthCheck
         catch (Exception e) when (e is NotAppliedException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
             return new HealthCheckResult(context.Registration.FailureStatus, paxos.Status.Missing ?? e.Message);
+        }
+    }
+
+    private static async Task<HealthCheckResult> ReadAsync(PaxosByRole paxos, HealthStatus failure, CancellationToken ct)
+    {
+        try
+        {
+            await paxos.Client.Registers.ReadAsync("paxos.ready", ct: ct).WaitAsync(Patience, paxos.Client.Calls.Sessions.Platform.Time, ct).ConfigureAwait(false);
+            return HealthCheckResult.Healthy("The cluster serves the calls of this node.");
+        }
+        catch (Exception e) when (e is PaxosException or TimeoutException)
+        {
+            return new HealthCheckResult(failure, paxos.Node?.Status.Missing ?? $"The cluster does not answer a read. {e.Message}");
         }
     }
 }

@@ -1,6 +1,8 @@
 using Akka.Actor;
+using Paxos.Actors.Lookups;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
@@ -13,10 +15,23 @@ namespace Paxos.Actors;
 /// <summary>Creates what all actors of a node share, and ties it to the life of the actor system.</summary>
 internal static class NodeSetup
 {
+    public static PaxosSettings ReadSettings(ExtendedActorSystem system)
+    {
+        var config = system.Settings.Config;
+        if (ClusterRole.IsOnlyClient(config))
+        {
+            throw SettingReader.Wrong(
+                "paxos", "cluster-role", $"is '{ClusterRole.In(config)}', which is not in akka.cluster.roles. This node is a client, so use PaxosByRole or PaxosClient");
+        }
+        var address = system.Provider.DefaultAddress is { Host: { } host, Port: { } port } ? $"{host}:{port}" : null;
+        return new PaxosSettings(config.GetConfig("paxos"), address) { Platform = Platform.Of(system) };
+    }
+
     /// <param name="directory">Closed when the actor system ends.</param>
     public static NodeContext Prepare(
         ExtendedActorSystem system, PaxosSettings settings, PaxosSetup setup, DataDirectory directory, PortCounts ports)
     {
+        var discovery = AddressSource.Load(system, settings.Discovery);
         var board = new StatusBoard(settings, settings.Time)
         {
             JournalBytes = directory.JournalBytes,
@@ -36,6 +51,7 @@ internal static class NodeSetup
             setup.Clock ?? settings.Time)
         {
             Succession = setup.Succession,
+            Discovery = discovery,
         };
         // Akka.NET runs the last registered callback first, and does not wait for the others. So this is one callback, registered after the
         // meter's. When it has run, a new actor system may open the directory.

@@ -11,7 +11,6 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Members;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
-using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
@@ -59,7 +58,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var defaults = DefaultConfig();
         SettingWarnings.Log(system, SettingWarnings.Of(system.Settings.Config, defaults));
         system.Settings.InjectTopLevelFallback(defaults);
-        Settings = new PaxosSettings(system.Settings.Config.GetConfig("paxos")) { Platform = Platform.Of(system) };
+        Settings = NodeSetup.ReadSettings(system);
         SettingWarnings.Log(system, Settings.Warnings);
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         if (setup.Transport is null)
@@ -68,7 +67,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
             Settings.DataDirectory,
             Settings.Cluster,
             Settings.Node,
-            Settings.Bootstrap || Settings.Join,
+            Settings.Bootstrap || Settings.Join || Settings.AutoJoin,
             registerGroups: Settings.KeyLayout,
             protocols: Protocols(),
             isBeingFilled: !setup.Succession.IsNone,

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Lookups;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Transport;
 using Paxos.Remoting;
@@ -25,12 +26,15 @@ internal sealed class ClientSettings
                 "This actor system has no remoting, so it cannot reach the members. Set akka.actor.provider = remote (or cluster).");
         }
         var reader = new SettingReader(section, Path);
-        var name = reader.Text("system");
+        var discovery = DiscoverySettings.Read(reader.Section("discovery"), $"{Path}.discovery", ClusterRole.In(system.Settings.Config));
+        Discovery = AddressSource.Load(system, discovery);
+        // All nodes of an Akka.Cluster have the same name.
+        SystemName = discovery?.Method == DiscoverySettings.AkkaCluster ? system.Name : reader.Text("system");
         Contacts = [.. reader.Texts("contacts").Select(contact =>
-            AkkaTransport.AddressIn(system, contact, name)
+            AkkaTransport.AddressIn(system, contact, SystemName)
             ?? throw reader.Wrong("contacts", $"has '{contact}', which is no address: write HOST:PORT of a member's remoting"))];
-        if (Contacts.IsEmpty)
-            throw reader.Wrong("contacts", "is empty: name HOST:PORT of the members' remoting");
+        if (Contacts.IsEmpty && Discovery is null)
+            throw reader.Wrong("contacts", "is empty: name HOST:PORT of the members' remoting, or set paxos.client.discovery");
         Token = reader.Text("token");
         if (Token.Length > 0 && !new TransportReader(system.Settings.Config).Flag("akka.remote.dot-netty.tcp.enable-ssl"))
             throw reader.Wrong("token", "is set, but would be sent without encryption. Turn on akka.remote.dot-netty.tcp.enable-ssl");
@@ -50,6 +54,12 @@ internal sealed class ClientSettings
     }
 
     public ImmutableArray<Address> Contacts { get; }
+
+    /// <summary>The name of the members' actor system.</summary>
+    public string SystemName { get; }
+
+    /// <summary>Null: discovery is off.</summary>
+    public AddressSource? Discovery { get; }
 
     /// <summary>The token of the user for whom this app calls. Empty: the user has the app's certificate.</summary>
     public string Token { get; }

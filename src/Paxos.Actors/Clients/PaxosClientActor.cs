@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Lookups;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
@@ -39,6 +40,8 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
     // The key is a member's own address. The value is the address at which the member answered, because a contact may spell it differently.
     // Calls go to the second address too, because Akka.Remote reads only the newest of two connections from one system.
     private readonly Dictionary<Address, Address> answeredAt = [];
+    private List<Address> discovered = [];
+    private string? discoveryProblem;
     private Member? current;
     private Address? leader;
     private ulong lastCall;
@@ -85,6 +88,9 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
                 var members = answeredAt.Where(member => member.Value == gone.RemoteAddress).Select(member => member.Key);
                 foreach (var member in members.Append(gone.RemoteAddress).Distinct().ToList())
                     OnGone(member);
+                break;
+            case Discovered found:
+                OnDiscovered(found);
                 break;
             case Tick:
                 OnTick();
@@ -245,7 +251,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         {
             deadlines.Dequeue();
             if (Take(oldest.Call) is { } overdue)
-                overdue.Fail(GivenUp(overdue, "no answer came in time"));
+                overdue.Fail(GivenUp(overdue, current is null && discoveryProblem is { } problem ? $"no answer came in time. {problem.TrimEnd('.')}" : "no answer came in time"));
         }
         // While no member is available, only this loop removes failed calls from the queue.
         while (waiting.TryPeek(out var first) && !pending.ContainsKey(first.Call.Id))
@@ -292,13 +298,23 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         }
         else if (Monotonic - servedAt > settings.SilentAfter)
         {
-            outages.Warn($"No member of the cluster answers. The contacts are {string.Join(", ", contacts)}.", Key);
+            var known = string.Join(", ", contacts.Union(discovered));
+            outages.Warn($"No member of the cluster answers. The contacts are {(known is "" ? "unknown" : known)}. {discoveryProblem}".TrimEnd(), Key);
         }
+    }
+
+    // If discovery fails, its last result is still the best guess.
+    private void OnDiscovered(Discovered found)
+    {
+        discoveryProblem = found.Problem;
+        if (found.Problem is null)
+            discovered = [.. found.Addresses.Select(address => AkkaTransport.AddressIn(Context.System, address, settings.SystemName)).OfType<Address>()];
     }
 
     private void PingContacts()
     {
-        foreach (var contact in contacts.Select(PlaceOf).Distinct())
+        settings.Discovery?.Poll(Self);
+        foreach (var contact in contacts.Concat(discovered).Select(PlaceOf).Distinct())
             Ping(contact);
     }
 

@@ -48,8 +48,16 @@ public sealed record NodeStatus(
     /// </summary>
     public bool HasSettled { get; init; }
 
+    /// <summary>Null: self-healing is off on this node, or the node takes no part.</summary>
+    public HealingStatus? Healing { get; init; }
+
+    /// <summary>Problems with the other nodes, such as failing discovery, two nodes with one id, or a majority that has lost its disks.</summary>
+    public IReadOnlyList<string> Notices { get; init; } = [];
+
     /// <summary>What the node still needs to be ready, and what to do. Null if it is ready.</summary>
-    public string? Missing => State switch
+    public string? Missing => Obstacle is { } obstacle ? string.Join(' ', Notices.Prepend(obstacle)) : null;
+
+    private string? Obstacle => State switch
     {
         NodeState.Running when IsReady => null,
         NodeState.Running when Groups.FirstOrDefault(group => group.Reason is not null) is { Reason: { } reason } => reason,

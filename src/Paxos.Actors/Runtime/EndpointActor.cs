@@ -47,6 +47,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     private IActorRef roles = ActorRefs.Nobody;
     private IActorRef detector = ActorRefs.Nobody;
     private IActorRef members = ActorRefs.Nobody;
+    private IActorRef healer = ActorRefs.Nobody;
     private GroupContext? group;
 
     private IReadOnlyDictionary<GroupId, OpenLog> Open => hosted.Open;
@@ -59,6 +60,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         if (node.Journal.Schema is { } schema)
             Context.ActorOf(JournalWatch.Props(node, schema), "journal");
         members = Context.ActorOf(MembersActor.Props(node, logs), "members");
+        if (node.Settings.Healing is { } policy)
+            healer = Context.ActorOf(HealerActor.Props(node, policy, members), "healer");
         Context.ActorOf(PeersActor.Props(node), "peers");
         foreach (var log in logs.All)
             log.Open(Context.ActorOf(LogClientActor.Props(node, log.Board), $"client-{log.Group}"));
@@ -163,7 +166,10 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case ConfigurationApplied applied:
                 OnApplied(applied);
                 break;
-            case ChangeCall or TransferCall or ChangeRefused:
+            case ApplicantHeard:
+                healer.Tell(message);
+                break;
+            case ChangeCall or TransferCall or PauseCall or ChangeRefused:
                 members.Forward(message);
                 break;
             case Damaged damaged:
@@ -277,7 +283,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             var newest = membership?.Newest ?? genesis;
             var voters = newest.Voters.Length;
             log.Info("Node {0} takes part; a quorum is {1} of {2}.", node.Self.Id, newest.Rule.Phase1, voters);
-            if (voters % 2 == 0)
+            if (voters % 2 == 0 && node.Settings.Healing is null)
                 log.Warning("There are {0} voters. If the network splits them into halves, both halves stop. Use an odd number of voters.", voters);
         }
         else if (Open.Count == 0)
@@ -306,6 +312,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         if (applied.Group != logs.Membership.Group)
             return;
         node.Board.NoteMembers(applied.Configurations.Prepend(opened!).SelectMany(each => each.Voters.Concat(each.Learners)));
+        healer.Tell(applied);
         members.Tell(applied);
         foreach (var configuration in applied.Configurations)
             roles.Tell(new ConfigurationInForce(configuration));

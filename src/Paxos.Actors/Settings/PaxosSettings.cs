@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.Net;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Protocol;
+using Paxos.Protocol.Healing;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 using Paxos.Remoting;
@@ -26,16 +28,26 @@ public sealed class PaxosSettings
 
     /// <exception cref="PaxosConfigurationException">A setting is missing or invalid.</exception>
     public PaxosSettings(Config paxos)
+        : this(paxos, remotingAddress: null)
+    {
+    }
+
+    /// <param name="remotingAddress">HOST:PORT of the actor system. It is the default of <c>paxos.address</c> with auto-join or discovery.</param>
+    internal PaxosSettings(Config paxos, string? remotingAddress)
     {
         var read = new SettingReader(paxos, "paxos");
         Cluster = read.Id("cluster");
-        Node = new NodeId(read.Id("node"));
-        Members = ReadMembers(paxos.GetConfig("members"));
-        Bootstrap = read.Flag("bootstrap");
+        var role = read.Text("cluster-role");
+        AutoJoin = read.Flag("auto-join") || role is not "";
+        FoundAfter = read.Duration("found-after");
+        Discovery = DiscoverySettings.Read(read.Section("discovery"), "paxos.discovery", role);
+        Node = AutoJoin && read.Text("node") is "" ? IdFromHostName() : new NodeId(read.Id("node"));
+        Members = FounderList.Read(paxos.GetConfig("members"), read.Texts("founders"), Discovery is not null);
+        Bootstrap = read.Flag("bootstrap") && !AutoJoin;
         Join = read.Flag("join");
         if (Bootstrap && Join)
             throw Wrong("join", "is on, and so is paxos.bootstrap. Use join if the cluster exists already, or bootstrap to form a new one");
-        Self = ReadSelf(read.Text("address"));
+        Self = ReadSelf(read.Text("address") is "" && (AutoJoin || Discovery is not null) ? remotingAddress : read.Text("address"));
         DataDirectory = DataPath.Read(read, warnings.Add);
         HttpAddress = read.Text("http-address") is { Length: > 0 } http ? ToUrl(http) : null;
         HttpHosts = read.Texts("http-hosts");
@@ -59,6 +71,7 @@ public sealed class PaxosSettings
         OperationTimeout = read.Duration("operation-timeout");
         HeartbeatInterval = read.Duration("heartbeat-interval");
         SilentAfter = read.Duration("silent-after");
+        Healing = HealingSection.Read(read.Section("healing"), SilentAfter, Members.Values);
         MaxInFlight = read.AtLeastOne("decisions.max-in-flight");
         Retry = new RetryDelays(read.Duration("decisions.retry-base"), read.Duration("decisions.retry-max"));
         RoundsABlock = read.AtLeastOne("decisions.rounds-a-block");
@@ -91,6 +104,7 @@ public sealed class PaxosSettings
 
     public NodeId Node { get; }
 
+    /// <summary>The nodes that form the cluster. Those of <c>paxos.founders</c> have an empty address.</summary>
     public ImmutableSortedDictionary<NodeId, MemberSettings> Members { get; }
 
     public MemberSettings Self { get; }
@@ -98,6 +112,23 @@ public sealed class PaxosSettings
     public bool Bootstrap { get; }
 
     public bool Join { get; }
+
+    /// <summary>True if an empty node joins the cluster if one exists, and otherwise founds it with the other founders.</summary>
+    public bool AutoJoin { get; }
+
+    internal TimeSpan FoundAfter { get; }
+
+    /// <summary>Null: discovery is off.</summary>
+    internal DiscoverySettings? Discovery { get; }
+
+    /// <summary>Null: self-healing is off.</summary>
+    internal HealingPolicy? Healing { get; }
+
+    /// <summary>The name of the setting with this node's address.</summary>
+    internal string AddressSetting => Members.GetValueOrDefault(Node) == Self ? $"paxos.members.{Node}.address" : "paxos.address";
+
+    /// <summary>The host name of this machine, up to its first dot.</summary>
+    internal static string ShortHostName => Dns.GetHostName().Split('.')[0];
 
     public string DataDirectory { get; }
 
@@ -211,10 +242,18 @@ public sealed class PaxosSettings
 
     private static string KnownProtocols => $"Use {string.Join(" or ", ProtocolNames.All)}";
 
+    private static NodeId IdFromHostName() => NodeId.IsValid(ShortHostName)
+        ? new NodeId(ShortHostName)
+        : throw Wrong("node", $"is not set, and the host name '{ShortHostName}' is not a valid id");
+
     private MemberSettings ReadSelf(string? address)
     {
         if (Members.TryGetValue(Node, out var named))
-            return named;
+        {
+            return named.Address is not "" ? named
+                : string.IsNullOrEmpty(address) ? throw Wrong("address", "is not set. Write the address of this node's remoting as HOST:PORT")
+                : named with { Address = address };
+        }
         var members = string.Join(", ", Members.Keys);
         if (Bootstrap)
             throw Wrong("node", $"is '{Node}', which is not one of paxos.members ({members}). Only those can use paxos.bootstrap");
@@ -223,47 +262,6 @@ public sealed class PaxosSettings
         if (Members.Values.FirstOrDefault(member => member.Address == address) is { } taken)
             throw Wrong("address", $"is {address}, which is the address of member {taken.Id}");
         return new MemberSettings(Node, address, NodeRoles.All);
-    }
-
-    private static ImmutableSortedDictionary<NodeId, MemberSettings> ReadMembers(Config? members)
-    {
-        var read = ImmutableSortedDictionary.CreateBuilder<NodeId, MemberSettings>();
-        foreach (var (name, value) in members?.Root.GetObject()?.Items ?? [])
-        {
-            var setting = $"members.{name}";
-            if (!NodeId.IsValid(name))
-                throw Wrong(setting, $"has '{name}', which is not a node id. Use 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ .");
-            if (!value.IsObject() || value.GetObject().GetKey("address")?.GetString() is not { Length: > 0 } address)
-                throw Wrong(setting, "has no address. Write address = \"HOST:PORT\"");
-            var roles = value.GetObject().GetKey("roles") is { } list ? ReadRoles(setting, list) : NodeRoles.All;
-            if ((roles & (NodeRoles.Acceptor | NodeRoles.Learner)) == 0)
-                throw Wrong(setting + ".roles", "has neither acceptor nor learner. Add one, or the node never learns what is chosen");
-            read.Add(new NodeId(name), new MemberSettings(new NodeId(name), address, roles));
-        }
-        if (read.Values.All(member => (member.Roles & NodeRoles.Acceptor) == 0))
-            throw Wrong("members", "has no acceptor. List the nodes, each with its address");
-        if (read.Values.All(member => (member.Roles & NodeRoles.Proposer) == 0))
-            throw Wrong("members", "has no proposer. Without one, no value can be chosen");
-        if (read.Values.GroupBy(member => member.Address).FirstOrDefault(group => group.Count() > 1) is { } shared)
-            throw Wrong("members", $"gives the address {shared.Key} to {string.Join(" and ", shared.Select(member => member.Id))}");
-        return read.ToImmutable();
-    }
-
-    private static NodeRoles ReadRoles(string setting, HoconValue list)
-    {
-        var names = SettingReader.TextsOf(list) ?? throw Wrong(setting + ".roles", "is not a list of roles. Write [\"acceptor\", \"learner\"]");
-        var roles = NodeRoles.None;
-        foreach (var name in names)
-        {
-            roles |= name.ToLowerInvariant() switch
-            {
-                "proposer" => NodeRoles.Proposer,
-                "acceptor" => NodeRoles.Acceptor,
-                "learner" => NodeRoles.Learner,
-                _ => throw Wrong(setting + ".roles", $"has '{name}', which is not a role. The roles are proposer, acceptor and learner"),
-            };
-        }
-        return roles;
     }
 
     private static bool IsHostName(string host) =>

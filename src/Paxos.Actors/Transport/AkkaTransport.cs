@@ -91,6 +91,12 @@ internal sealed class AkkaTransport : ITransport
             SendTo(place, envelope);
     }
 
+    public void SendTo(string address, NodeEnvelope envelope)
+    {
+        if (AddressIn(system, address) is { } parsed)
+            links.To(parsed).Tell(envelope, ActorRefs.NoSender);
+    }
+
     private void SendTo(Place place, NodeEnvelope envelope)
     {
         if (!place.Link.IsOpen)
@@ -118,7 +124,7 @@ internal sealed class AkkaTransport : ITransport
         StartCheck.RefuseArtery(system.Settings.Config);
         var own = AddressOf(system, settings.Self);
         var actual = system.Provider.DefaultAddress;
-        foreach (var member in settings.Members.Values)
+        foreach (var member in settings.Members.Values.Where(member => member.Address is not ""))
             AddressOf(system, member);
         if (actual.Host is null)
         {
@@ -131,7 +137,7 @@ internal sealed class AkkaTransport : ITransport
             if (actual.Port == 0)
                 OpenPort.Check(settings, StartCheck.OpenPortOf(system, system.Settings.Config));
             throw new PaxosConfigurationException(
-                $"The setting paxos.members.{settings.Node}.address means {own}, but this actor system has the address {actual}. The other "
+                $"The setting {settings.AddressSetting} means {own}, but this actor system has the address {actual}. The other "
                 + "nodes could not reach it. Set akka.remote.dot-netty.tcp.hostname and .port to the member's address.");
         }
         var log = Logging.GetLogger(system, typeof(AkkaTransport));

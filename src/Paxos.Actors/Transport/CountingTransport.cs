@@ -19,4 +19,10 @@ internal sealed class CountingTransport(ITransport transport, NodeId self, Count
             sent.Add();
         transport.Send(envelope);
     }
+
+    public void SendTo(string address, NodeEnvelope envelope)
+    {
+        sent.Add();
+        transport.SendTo(address, envelope);
+    }
 }

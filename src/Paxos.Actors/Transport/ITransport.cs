@@ -25,4 +25,10 @@ public interface ITransport
 
     /// <summary>Sends an envelope without waiting, from any thread. It does not throw if the peer cannot be reached.</summary>
     void Send(NodeEnvelope envelope);
+
+    /// <summary>
+    /// Sends a heartbeat to whichever node has this address, and ignores <see cref="NodeEnvelope.To"/>. <c>paxos.discovery</c> needs this
+    /// method. The default drops the envelope.
+    /// </summary>
+    void SendTo(string address, NodeEnvelope envelope) { }
 }

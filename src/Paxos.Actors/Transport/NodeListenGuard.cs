@@ -16,7 +16,10 @@ internal static class NodeListenGuard
         try
         {
             var config = system.Settings.Config.WithFallback(PaxosSettings.Defaults());
-            var settings = new PaxosSettings(config.GetConfig("paxos"));
+            if (ClusterRole.IsOnlyClient(config))
+                return true;
+            // Remoting has no address yet, and these checks need none.
+            var settings = new PaxosSettings(config.GetConfig("paxos"), remotingAddress: "unknown:0");
             if (system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty).Transport is null)
             {
                 StartCheck.RefuseArtery(config);

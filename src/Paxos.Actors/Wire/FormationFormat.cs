@@ -18,6 +18,8 @@ internal static class FormationFormat
             Process = hello.Process,
             Began = hello.Began,
             Rules = hello.Rules,
+            IsApplicant = hello.IsApplicant,
+            WantsAnswer = heartbeat.WantsAnswer,
             Heard = hello.Heard is { } heard
                 ? new Proto.Heard { Incarnation = heard.Incarnation.ToProto(), Journal = heard.Journal, Process = heard.Process }
                 : null,
@@ -46,6 +48,7 @@ internal static class FormationFormat
             proto.Began)
         {
             Rules = proto.Rules,
+            IsApplicant = proto.IsApplicant,
         },
         proto.Http is "" ? null : proto.Http,
         new KeyLayout(Math.Max(1, (int)(proto.RegisterGroups & 0xFFFF)), (int)(proto.RegisterGroups >> 16)),
@@ -55,7 +58,8 @@ internal static class FormationFormat
         proto.SentTo,
         proto.ReachedAt,
         proto.Protocols.ToDictionary(),
-        proto.QuotaBytes);
+        proto.QuotaBytes,
+        proto.WantsAnswer);
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {
@@ -66,6 +70,8 @@ internal static class FormationFormat
         Phase2Quorum = (uint)configuration.Rule.Phase2,
         VoterEpoch = configuration.VoterEpoch,
         FirstRules = configuration.FirstRules,
+        ClusterId = configuration.ClusterId,
+        Healing = ToProto(configuration.Healing),
         Joining = { configuration.Joining.Select(node => node.ToString()) },
         Addresses = { ToProto(configuration.Addresses) },
         Succession = configuration.Succession is { IsNone: false } it
@@ -83,10 +89,27 @@ internal static class FormationFormat
         {
             VoterEpoch = proto.VoterEpoch,
             FirstRules = proto.FirstRules,
+            ClusterId = proto.ClusterId,
+            Healing = ToHealing(proto.Healing),
             Succession = proto.Succession is { Floor: > 0 } it ? new Succession(it.Floor, it.OffsetUs, it.GraceMs) : default,
         }
             .WithJoining(proto.Joining.Select(node => new NodeId(node)))
             .WithAddresses(FromProto(proto.Addresses));
+
+    private static ByteString ToProto(HealingState healing)
+    {
+        if (healing == HealingState.None)
+            return ByteString.Empty;
+        var writer = new CanonicalWriter();
+        healing.Write(writer);
+        return ByteString.CopyFrom(writer.Written);
+    }
+
+    private static HealingState ToHealing(ByteString bytes)
+    {
+        var reader = new CanonicalReader(bytes.Span);
+        return bytes.IsEmpty ? HealingState.None : HealingState.Read(ref reader);
+    }
 
     private static Dictionary<string, string> ToProto(IEnumerable<KeyValuePair<NodeId, string>> addresses) =>
         addresses.ToDictionary(address => address.Key.ToString(), address => address.Value);

@@ -9,6 +9,7 @@ namespace Paxos.Actors.Wire;
 /// The sender's address, as the receiver spelled it in its last heartbeat. Empty: the sender does not hear the receiver.
 /// </param>
 /// <param name="Protocols">The protocol of each group that the sender hosts. Null or empty: the sender has an earlier version.</param>
+/// <param name="WantsAnswer">True if the sender looks for its cluster. It gets an answer even from a node that otherwise ignores it.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -19,4 +20,5 @@ internal sealed record Heartbeat(
     string SentTo = "",
     string ReachedAt = "",
     IReadOnlyDictionary<string, string>? Protocols = null,
-    long QuotaBytes = 0) : Message;
+    long QuotaBytes = 0,
+    bool WantsAnswer = false) : Message;

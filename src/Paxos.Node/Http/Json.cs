@@ -18,6 +18,7 @@ namespace Paxos.Node.Http;
 [JsonSerializable(typeof(RegisterDocument))]
 [JsonSerializable(typeof(RangeDocument))]
 [JsonSerializable(typeof(MemberRequest))]
+[JsonSerializable(typeof(PauseDocument))]
 [JsonSerializable(typeof(LeaderRequest))]
 [JsonSerializable(typeof(ConfigurationDocument))]
 [JsonSerializable(typeof(LeaderDocument))]

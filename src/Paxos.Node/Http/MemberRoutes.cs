@@ -11,11 +11,12 @@ internal sealed record MemberRequest(string? Action, string? Id, string? Address
 
 internal sealed record LeaderRequest(string? Id);
 
-/// <summary>Serves <c>POST /v1/members</c> and <c>POST /v1/leader</c>.</summary>
+/// <summary>Serves <c>POST /v1/members</c>, <c>POST /v1/leader</c> and <c>POST /v1/healing</c>.</summary>
 internal sealed class MemberRoutes(IMembers members, Func<NodeStatus> status, AuditLog audit)
 {
     public const string Members = "/v1/members";
     public const string Leader = "/v1/leader";
+    public const string Healing = "/v1/healing";
     private const int MaxBytes = 4096;
 
     private static readonly string[] Actions = ["add", "remove", "promote", "replace"];
@@ -24,6 +25,7 @@ internal sealed class MemberRoutes(IMembers members, Func<NodeStatus> status, Au
     {
         Resource.Map(app, Members, Rule.Admin).Post(ChangeAsync);
         Resource.Map(app, Leader, Rule.Admin).Post(LeadAsync);
+        Resource.Map(app, Healing, Rule.Admin).Post(PauseAsync);
     }
 
     private async Task<Problem?> ChangeAsync(HttpContext context)
@@ -63,6 +65,23 @@ internal sealed class MemberRoutes(IMembers members, Func<NodeStatus> status, Au
         {
             await members.TransferLeadershipAsync(node, context.RequestAborted);
             return node;
+        }
+    }
+
+    private async Task<Problem?> PauseAsync(HttpContext context)
+    {
+        var request = await JsonBody.ReadAsync(context, Json.Http.PauseDocument, MaxBytes);
+        if (request.Paused is not { } isPaused)
+            return Problem.BadRequest("The field 'paused' is missing. Use true or false.");
+        var ct = context.RequestAborted;
+        await audit.RecordAsync(context, isPaused ? "paused self-healing" : "resumed self-healing", SetAsync(), _ => true);
+        await context.Response.WriteAsJsonAsync(request, Json.Http.PauseDocument, cancellationToken: ct);
+        return null;
+
+        async Task<bool> SetAsync()
+        {
+            await (isPaused ? members.PauseHealingAsync(ct) : members.ResumeHealingAsync(ct));
+            return isPaused;
         }
     }
 

@@ -19,7 +19,9 @@ internal sealed record StatusDocument(
     IReadOnlyList<GroupDocument> Groups,
     IReadOnlyList<PeerDocument> Peers,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Settled = false,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ZooKeeperStatus? ZooKeeper = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ZooKeeperStatus? ZooKeeper = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] HealingDocument? Healing = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Notices = null)
 {
     public static StatusDocument From(NodeStatus status, ZooKeeperStatus? zooKeeper) => new(
         status.Cluster,
@@ -31,7 +33,9 @@ internal sealed record StatusDocument(
         [.. status.Groups.Select(GroupDocument.From)],
         [.. status.Peers.Select(PeerDocument.From)],
         status.HasSettled,
-        zooKeeper);
+        zooKeeper,
+        HealingDocument.From(status.Healing),
+        status.Notices.Count > 0 ? status.Notices : null);
 
     public static string NameOf(NodeState state) => state switch
     {

@@ -63,7 +63,7 @@ export function clusterOf(nodes) {
       peerAddress: address,
       role: configuration.learners.some((learner) => learner.id === id) ? 'learner' : 'voter',
       state: stateOfNode(id),
-      problem: status?.reason ?? status?.groups.find((group) => group.reason)?.reason ?? '',
+      problem: [status?.reason ?? status?.groups.find((group) => group.reason)?.reason ?? [], status?.notices ?? []].flat().join(' '),
       isLeader: id === leader,
       applied,
       // The leader knows all slots of one moment. The nodes have answered at different ones.

@@ -10,6 +10,8 @@
  * @property {Group[]} groups
  * @property {{ id: string, heardMsAgo: number | null, isHeard: boolean, hears: string[] | null }[]} peers
  * @property {{ isServing: boolean }} [zooKeeper]
+ * @property {{ wantedVoters: number, paused: boolean, waits: string[], changes: { epoch: number, reason: string }[] }} [healing]
+ * @property {string[]} [notices]
  *
  * @typedef {object} Group
  * @property {string} group

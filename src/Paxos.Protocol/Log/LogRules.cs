@@ -64,4 +64,7 @@ internal static class LogRules
 
     /// <summary>Every member knows the messages that list the names of decisions. Replicas apply entries as before.</summary>
     public const ulong VotersListNames = 6;
+
+    /// <summary>Every member keeps the <see cref="HealingState"/> of a configuration.</summary>
+    public const ulong ClustersHeal = Configuration.LowestHealingRules;
 }

@@ -23,6 +23,9 @@ public sealed class Configuration : IEquatable<Configuration>
     /// <summary>The log rules that introduced <see cref="FirstRules"/>. Earlier versions would drop that field.</summary>
     internal const ulong LowestFirstRules = 5;
 
+    /// <summary>The log rules that introduced <see cref="ClusterId"/> and <see cref="Healing"/>. Earlier versions would drop these fields.</summary>
+    internal const ulong LowestHealingRules = 6;
+
     /// <exception cref="ArgumentException">There are no voters or too many, a node is named twice, or the rule does not fit.</exception>
     public Configuration(uint epoch, IEnumerable<Member> voters, IEnumerable<Member> learners, QuorumRule? rule = null)
     {
@@ -72,6 +75,17 @@ public sealed class Configuration : IEquatable<Configuration>
     /// configurations of a cluster.
     /// </summary>
     internal ulong FirstRules { get; init; }
+
+    /// <summary>
+    /// Tells clusters of the same name apart. The same in all configurations of a cluster. 0: the cluster has a <see cref="Succession"/>, or
+    /// was founded with earlier rules.
+    /// </summary>
+    internal ulong ClusterId { get; init; }
+
+    internal HealingState Healing { get; init; } = HealingState.None;
+
+    /// <summary>Returns true if the two belong to different clusters, of which neither has replaced the other.</summary>
+    internal bool IsUnrelatedTo(Configuration other) => Succession == other.Succession && ClusterId != other.ClusterId;
 
     /// <summary>Returns true if the old cluster was lost, and this configuration belongs to one that began with its data.</summary>
     internal bool IsOfClusterAfter(Configuration old) => Epoch / EpochsPerCluster > old.Epoch / EpochsPerCluster;
@@ -127,6 +141,17 @@ public sealed class Configuration : IEquatable<Configuration>
         return Next(Voters, Learners.Add(member), Joining.Add(member.Id), Addresses.SetItem(member.Id, address));
     }
 
+    /// <summary>Returns the next configuration, with this member as a learner that does not get a vote by itself.</summary>
+    /// <remarks>A new epoch begins, because an earlier learner of this name may have issued ballots in the current one.</remarks>
+    internal Configuration AddLearner(Member member, string address) =>
+        Next(Voters, Learners.Add(member), Joining, Addresses.SetItem(member.Id, address), isNewEpoch: true);
+
+    /// <summary>Returns the next configuration, with the same members. It overtakes any change that self-healing has asked for.</summary>
+    internal Configuration PauseHealing(bool isPaused) => Next(Voters, Learners, Joining, Addresses)
+        .With(Healing with { IsPaused = isPaused, Reason = isPaused ? "An operator has paused self-healing." : "An operator has resumed self-healing." });
+
+    internal Configuration With(HealingState healing) => new(this) { Joining = Joining, Addresses = Addresses, Healing = healing };
+
     /// <exception cref="ArgumentException">The node is not a member, or it is the last voter.</exception>
     public Configuration Remove(NodeId node)
     {
@@ -180,6 +205,8 @@ public sealed class Configuration : IEquatable<Configuration>
             VoterEpoch = hasSameVoters && !isNewEpoch ? VoterEpoch : VoterEpoch + 1,
             Succession = Succession,
             FirstRules = FirstRules,
+            ClusterId = ClusterId,
+            Healing = Healing.For(next.Everyone, losesVoter: voters.Length + joining.Count < Voters.Length + Joining.Count),
             Joining = joining,
             Addresses = addresses,
         };
@@ -223,8 +250,8 @@ public sealed class Configuration : IEquatable<Configuration>
     {
         var writer = new CanonicalWriter();
         writer.Number(Epoch);
-        WriteMembers(writer, Voters);
-        WriteMembers(writer, Learners);
+        MemberFormat.Write(writer, Voters.AsSpan());
+        MemberFormat.Write(writer, Learners.AsSpan());
         writer.Number((ulong)Rule.Phase1);
         writer.Number((ulong)Rule.Phase2);
         writer.Number((ulong)Joining.Count);
@@ -238,10 +265,16 @@ public sealed class Configuration : IEquatable<Configuration>
         }
         writer.Number(VoterEpoch);
         // Omitted if unset, so that the bytes match those of earlier versions.
-        if (!Succession.IsNone || FirstRules > 0)
+        var hasIdOrHealing = ClusterId != 0 || Healing != HealingState.None;
+        if (!Succession.IsNone || FirstRules > 0 || hasIdOrHealing)
             Succession.Write(writer);
-        if (FirstRules > 0)
+        if (FirstRules > 0 || hasIdOrHealing)
             writer.Number(FirstRules);
+        if (hasIdOrHealing)
+        {
+            writer.Number(ClusterId);
+            Healing.Write(writer);
+        }
         return new Value(writer.Written.ToArray());
     }
 
@@ -263,8 +296,8 @@ public sealed class Configuration : IEquatable<Configuration>
         var reader = new CanonicalReader(value.Bytes.Span);
         var configuration = new Configuration(
             (uint)reader.Number(),
-            ReadMembers(ref reader),
-            ReadMembers(ref reader),
+            MemberFormat.Read(ref reader),
+            MemberFormat.Read(ref reader),
             new QuorumRule((int)reader.Number(), (int)reader.Number()));
         var joining = ImmutableSortedSet.CreateBuilder<NodeId>();
         for (var count = reader.Number(); count > 0; count--)
@@ -279,6 +312,8 @@ public sealed class Configuration : IEquatable<Configuration>
             VoterEpoch = (uint)reader.Number(),
             Succession = reader.Remaining > 0 ? Succession.Read(ref reader) : default,
             FirstRules = reader.Remaining > 0 ? reader.Number() : 0,
+            ClusterId = reader.Remaining > 0 ? reader.Number() : 0,
+            Healing = reader.Remaining > 0 ? HealingState.Read(ref reader) : HealingState.None,
         };
     }
 
@@ -288,24 +323,8 @@ public sealed class Configuration : IEquatable<Configuration>
         VoterEpoch = other.VoterEpoch;
         Succession = other.Succession;
         FirstRules = other.FirstRules;
-    }
-
-    private static void WriteMembers(CanonicalWriter writer, ImmutableArray<Member> members)
-    {
-        writer.Number((ulong)members.Length);
-        foreach (var member in members)
-        {
-            writer.Node(member.Id);
-            writer.Incarnation(member.Incarnation);
-        }
-    }
-
-    private static Member[] ReadMembers(ref CanonicalReader reader)
-    {
-        var members = new Member[reader.Count(leastBytes: 17)];
-        for (var i = 0; i < members.Length; i++)
-            members[i] = new Member(reader.Node(), reader.Incarnation());
-        return members;
+        ClusterId = other.ClusterId;
+        Healing = other.Healing;
     }
 
     public override string ToString()
@@ -320,6 +339,8 @@ public sealed class Configuration : IEquatable<Configuration>
         && VoterEpoch == other.VoterEpoch
         && Succession == other.Succession
         && FirstRules == other.FirstRules
+        && ClusterId == other.ClusterId
+        && Healing == other.Healing
         && Rule == other.Rule
         && Voters.SequenceEqual(other.Voters)
         && Learners.SequenceEqual(other.Learners)

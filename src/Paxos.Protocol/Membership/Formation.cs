@@ -111,6 +111,16 @@ internal sealed class Formation
     /// <summary>The newest <see cref="Log.LogRules"/> that this process supports.</summary>
     public ulong Rules { get; init; }
 
+    /// <summary>Null: the settings alone say whether this node founds a cluster or joins one.</summary>
+    public ClusterSearch? Search { get; init; }
+
+    /// <summary>True if self-healing has removed this node. The node keeps its data, and asks to be added again.</summary>
+    public bool IsEvicted => Newest?.Healing.Evicted.Contains(self.Member) == true;
+
+    private bool Joins => joins || Search?.Found is not null;
+
+    private bool MayFound => !joins && Search?.MayFound != false;
+
     /// <summary>The first configuration that this node has adopted. Its epoch is above 1 if the node joined later.</summary>
     public Configuration? Genesis { get; private set; }
 
@@ -132,7 +142,7 @@ internal sealed class Formation
 
     private IReadOnlyList<Configuration> InForce => inForce.Count > 0 ? inForce : [Genesis!];
 
-    public bool WaitsToBeAdded => joins && Genesis is null && Reason is null;
+    public bool WaitsToBeAdded => Joins && Genesis is null && Reason is null;
 
     /// <summary>Returns the node that said Hello with this name but is not the member, or null.</summary>
     public Member? Stranger(NodeId node) => strangers.TryGetValue(node, out var member) ? member : null;
@@ -144,7 +154,9 @@ internal sealed class Formation
 
     /// <summary>The nodes that get a Hello. Nodes that are not members get one too, so that they learn that they are not members.</summary>
     public IEnumerable<NodeId> Peers =>
-        settings.Everyone.Union(Genesis?.Everyone ?? shown?.Everyone ?? []).Union(Listened.Select(member => member.Id)).Union(heard.Keys).Where(node => node != self.Node);
+        settings.Everyone.Union(Genesis?.Everyone ?? shown?.Everyone ?? []).Union(Listened.Select(member => member.Id)).Union(heard.Keys)
+            .Union(IsEvicted ? Newest!.Everyone : [])
+            .Where(node => node != self.Node);
 
     public IEnumerable<NodeId> WaitingFor
     {
@@ -173,6 +185,9 @@ internal sealed class Formation
         && Listened.Contains(sender)
         && (sender == self.Member || (heard.TryGetValue(sender.Id, out var last) && last.Incarnation == sender.Incarnation));
 
+    // A member has answered after this node began to write a genesis. That genesis must not open.
+    private bool IsFoundingInVain => !isOpen && Genesis is { Epoch: Configuration.FirstEpoch } && Search?.Found is not null;
+
     /// <summary>
     /// Returns the event to write now, or null. There is no other event until <see cref="Recover"/> is called with this one.
     /// </summary>
@@ -183,6 +198,11 @@ internal sealed class Formation
         if (!isBorn && isFormed)
         {
             Refuse(text.JournalLost());
+            return null;
+        }
+        if (IsFoundingInVain)
+        {
+            Refuse(text.FoundedInVain(Search!.Found!));
             return null;
         }
         Event? next = null;
@@ -227,10 +247,14 @@ internal sealed class Formation
     public Hello? HelloTo(NodeId peer, ulong journal)
     {
         // A node that refuses is silent, so the others treat it as dead. But if two geneses exist, the other side must find out too.
-        var isSilent = !isBorn || (Reason is not null && (Genesis is null || isOpen));
+        var isSilent = !isBorn || IsFoundingInVain || (Reason is not null && (Genesis is null || isOpen));
         return isSilent
             ? null
-            : new Hello(Genesis, isOpen, journal, heard.TryGetValue(peer, out var last) ? last : null, newest, process, began) { Rules = Rules };
+            : new Hello(Genesis, isOpen, journal, heard.TryGetValue(peer, out var last) ? last : null, newest, process, began)
+            {
+                Rules = Rules,
+                IsApplicant = Genesis is null ? Search?.MayApply == true : IsEvicted,
+            };
     }
 
     /// <summary>Sets the configurations that the groups of this node have in force, the oldest first.</summary>
@@ -247,7 +271,9 @@ internal sealed class Formation
     }
 
     /// <summary>Returns true if neither the cluster nor a group of this node needs the peer any more.</summary>
-    public bool IsLetGo(NodeId peer) => State == FormationState.Open && Listened.All(member => member.Id != peer);
+    /// <remarks>Founders that may return empty are never let go, because a Hello keeps them from founding a second cluster.</remarks>
+    public bool IsLetGo(NodeId peer) =>
+        State == FormationState.Open && !IsEvicted && Listened.All(member => member.Id != peer) && (Search is null || !settings.Everyone.Contains(peer));
 
     /// <summary>
     /// Returns the epoch to send with a <see cref="Hello"/>. While a group still counts the vote of a removed node, that node gets an older
@@ -275,10 +301,25 @@ internal sealed class Formation
     /// <summary>Returns true if the sender belongs to a cluster that has replaced this node's cluster.</summary>
     public bool IsOfLaterCluster(Hello hello) => hello.IsOpen && Current is { } own && hello.Succession.Floor > own.Succession.Floor;
 
+    /// <summary>Returns why this node ignores the sender if that belongs to another cluster of the same name, or else null.</summary>
+    public string? WhyUnrelated(Member from, Hello hello) => isOpen && IsUnrelated(hello) ? text.OfOtherCluster(from) : null;
+
+    private bool IsUnrelated(Hello hello) => Current is { } own && (hello.Current ?? hello.Genesis)?.IsUnrelatedTo(own) == true;
+
+    /// <summary>Lets the <see cref="Search"/> see a Hello. The host also calls this for senders that it ignores because of their settings.</summary>
+    public void LookForCluster(Member from, Hello hello)
+    {
+        if (Genesis is null || (!isOpen && IsUnrelated(hello)))
+            Search?.Hear(from, hello);
+    }
+
     /// <summary>Handles a Hello. Returns null, or the reason why this node ignores the sender.</summary>
     /// <param name="openEpoch">What <see cref="OpenEpochFor"/> returned at the sender.</param>
     public string? On(Member from, Hello hello, ulong journal, uint openEpoch = uint.MaxValue)
     {
+        LookForCluster(from, hello);
+        if (WhyUnrelated(from, hello) is { } unrelated)
+            return unrelated;
         if (IsOfEarlierCluster(hello))
             return text.OfEarlierCluster(from);
         if (IsOfLaterCluster(hello))
@@ -303,14 +344,24 @@ internal sealed class Formation
     private string? OnBeforeGenesis(Member from, Hello hello, ulong journal)
     {
         var isExpected = settings.Everyone.Contains(from.Id);
-        if (joins && (hello.Current ?? hello.Genesis) is { } current)
+        if (Joins && (hello.Current ?? hello.Genesis) is { } current)
         {
+            // Founders and voters have held a genesis durably, so this data directory is an old copy.
+            if (Search is not null && hello.IsOpen && (current.Epoch == Configuration.FirstEpoch ? current.Names(self.Member) : current.Voters.Contains(self.Member)))
+                Refuse(text.GenesisForgotten(from));
             // The cluster has added this node.
             if (hello.IsOpen && current.Names(from) && current.Names(self.Member) && current.Epoch > (offered?.Epoch ?? 0))
                 offered = current;
             if (hello.IsOpen && current.Names(from) && (current.Epoch > (shown?.Epoch ?? 0) || current.Succession != shown?.Succession))
                 shown = current;
             Note(from, hello, journal);
+            return null;
+        }
+        // Other empty nodes are no mistake here. A genesis without this node may have opened elsewhere, and then this node will join.
+        if (Search is not null && hello.Genesis?.Names(self.Member) != true)
+        {
+            if (isExpected)
+                Note(from, hello, journal);
             return null;
         }
         if (hello.Genesis is { } theirs && theirs.Find(from.Id) == from && (isExpected || theirs.Find(self.Node) is not null))
@@ -341,7 +392,7 @@ internal sealed class Formation
             // This node announced newer rules, and was then restarted with an older version or a lower setting.
             Refuse(text.RulesAreNewer(theirs.FirstRules, Rules));
         }
-        else
+        else if (MayFound)
         {
             offered = theirs;
         }
@@ -349,6 +400,8 @@ internal sealed class Formation
 
     private string? OnSinceGenesis(Member from, Hello hello, ulong journal, Configuration genesis)
     {
+        // The other founders may all have been replaced while this node was down.
+        isOpenElsewhere |= hello.IsOpen && genesis.ClusterId != 0 && hello.Genesis?.ClusterId == genesis.ClusterId;
         if (isOpen && (hello.Current ?? hello.Genesis) is { } newer && newer.Epoch > Current!.Epoch && newer.Names(from))
             Hear(newer, from);
         if (Reason is not null)
@@ -401,6 +454,8 @@ internal sealed class Formation
             return;
         }
         LearnOfRemoval(newer);
+        if (IsEvicted)
+            return;
         if (newer.IndexOfVoter(from.Id) >= 0)
             removedBy.Add(from.Id);
         if (newer.Voters.Count(voter => removedBy.Contains(voter.Id)) <= newer.Voters.Length / 2)
@@ -441,7 +496,7 @@ internal sealed class Formation
     // Only the first voter builds a genesis, so two geneses are rare even if data directories are deleted while the cluster forms.
     private Configuration? Build()
     {
-        if (joins || settings.Voters[0].Id != self.Node || !Others(settings).All(heard.ContainsKey))
+        if (!MayFound || settings.Voters[0].Id != self.Node || !Others(settings).All(heard.ContainsKey))
             return null;
         var rules = Others(settings).Select(node => supported[node]).Append(Rules).Min();
         return new Configuration(Configuration.FirstEpoch, settings.Voters.Select(Alive), settings.Learners.Select(Alive), settings.Rule)
@@ -449,6 +504,8 @@ internal sealed class Formation
             Succession = succession,
             // A restored or recovered cluster sets its rules in the entry of its succession.
             FirstRules = succession.IsNone && rules >= Configuration.LowestFirstRules ? rules : 0,
+            // The incarnation is random, and builds only one genesis.
+            ClusterId = succession.IsNone && rules >= Configuration.LowestHealingRules ? (ulong)(self.Incarnation.Number & ulong.MaxValue) : 0,
         };
 
         Member Alive(Member member) => member.Id == self.Node ? self.Member : new Member(member.Id, heard[member.Id].Incarnation);

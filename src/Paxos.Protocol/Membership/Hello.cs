@@ -18,6 +18,9 @@ internal sealed record Hello(
     /// <summary>The newest <see cref="Log.LogRules"/> that the sender supports, or 0.</summary>
     public ulong Rules { get; init; }
 
+    /// <summary>True if the sender asks self-healing to make it a member.</summary>
+    public bool IsApplicant { get; init; }
+
     public Succession Succession => (Current ?? Genesis)?.Succession ?? default;
 }
 

@@ -57,6 +57,10 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
     public void Change(ulong callId, NodeId changed, Func<Configuration, Configuration> next, Now now, Effects effects) =>
         Begin(new Request(callId, changed, next), now, effects);
 
+    /// <summary>Pauses or resumes self-healing. The members stay the same, so this waits for no other group.</summary>
+    public void PauseHealing(ulong callId, Func<Configuration, Configuration> next, Now now, Effects effects) =>
+        Begin(new Request(callId, default, next) { IsPause = true }, now, effects);
+
     public void Transfer(ulong callId, NodeId to, Now now, Effects effects) => Begin(new Request(callId, to, null), now, effects);
 
     /// <summary>Called several times a second, because changes wait for other nodes.</summary>
@@ -73,7 +77,7 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
             if (request.IsMade || request.Next is not { } next || applied.Epoch < next.Epoch)
                 continue;
             // Another node may have asked for the same change first. Then this node's request was refused.
-            if (IsAsWanted(request.Node, next, applied))
+            if (request.IsPause ? applied.Healing.IsPaused == next.Healing.IsPaused : IsAsWanted(request.Node, next, applied))
                 request.IsMade = true;
             else if (request.Open.Count == 0)
                 continue;
@@ -140,7 +144,7 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
         {
             // A removed node may not learn of the change in every group. The others tell it to stop when they no longer need it.
             var isDone = view.Groups.All(group => group.HasSettled(request.Next!.Epoch)) && view.HaveDecisionsMoved(request.Next!);
-            if (isDone || (view.WasRemoved && request.Node == self))
+            if (isDone || request.IsPause || (view.WasRemoved && request.Node == self))
                 End(request, new MembersChanged(request.CallId), effects);
             else if (!view.TakesPart)
                 GiveUp(request, effects);
@@ -179,13 +183,13 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
     /// <summary>Returns false if the change must wait, or cannot be made.</summary>
     private bool Prepare(Request request, Configuration inForce, Now now, Effects effects)
     {
-        if (view.Groups.FirstOrDefault(group => !Allows(group, inForce, request.Node)) is { } lagging)
+        if (!request.IsPause && view.Groups.FirstOrDefault(group => !Allows(group, inForce, request.Node)) is { } lagging)
         {
             Wait(request, $"Group {lagging.Group} has not adopted configuration {inForce.Epoch} yet. Try again when it has.", now, effects);
             return false;
         }
         // A voter that lacks decisions cannot pass them on to the next voters.
-        if (!view.HaveDecisionsMoved(inForce))
+        if (!request.IsPause && !view.HaveDecisionsMoved(inForce))
         {
             Wait(request, $"The voters of configuration {inForce.Epoch} have not all taken over the decisions yet. Try again when they have.", now, effects);
             return false;
@@ -243,6 +247,8 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
         public Func<Configuration, Configuration>? Change => change;
 
         public bool IsTransfer => change is null;
+
+        public bool IsPause { get; init; }
 
         public Configuration? Next { get; set; }
 

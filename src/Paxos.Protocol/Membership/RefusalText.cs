@@ -57,6 +57,14 @@ internal sealed class RefusalText(Identity self)
         $"Node {Name(from)} belongs to an earlier cluster '{self.Cluster}', from before a restore or a recovery, and is ignored. To add it, "
         + "start it with a new, empty directory and --join, and run 'paxos members add'.";
 
+    public string OfOtherCluster(Member from) =>
+        $"Node {Name(from)} belongs to another cluster that is also named '{self.Cluster}', and is ignored. Correct the addresses or the "
+        + "discovery, so that the nodes and apps of each cluster find only their own.";
+
+    public string FoundedInVain(Configuration existing) =>
+        $"This node ({Name(self.Member)}) had begun to found cluster '{self.Cluster}' when it heard of one that exists, with the members "
+        + $"{Describe(existing)}. The node takes no part, and holds no data. To join that cluster, start it with an empty data directory.";
+
     public string SettingsDiffer(Configuration settings, Configuration theirs, Member from) =>
         $"Node {from.Id} was started with the members {Describe(theirs)}, but this node ({self.Node}) with {Describe(settings)}. No node "
         + "takes part until all name the same members, so nothing is decided yet. Name the same members on every node and start them "

@@ -12,6 +12,7 @@ internal static class CampaignRun
 {
     private const double MinFaultSeconds = 12;
     private const double MaxFaultSeconds = 45;
+    private const int HealsEvery = 6;
 
     // Each wait has a bound of its own. This one catches what they miss.
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(10);
@@ -24,7 +25,8 @@ internal static class CampaignRun
         var result = await VirtualRun.RunAsync(new RunOptions(seed, TimeLimit) { Observer = observer }, () =>
         {
             var run = VirtualRun.Current!;
-            world = new World(run, RunPlan.Draw(run.Loop.Random.Fork(), protocol)) { Ending = ending.Token };
+            var plan = RunPlan.Draw(run.Loop.Random.Fork(), protocol);
+            world = new World(run, seed % HealsEvery == 0 ? plan.WithHealing() : plan) { Ending = ending.Token };
             return PlayAsync(run, world, endCalls: ending.Cancel);
         }).ConfigureAwait(false);
         return new CampaignRunResult(result, world!.Plan, world.Counts);
@@ -37,7 +39,8 @@ internal static class CampaignRun
         cluster.Network.Faults = network;
         var workloads = new Workloads(world);
         var site = new Site(world, cluster, workloads);
-        var founders = Site.MembersSetting(Site.NodeNames[..world.Plan.Founders].Select(name => $"{name}")) + "paxos.bootstrap = on\n";
+        var fleet = world.Plan.Heals ? new Fleet(world, site) : null;
+        var founders = fleet is not null ? Fleet.Settings : Site.MembersSetting(Site.NodeNames[..world.Plan.Founders].Select(name => $"{name}")) + "paxos.bootstrap = on\n";
         for (var i = 0; i < world.Plan.Founders; i++)
             await site.StartAsync(site.AddNode(founders));
         site.StartApp("x");
@@ -47,18 +50,21 @@ internal static class CampaignRun
         var isMaintained = false;
         world.Spawn(run.Loop.Outside, async () =>
         {
-            await new Operator(world, site, disasters).RunAsync();
+            await (fleet?.RunAsync() ?? new Operator(world, site, disasters).RunAsync());
             isMaintained = true;
         });
         await new Nemesis(world, site, network).RunAsync(() => world.Now.TotalSeconds > (isMaintained ? MinFaultSeconds : MaxFaultSeconds));
 
         world.Note(Site.Operator, "sees no more faults");
         await world.ProgressAsync(() => isMaintained, () => "the operator is not done", withinSeconds: 120);
+        await world.ProgressAsync(() => fleet?.IsHealed != false, () => "the cluster has not healed");
         await world.ProgressAsync(() => site.Members.All(IsServing), () => $"{site.Members.First(member => !IsServing(member)).Name} is not ready");
         endCalls();
         await disasters.CheckAncestorsAsync();
         await workloads.CheckAsync([.. site.Members.Select(member => member.Machine.Node!)], site.Apps[0].Client!);
         site.ReadLogs();
+        if (fleet is not null)
+            await fleet.WipeFoundersAsync();
     }
 
     private static bool IsServing(Server member) =>

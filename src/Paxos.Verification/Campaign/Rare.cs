@@ -39,6 +39,13 @@ internal static class Rare
     public const string RemovedCameBack = "a removed or replaced node came back";
     public const string AncestorStopped = "a node of the cluster before a restore came back, and stopped";
 
+    // Self-healing
+    public const string HealedWiped = "an empty node replaced its predecessor by itself";
+    public const string HealedGone = "a learner took the place of a voter by itself";
+    public const string EvictedReturned = "an evicted node came back with its data";
+    public const string MajorityWiped = "most founders came back empty, and founded no second cluster";
+    public const string FoundersWiped = "all founders came back empty, and founded no second cluster";
+
     // Clients
     public const string SnapshotInstalled = "a node caught up from another node's snapshot";
     public const string Unknown = "a call ended with an unknown outcome";

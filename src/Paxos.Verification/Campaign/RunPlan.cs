@@ -22,6 +22,11 @@ internal enum LateGroup
 /// <param name="ForgetsKeys">True: the log keeps so few idempotency keys that a client must not repeat a call itself.</param>
 internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups, LateGroup Late, Disaster Disaster, bool ForgetsKeys, string Settings)
 {
+    /// <summary>True: all nodes have the same settings, and only self-healing changes the members.</summary>
+    public bool Heals { get; private init; }
+
+    public RunPlan WithHealing() => this with { Heals = true, Founders = Fleet.Voters, Late = LateGroup.None, Disaster = Disaster.None };
+
     /// <param name="protocol">Null: the seed chooses.</param>
     public static RunPlan Draw(SeededRandom random, string? protocol)
     {
@@ -55,5 +60,5 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
     }
 
     public override string ToString() =>
-        $"{Protocol}, {Founders} founders, {RegisterGroups} groups of registers, late group: {Late}, disaster: {Disaster}";
+        $"{Protocol}, {Founders} founders, {RegisterGroups} groups of registers, late group: {Late}, disaster: {Disaster}{(Heals ? ", self-healing" : "")}";
 }

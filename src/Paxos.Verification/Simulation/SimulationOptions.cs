@@ -129,7 +129,10 @@ public sealed record SimulationOptions
     public int KeySetCallers { get; init; }
 
     /// <summary>The log rules of the new cluster. If this is not 0, <see cref="NewVersionFrom"/> must be zero.</summary>
-    internal ulong FirstRules { get; init; }
+    internal ulong FirstRules { get => Heals ? LogRules.Newest : field; init; }
+
+    /// <summary>True: nodes come and go, and only self-healing changes the members. <see cref="NewVersionFrom"/> must be zero.</summary>
+    public bool Heals { get; init; }
 
     /// <summary>True: <see cref="SimulationResult.Trace"/> records all events.</summary>
     public bool IsTraced { get; init; }
@@ -222,8 +225,33 @@ public sealed record SimulationOptions
         };
     }
 
-    /// <summary>Draws a storm for a campaign. Every fifth cluster stores leases, and every tenth runs transactions.</summary>
-    public static SimulationOptions DrawAny(int seed) => seed % 5 == 0 ? DrawWithLeases(seed) : seed % 10 == 7 ? DrawWithTransactions(seed) : Draw(seed);
+    /// <summary>Draws a storm for a campaign. Every fifth cluster stores leases, every tenth runs transactions, and every fifth heals itself.</summary>
+    public static SimulationOptions DrawAny(int seed) => (seed % 10) switch
+    {
+        0 or 5 or -5 => DrawWithLeases(seed),
+        3 or 8 => DrawWithHealing(seed),
+        7 => DrawWithTransactions(seed),
+        _ => Draw(seed),
+    };
+
+    /// <summary>Draws a cluster that heals itself. Its timeouts are so short that ordinary faults also cause evictions.</summary>
+    public static SimulationOptions DrawWithHealing(int seed)
+    {
+        var drawn = Draw(seed);
+        return drawn with
+        {
+            Heals = true,
+            NewVersionFrom = TimeSpan.Zero,
+            // Real nodes have only majorities.
+            Rule = null,
+            WaitsForDecisions = true,
+            LongFaultEvery = null,
+            Storm = TimeSpan.FromSeconds(10),
+            CalmWithin = TimeSpan.FromSeconds(20),
+            FaultEvery = drawn.FaultEvery * 2,
+            ChangeEvery = drawn.ChangeEvery ?? TimeSpan.FromSeconds(1),
+        };
+    }
 
     internal static SimulationOptions DrawWithTransactions(int seed)
     {

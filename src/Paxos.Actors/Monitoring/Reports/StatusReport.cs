@@ -27,6 +27,8 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             [.. Others().Select(Peer)])
         {
             HasSettled = HasSettled(),
+            Healing = now.State == NodeState.Running ? board.Healing : null,
+            Notices = now.State is NodeState.Refused or NodeState.Failed ? [] : board.Notices,
         };
 
         // A removed member is listed as long as a group still needs it.
@@ -114,9 +116,9 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
     private MemberStatus Status(MemberSettings member)
     {
         if (member.Id == self.Id)
-            return new MemberStatus(member.Id, self.Incarnation, member.Address, settings.HttpAddress);
+            return new MemberStatus(member.Id, self.Incarnation, settings.Self.Address, settings.HttpAddress);
         return board.LastHeard(member.Id) is { } known
-            ? new MemberStatus(member.Id, known.Incarnation, member.Address, known.Http)
+            ? new MemberStatus(member.Id, known.Incarnation, member.Address is "" ? known.Address : member.Address, known.Http)
             : new MemberStatus(member.Id, null, member.Address, null);
     }
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Paxos.Actors.Lookups;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
@@ -19,6 +20,8 @@ internal sealed class FormationActor : JournaledActor
     private readonly HashSet<string> said = [];
     private readonly SortedDictionary<NodeId, string> conflicts = [];
     private readonly PeerAddresses whereabouts;
+    private readonly PeerSearch search;
+    private readonly FormationReport report;
     private Formed? told;
     private Membership? membership;
     private bool isBorn;
@@ -41,7 +44,10 @@ internal sealed class FormationActor : JournaledActor
             succession: node.Succession)
         {
             Rules = node.Settings.NewestLogRules,
+            Search = node.Settings.AutoJoin ? new ClusterSearch(node.Self) : null,
         };
+        search = new PeerSearch(node);
+        report = new FormationReport(node, formation, search);
     }
 
     protected override void Recover(Event @event)
@@ -70,9 +76,10 @@ internal sealed class FormationActor : JournaledActor
                 OnHeartbeat(envelope.From, heartbeat);
                 break;
             case Beat:
-                whereabouts.Search(formation.Peers, formation.Current);
-                SayHello();
-                TellState();
+                OnBeat();
+                break;
+            case Discovered found:
+                search.OnDiscovered(found);
                 break;
             case GroupsMoved moved:
                 formation.Adopt(moved.Configurations);
@@ -81,41 +88,84 @@ internal sealed class FormationActor : JournaledActor
         }
     }
 
+    private void OnBeat()
+    {
+        report.ForgetSilent();
+        whereabouts.Search(formation.Peers, formation.Newest);
+        SayHello();
+        // After a restart, the known addresses are tried first.
+        var isLost = formation.State != FormationState.Open || (!Node.Board.HasJustStarted && !report.HearsQuorumOf(formation.Newest!));
+        if (formation.HelloTo(Node.Self.Id, Node.Journal.Current) is { } hello)
+        {
+            foreach (var address in search.OnBeat(isLost, Self))
+                SayAt(address, HeartbeatFor(Node.Self.Id, hello) with { WantsAnswer = true, ReachedAt = "", OpenEpoch = 0 });
+        }
+        List<string> notices = [.. report.Notices()];
+        notices.ForEach(Warn);
+        Node.Board.Notices = notices;
+        GoOn();
+    }
+
     private void OnHeartbeat(Member from, Heartbeat heartbeat)
     {
-        // This node now has the old address of another node, and has received its own heartbeat.
+        // Discovery has found this node itself, or this node now has the old address of another node.
         if (heartbeat.Hello.Process == Node.Process)
+        {
+            search.OnOwnHeartbeat(heartbeat);
             return;
+        }
+        formation.LookForCluster(from, heartbeat.Hello);
         if (formation.IsOfEarlierCluster(heartbeat.Hello))
         {
             AnswerEarlierCluster(from, heartbeat);
             return;
         }
+        report.Hear(from, heartbeat);
         // The cluster that has replaced this one may have other settings.
-        if (!formation.IsOfLaterCluster(heartbeat.Hello) && HasOtherSettings(from, heartbeat))
+        var isIgnored = formation.WhyUnrelated(from, heartbeat.Hello) is not null || (!formation.IsOfLaterCluster(heartbeat.Hello) && HasOtherSettings(from, heartbeat));
+        var isPeer = !isIgnored && Accept(from, heartbeat);
+        if (formation.HelloTo(from.Id, Node.Journal.Current) is not { } hello)
             return;
-        if (formation.On(from, heartbeat.Hello, Node.Journal.Current, heartbeat.OpenEpoch) is { } ignored)
-        {
-            Warn(ignored);
-        }
-        else
+        // A node that has just started accepts no messages before a heartbeat, so it gets one at once.
+        if (isPeer && (heartbeat.WantsAnswer || (heartbeat.Hello.Heard is null && hello.Heard is not null)))
+            Say(from.Id, hello);
+        else if (heartbeat.WantsAnswer)
+            SayAt(heartbeat.Address, HeartbeatFor(from.Id, hello) with { ReachedAt = heartbeat.SentTo });
+    }
+
+    /// <summary>Returns true if the messages for the sender's id go to the sender from here on.</summary>
+    private bool Accept(Member from, Heartbeat heartbeat)
+    {
+        UpdateSearch();
+        if (formation.On(from, heartbeat.Hello, Node.Journal.Current, heartbeat.OpenEpoch) is not { } ignored)
         {
             Node.Board.Hear(from, heartbeat.Http, heartbeat.Address, heartbeat.OpenEpoch);
             whereabouts.HearOf(heartbeat.Addresses);
             Node.Board.Quota.Hear(from, heartbeat.QuotaBytes);
             Node.Board.GroupsOfPeers[from] = heartbeat.Protocols?.Keys ?? [];
         }
+        // The advice is about commands, which self-healing makes needless.
+        else if (Node.Settings.Healing is null)
+        {
+            Warn(ignored);
+        }
         if (formation.Stranger(from.Id) == from)
             Meet(from, heartbeat);
+        if (heartbeat.Hello.IsApplicant)
+            Context.Parent.Tell(new ApplicantHeard(from, heartbeat.Hello, heartbeat.Address));
         // Another node may use the name of a member, but must not get its messages while the member is up.
-        if ((formation.Current?.Find(from.Id) ?? from) == from || !Node.Board.IsHeard(from.Id))
+        var isPeer = from.Id != Node.Self.Id && ((formation.Current?.Find(from.Id) ?? from) == from || !Node.Board.IsHeard(from.Id));
+        if (isPeer)
+        {
             whereabouts.Hear(from.Id, heartbeat);
+            search.OnAnswer(from.Id, heartbeat);
+        }
         SaveAddresses();
         GoOn();
-        // A node that has just started accepts no messages before a heartbeat, so it gets one at once.
-        if (heartbeat.Hello.Heard is null && formation.HelloTo(from.Id, Node.Journal.Current) is { Heard: not null } answer)
-            Say(from.Id, answer);
+        return isPeer;
     }
+
+    private void UpdateSearch() => formation.Search?.HasAskedEveryone = search.HasAskedEveryone && !report.HasTwinFounders;
 
     private void Meet(Member stranger, Heartbeat heartbeat)
     {
@@ -180,6 +230,7 @@ internal sealed class FormationActor : JournaledActor
         // The directory is marked after the journal is durable, so a marked directory without a journal has lost it.
         if (isBorn && !directory.IsFormed)
             directory.MarkFormed();
+        UpdateSearch();
         if (formation.Next() is { } @event)
             Write(@event);
         TellMembership();
@@ -222,8 +273,7 @@ internal sealed class FormationActor : JournaledActor
             FormationState.Open => new Formed(NodeState.Running, formation.Genesis, null),
             FormationState.Refused => new Formed(NodeState.Refused, null, formation.Reason),
             _ when formation.WaitsToBeAdded && conflicts.Count > 0 => new Formed(NodeState.Forming, null, string.Join(' ', conflicts.Values)),
-            _ when formation.WaitsToBeAdded => new Formed(NodeState.Forming, null, WaitingToBeAdded()),
-            _ => new Formed(NodeState.Forming, null, string.Join(' ', (string[])[WaitingForOthers(), .. conflicts.Values])),
+            _ => new Formed(NodeState.Forming, null, string.Join(' ', (string[])[report.WhyForming(), .. conflicts.Values])),
         };
         if (now == told)
             return;
@@ -232,18 +282,6 @@ internal sealed class FormationActor : JournaledActor
             Warn(difference);
         Context.Parent.Tell(now);
     }
-
-    private string WaitingForOthers() => Describe(formation.WaitingFor) is { Length: > 0 } others ? $"Waiting for {others}." : "Writing the members to the journal.";
-
-    private string WaitingToBeAdded()
-    {
-        if (formation.Peers.Any(Node.Board.IsHeard) || Node.Board.HasJustStarted)
-            return $"Waiting to be made a member: paxos members add {Node.Self.Id}, or replace {Node.Self.Id} if a member already has this name.";
-        return $"Nobody answers: {Describe(Node.Settings.Members.Keys.Where(member => member != Node.Self.Id))}. Are these members of cluster '{Node.Settings.Cluster}', are they up, and are the addresses right?";
-    }
-
-    private string Describe(IEnumerable<NodeId> nodes) =>
-        string.Join(", ", nodes.Select(node => Node.Board.ProblemOf(node) is { } problem ? $"{node} at {problem}" : $"{node}"));
 
     // Each warning is logged once, because heartbeats repeat.
     private void Warn(string warning)
@@ -263,32 +301,31 @@ internal sealed class FormationActor : JournaledActor
             if (!formation.IsLetGo(peer) || others.Contains(peer))
             {
                 if (formation.HelloTo(peer, Node.Journal.Current) is { } hello)
-                    Say(peer, hello);
+                    Say(peer, hello, wantsAnswer: formation is { Search: not null, State: FormationState.Forming });
             }
         }
     }
 
-    private void Say(NodeId peer, Hello hello)
-    {
-        Node.Transport.Send(new NodeEnvelope(
-            Node.Settings.Cluster,
-            GroupId.Default,
-            0,
-            Node.Self,
-            new Member(peer, default),
-            "",
-            new Heartbeat(
-                hello,
-                Node.Settings.HttpAddress,
-                Node.Settings.KeyLayout,
-                Node.Settings.Self.Address,
-                Node.Board.AddressesHeard,
-                formation.OpenEpochFor(peer, Node.Board.OpenEpoch),
-                whereabouts.AddressOf(peer),
-                whereabouts.ReachedBy(peer),
-                directory.Protocols,
-                Node.Settings.QuotaBytes)));
-    }
+    private void Say(NodeId peer, Hello hello, bool wantsAnswer = false) =>
+        Node.Transport.Send(Envelope(peer, HeartbeatFor(peer, hello) with { WantsAnswer = wantsAnswer }));
+
+    // The receiver of a heartbeat does not read for whom it was meant.
+    private void SayAt(string address, Heartbeat heartbeat) => Node.Transport.SendTo(address, Envelope(Node.Self.Id, heartbeat with { SentTo = address }));
+
+    private NodeEnvelope Envelope(NodeId peer, Heartbeat heartbeat) =>
+        new(Node.Settings.Cluster, GroupId.Default, 0, Node.Self, new Member(peer, default), "", heartbeat);
+
+    private Heartbeat HeartbeatFor(NodeId peer, Hello hello) => new(
+        hello,
+        Node.Settings.HttpAddress,
+        Node.Settings.KeyLayout,
+        Node.Settings.Self.Address,
+        Node.Board.AddressesHeard,
+        formation.OpenEpochFor(peer, Node.Board.OpenEpoch),
+        whereabouts.AddressOf(peer),
+        whereabouts.ReachedBy(peer),
+        directory.Protocols,
+        Node.Settings.QuotaBytes);
 
     private sealed record Beat : INoSerializationVerificationNeeded
     {

@@ -34,4 +34,13 @@ public interface IMembers
 
     /// <summary>Transfers the leadership to another voter, and completes when this node sees that voter lead.</summary>
     Task TransferLeadershipAsync(NodeId node, CancellationToken ct = default);
+
+    /// <summary>
+    /// Pauses self-healing in the whole cluster, until <see cref="ResumeHealingAsync"/> is called. When the call completes, self-healing
+    /// makes no further change. A node that was promised a vote still gets it. The pause survives restarts and new leaders.
+    /// </summary>
+    Task PauseHealingAsync(CancellationToken ct = default) => throw Unsupported.By(this);
+
+    /// <summary>Ends the pause of self-healing. The time for which a member was silent during the pause counts.</summary>
+    Task ResumeHealingAsync(CancellationToken ct = default) => throw Unsupported.By(this);
 }

@@ -11,6 +11,8 @@ internal sealed record ChangeCall(MemberChange Change, TaskCompletionSource<Conf
 
 internal sealed record TransferCall(NodeId To, TaskCompletionSource Done) : INoSerializationVerificationNeeded;
 
+internal sealed record PauseCall(bool IsPaused, TaskCompletionSource Done) : INoSerializationVerificationNeeded;
+
 internal sealed class MemberCalls(ActorSystem system, IActorRef endpoint, PaxosSettings settings) : IMembers
 {
     public Task<ConfigurationStatus> AddAsync(NodeId node, string? address = null, CancellationToken ct = default) =>
@@ -25,11 +27,17 @@ internal sealed class MemberCalls(ActorSystem system, IActorRef endpoint, PaxosS
     public Task<ConfigurationStatus> ReplaceAsync(NodeId node, string? address = null, CancellationToken ct = default) =>
         ChangeAsync(new MemberChange.Replace(Checked(node), Checked(address)), ct);
 
-    public async Task TransferLeadershipAsync(NodeId node, CancellationToken ct = default)
+    public Task TransferLeadershipAsync(NodeId node, CancellationToken ct = default) => CallAsync(done => new TransferCall(Checked(node), done), ct);
+
+    public Task PauseHealingAsync(CancellationToken ct = default) => CallAsync(done => new PauseCall(IsPaused: true, done), ct);
+
+    public Task ResumeHealingAsync(CancellationToken ct = default) => CallAsync(done => new PauseCall(IsPaused: false, done), ct);
+
+    private async Task CallAsync(Func<TaskCompletionSource, object> call, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        endpoint.Tell(new TransferCall(Checked(node), done));
+        endpoint.Tell(call(done));
         await InTimeAsync(done.Task, ct).ConfigureAwait(false);
     }
 

@@ -1,5 +1,6 @@
 using Paxos.Actors.State;
 using Paxos.Protocol;
+using Paxos.Protocol.Healing;
 
 namespace Paxos.Actors.Members;
 
@@ -44,6 +45,11 @@ internal abstract record MemberChange(NodeId Node)
     public sealed record Succeed(NodeId Node, Configuration? Old) : MemberChange(Node)
     {
         protected override Configuration Change(Configuration current, StatusBoard board) => current.After(Old);
+    }
+
+    public sealed record Heal(HealingStep Step) : MemberChange(Step.Node)
+    {
+        protected override Configuration Change(Configuration current, StatusBoard board) => Step.After(current);
     }
 
     public sealed record Remove(NodeId Node) : MemberChange(Node)

@@ -6,6 +6,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
+using Paxos.Protocol.Healing;
 using Paxos.Protocol.Members;
 
 namespace Paxos.Actors.Members;
@@ -56,6 +57,10 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
                 Begin(() => done.TrySetResult(), e => done.TrySetException(e));
                 changes.Transfer(lastCall, to, node.Now, effects);
                 break;
+            case PauseCall { IsPaused: var isPaused, Done: var done }:
+                Begin(() => done.TrySetResult(), e => done.TrySetException(e));
+                changes.PauseHealing(lastCall, current => Paused(current, isPaused), node.Now, effects);
+                break;
             case ConfigurationApplied applied:
                 changes.OnApplied(applied.Configuration, node.Now, effects);
                 break;
@@ -73,6 +78,9 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
         if (calls.Count == 0)
             Timers.Cancel(Tick.Instance);
     }
+
+    private Configuration Paused(Configuration current, bool isPaused) =>
+        Healer.WhyUnsupported(current, logs.Membership.Board.Rules) is { } why ? throw new ArgumentException(why) : current.PauseHealing(isPaused);
 
     // The timer runs only while a call waits.
     private void Begin(Action succeed, Action<Exception> fail)

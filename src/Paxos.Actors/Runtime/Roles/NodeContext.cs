@@ -1,3 +1,4 @@
+using Paxos.Actors.Lookups;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Platforms;
@@ -21,6 +22,9 @@ internal sealed class NodeContext(
 
     /// <summary>Set only while this node forms a cluster that begins with the data of another one.</summary>
     public Succession Succession { get; init; }
+
+    /// <summary>Null: discovery is off.</summary>
+    public AddressSource? Discovery { get; init; }
 
     public ITransport Transport { get; } = new CountingTransport(transport, self.Id, meter.Sent);
 

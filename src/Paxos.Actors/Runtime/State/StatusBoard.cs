@@ -20,6 +20,8 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
     private volatile LogGroups logs = LogGroups.None;
     private volatile uint openEpoch;
     private volatile Connectivity hearing = Connectivity.Nobody;
+    private volatile IReadOnlyList<string> notices = [];
+    private volatile HealingStatus? healing;
     private volatile Phase formed = new(NodeState.Recovering, null);
 
     public CallTimes Calls { get; } = new(time);
@@ -31,6 +33,12 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     /// <summary>The view of the failure detector.</summary>
     public Connectivity Hearing { get => hearing; set => hearing = value; }
+
+    /// <inheritdoc cref="NodeStatus.Notices"/>
+    public IReadOnlyList<string> Notices { get => notices; set => notices = value; }
+
+    /// <inheritdoc cref="NodeStatus.Healing"/>
+    public HealingStatus? Healing { get => healing; set => healing = value; }
 
     public Func<long?>? JournalBytes { get; init; }
 
@@ -107,6 +115,9 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     public bool IsHeard(NodeId peer) => heard.TryGetValue(peer, out var known) && IsRecent(known);
 
+    /// <summary>Returns true if a node with this id sends heartbeats, whether it is the member or not.</summary>
+    public bool Answers(NodeId peer) => IsHeard(peer) || Stranger(peer) is not null;
+
     public void Meet(Member stranger, string address)
     {
         foreach (var (gone, last) in strangers)
@@ -145,7 +156,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
         if (heard.TryGetValue(member.Id, out var known) && known.Incarnation == member.Incarnation)
             return known.Address;
         return configuration.Addresses.TryGetValue(member.Id, out var address) ? address
-            : settings.Members.TryGetValue(member.Id, out var named) ? named.Address
+            : settings.Members.TryGetValue(member.Id, out var named) && named.Address is not "" ? named.Address
             : null;
     }
 

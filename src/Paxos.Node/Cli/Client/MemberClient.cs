@@ -23,6 +23,13 @@ internal sealed class MemberClient(NodeClient node)
         leader => new Answer.Led(leader),
         ct);
 
+    public Task<Answer> PauseAsync(Uri endpoint, PauseDocument request, CancellationToken ct) => SendAsync(
+        new Uri(endpoint, MemberRoutes.Healing),
+        JsonContent.Create(request, Json.Http.PauseDocument),
+        Json.Http.PauseDocument,
+        state => new Answer.Document<PauseDocument>(state),
+        ct);
+
     private async Task<Answer> SendAsync<T>(
         Uri target, HttpContent content, JsonTypeInfo<T> type, Func<T, Answer> done, CancellationToken ct)
         where T : class

@@ -27,12 +27,18 @@ internal static class StatusTable
             }
             if ((endpoint.Problem ?? endpoint.Status?.Reason) is { } why)
                 yield return $"{endpoint.Status?.Node ?? endpoint.Endpoint}: {why}";
+            foreach (var notice in endpoint.Status?.Notices ?? [])
+                yield return $"{endpoint.Status!.Node}: {notice}";
             // The reason of a node that is not running already names the nodes that it waits for.
             if (endpoint.Status is not { Reason: null } status)
                 continue;
             foreach (var peer in status.Peers.Where(peer => peer.Problem is not null))
                 yield return $"{status.Node}: does not hear {peer.Id} at {peer.Problem}";
         }
+        // Only the leader knows why a change was refused.
+        var healer = all.Select(endpoint => endpoint.Status).Where(status => status?.Healing is not null).MaxBy(status => status!.Leader?.Id == status.Node);
+        foreach (var line in HealingText.Of(healer, maxChanges: 1))
+            yield return line;
         var servers = all
             .Where(endpoint => endpoint.Status?.ZooKeeper is not null)
             .Select(endpoint => ZooKeeper(endpoint.Status!.Node, endpoint.Status.ZooKeeper!))

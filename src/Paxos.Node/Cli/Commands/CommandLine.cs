@@ -97,6 +97,7 @@ internal static class CommandLine
         HealthCommand.Create(),
         MembersCommand.Create(),
         MembersCommand.Leader(),
+        HealingCommand.Create(),
         UsersCommand.Create(),
         BackupCommands.Backup(),
         BackupCommands.Restore(),

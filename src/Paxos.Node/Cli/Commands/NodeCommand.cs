@@ -13,7 +13,7 @@ internal static class NodeCommand
     public static Command Create()
     {
         var config = new PathOption("--config") { Description = "HOCON file, like hocon/node-a.conf. The other options override it", HelpName = "FILE" };
-        var id = new Option<string>("--id") { Description = "Id of this node", HelpName = "ID" };
+        var id = new Option<string>("--id") { Description = "Id of this node [default with --auto-join: the host name]", HelpName = "ID" };
         var bind = new Option<string>("--bind") { Description = "Address to listen on for the other nodes [default: from --members]", HelpName = "HOST:PORT" };
         var http = new Option<string>("--http")
         {
@@ -26,13 +26,19 @@ internal static class NodeCommand
         var members = new Option<string>("--members") { Description = "All nodes, the same list on each node. With --join: nodes of the cluster to join", HelpName = "a=HOST:PORT,b=..." };
         var bootstrap = new Option<bool>("--bootstrap") { Description = "If the data directory is empty, start as a new node of a new cluster" };
         var join = new Option<bool>("--join") { Description = "If the data directory is empty, start as a new node that waits for 'paxos members add' or 'replace'" };
+        var autoJoin = new Option<bool>("--auto-join") { Description = "If the data directory is empty, join the cluster if it exists, and otherwise found it with the others" };
+        var founders = new Option<string>("--founders") { Description = "Ids of the nodes that found the cluster. Use it with --discover, instead of --members", HelpName = "a,b,..." };
+        var discover = new Option<string>("--discover") { Description = "DNS name with the addresses of all nodes, and their port", HelpName = "NAME:PORT" };
+        var address = new Option<string>("--address") { Description = "Address at which the others reach a node that is not in --members [default: --bind, or the host name]", HelpName = "HOST:PORT" };
+        var heal = new Option<bool>("--heal") { Description = "Let the leader add nodes that use --auto-join, and replace lost voters. Use it on all nodes" };
+        var voters = NumberOption.CreateOptional("--voters", "Wanted number of voters, which is odd. Implies --heal [default: 3]", 1, Protocol.Configuration.MaxVoters - 1);
         var users = new Option<bool>("--users") { Description = "Serve HTTP only to the users of 'paxos users'. Use it on all nodes, with HTTPS" };
         var insecure = new Option<bool>("--insecure") { Description = "Permit ports that other machines can use without authentication" };
         var logFormat = new ChoiceOption("--log-format", "format", "text, or json with one object per line [default: text]", NodeLog.Text, NodeLog.Json) { HelpName = "FORMAT" };
         var tls = new TlsOptions();
         var command = new Command(Name, "Run one node of a cluster, until Ctrl-C")
         {
-            config, id, bind, http, zooKeeper, protocol, data, members, bootstrap, join, users, insecure, logFormat,
+            config, id, bind, http, zooKeeper, protocol, data, members, bootstrap, join, autoJoin, founders, discover, address, heal, voters, users, insecure, logFormat,
         };
         foreach (var option in tls.All)
             command.Add(option);
@@ -49,6 +55,8 @@ internal static class NodeCommand
                 Members = parsed.GetValue(members),
                 Bootstrap = parsed.GetValue(bootstrap),
                 Join = parsed.GetValue(join),
+                Auto = new AutoJoinOptions(
+                    parsed.GetValue(autoJoin), parsed.GetValue(founders), parsed.GetValue(discover), parsed.GetValue(address), parsed.GetValue(heal), parsed.GetValue(voters)),
                 Users = parsed.GetValue(users),
                 Insecure = parsed.GetValue(insecure),
                 LogFormat = parsed.GetValue(logFormat),

@@ -15,6 +15,8 @@ namespace Paxos.Node.Commands;
 [JsonSerializable(typeof(WatchReport))]
 [JsonSerializable(typeof(ConfigurationDocument))]
 [JsonSerializable(typeof(LeaderDocument))]
+[JsonSerializable(typeof(HealingDocument))]
+[JsonSerializable(typeof(PauseDocument))]
 [JsonSerializable(typeof(ImportReport))]
 [JsonSerializable(typeof(TokenReport))]
 [JsonSerializable(typeof(CountReport))]

@@ -19,6 +19,7 @@ internal sealed class NodeConfiguration
 {
     public const string SystemName = "paxos";
 
+    private const int DefaultPort = 4053;
     private const string Https = "https://";
     private const string WithTls = "tls://";
     private const string Authority = "paxos.tls.authority";
@@ -157,7 +158,8 @@ internal sealed class NodeConfiguration
         {
             MemberList.CheckId(id, "--id");
             // A node that is not in --members joins or has joined the cluster. The others reach it at --bind.
-            if (members is not null && !members.ContainsKey(id) && (options.Bootstrap || bind is not { IsWildcard: false }))
+            var hasAddress = bind is { IsWildcard: false } || options.Auto.Address is not null;
+            if (members is not null && !members.ContainsKey(id) && !options.Auto.IsOn && (options.Bootstrap || !hasAddress))
             {
                 throw new UsageException(
                     $"--id: '{id}' is not one of --members ({string.Join(", ", members.Keys)}). A node that joins them needs --join, and also --bind HOST:PORT, "
@@ -177,10 +179,12 @@ internal sealed class NodeConfiguration
             NodeFile.Parse(options.ConfigFile ?? "the options", $"{file}\n{variables.ToHocon()}\n{ToHocon(options, members, bind)}");
         var environment = ExistingNode.Protect(options.Environment, variables => TryReadSettings(With(variables)));
         var given = With(environment);
-        var settings = ReadSettings(options.ConfigFile, given);
+        var settings = ReadSettings(options.ConfigFile, given, bind);
         List<string> warnings = [.. environment.Warnings, .. SimilarMembers(settings)];
         CheckRemoting(given, settings);
         var self = HostPort.Parse(WithoutSystem(settings.Self.Address), MembersSource(options, settings));
+        if (options.Auto.Address is { } address && HostPort.Parse(address, "--address") != self)
+            throw new UsageException($"--address: the list of members gives node {settings.Node} the address {self}. Change it there.");
         var listen = (bind ?? Listen(given, self)).ToListen();
         var serve = http ?? (settings.HttpAddress is { } announced ? FromUrl(announced) : DefaultHttp);
         var isHttps = (options.Http ?? settings.HttpAddress)?.Trim().StartsWith(Https, StringComparison.OrdinalIgnoreCase) == true;
@@ -259,23 +263,24 @@ internal sealed class NodeConfiguration
     {
         var environment = NodeFile.Parse("the environment", options.Environment.ToHocon());
         var missing = new List<string>();
-        if (options.Id is null && !environment.HasPath("paxos.node"))
+        if (options.Id is null && !environment.HasPath("paxos.node") && !options.Auto.IsOn && !environment.HasPath("paxos.auto-join"))
             missing.Add("--id ID");
-        if (options.Members is null && !environment.HasPath("paxos.members"))
-            missing.Add("--members a=HOST:PORT,b=...");
+        if (options.Members is null && !environment.HasPath("paxos.members") && options.Auto.Founders is null && !environment.HasPath("paxos.founders"))
+            missing.Add(options.Auto.Discover is null ? "--members a=HOST:PORT,b=..." : "--founders a,b,...");
         if (options.Data is null && !environment.HasPath("paxos.data-dir"))
             missing.Add("--data DIR");
         if (missing.Count > 0)
             throw new UsageException($"without --config FILE a node also needs {string.Join(" and ", missing)}.");
     }
 
-    private static PaxosSettings ReadSettings(string? file, Config given)
+    private static PaxosSettings ReadSettings(string? file, Config given, HostPort? bind = null)
     {
         if (Find(given, "paxos")?.IsObject() == false)
             throw new UsageException($"{file}: the setting paxos is no section. Write paxos {{ }}, with the settings inside the braces.");
         try
         {
-            return new PaxosSettings(given.WithFallback(PaxosExtension.DefaultConfig()).GetConfig("paxos"));
+            var own = new HostPort(Dns.GetHostName(), bind?.Port ?? DefaultPort);
+            return new PaxosSettings(given.WithFallback(PaxosExtension.DefaultConfig()).GetConfig("paxos"), own.ToString());
         }
         catch (PaxosConfigurationException e)
         {
@@ -291,7 +296,7 @@ internal sealed class NodeConfiguration
             if (Find(given, setting) is not null)
             {
                 throw new UsageException(
-                    $"{setting} is set, but the other nodes use paxos.members.{settings.Node}.address. Remove the setting. "
+                    $"{setting} is set, but the other nodes use {settings.AddressSetting}. Remove the setting. "
                     + "If this node must listen on another address, set hostname and port in the same section, or --bind.");
             }
         }
@@ -334,7 +339,7 @@ internal sealed class NodeConfiguration
             : http.Trim().TrimEnd('/');
 
     private static string MembersSource(NodeOptions options, PaxosSettings settings) =>
-        !settings.Members.ContainsKey(settings.Node) ? "paxos.address"
+        settings.AddressSetting == "paxos.address" ? settings.AddressSetting
         : options.Members is not null ? "--members"
         : $"{(options.ConfigFile is { } file ? $"{file}: " : "")}paxos.members.{settings.Node}.address";
 
@@ -377,6 +382,7 @@ internal sealed class NodeConfiguration
             Set(hocon, "paxos.address", own.ToString());
         if (members is not null)
             MemberList.Set(hocon, members);
+        options.Auto.AppendTo(hocon);
         return hocon.ToString();
     }
 

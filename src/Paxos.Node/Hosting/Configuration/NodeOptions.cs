@@ -25,6 +25,8 @@ internal sealed record NodeOptions
 
     public bool Join { get; init; }
 
+    public AutoJoinOptions Auto { get; init; } = new();
+
     public bool Users { get; init; }
 
     /// <summary>All ports may be open to other machines without authentication.</summary>

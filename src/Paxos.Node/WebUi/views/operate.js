@@ -3,6 +3,7 @@
 import { commandOf, effectOf, freeIdOf, joinCommandOf } from '../changes.js';
 import { h, update } from '../dom.js';
 import { clusterOf, stateOf, summaryOf } from '../model.js';
+import { healingPanel } from './healing.js';
 
 export const title = 'Operate';
 
@@ -33,6 +34,7 @@ export function mount(root, app) {
     title: 'HOST:PORT as in --bind, without http://.', oninput: showJoin,
   });
   const join = h('pre');
+  const healing = healingPanel(app);
 
   function showJoin() {
     const members = clusterOf(app.nodes.known)?.members ?? [];
@@ -94,6 +96,7 @@ export function mount(root, app) {
     h('section', { class: 'panel' },
       h('h2', {}, 'Members'), summary, done,
       h('table', { class: 'members' }, h('thead', {}, h('tr', {}, ...['Node', 'State', 'Changes'].map((name) => h('th', {}, name)))), rows)),
+    healing.element,
     h('section', { class: 'panel' },
       h('h2', {}, 'Add a node'),
       h('p', {}, 'First start it with an empty data directory. --bind and --http are its own addresses:'),
@@ -111,6 +114,7 @@ export function mount(root, app) {
     if (!cluster)
       return;
     showJoin();
+    healing.show(cluster.leader);
     const { title: heading, text } = summaryOf(cluster);
     summary.textContent = `${heading}. ${text}`;
     update(rows, h('tbody', {}, ...cluster.members.map((member) => {

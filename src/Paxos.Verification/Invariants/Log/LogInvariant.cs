@@ -83,6 +83,12 @@ public enum LogInvariant
 
     /// <summary>After the last fault, every call is completed within a time limit, and every node learns the result.</summary>
     Progress,
+
+    /// <summary>Self-healing never lowers the number of nodes that vote or are about to, and changes nothing while it is paused.</summary>
+    KeepsVoters,
+
+    /// <summary>Empty nodes found no second cluster while a founder keeps its disk, or a member answers.</summary>
+    OneCluster,
 }
 
 /// <param name="What">The nodes, slots, ballots and entries that broke the invariant.</param>

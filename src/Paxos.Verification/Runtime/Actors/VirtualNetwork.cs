@@ -157,5 +157,7 @@ internal sealed class VirtualNetwork(VirtualRun run)
             if (!system.Process.IsDead && !network.Faults.Route(envelope))
                 network.Record(system.Name, envelope.To.Id.ToString(), envelope, isLost: true);
         }
+
+        public void SendTo(string address, NodeEnvelope envelope) => Send(envelope with { To = new Member(new NodeId(address.Split(':')[0]), default) });
     }
 }

@@ -13,6 +13,7 @@ internal sealed class Administrator(LogSimulation world)
     private const int MaxVoters = 5;
     private const int MaxNodes = 9;
     private readonly Random random = world.Random;
+    private readonly Autoscaler? autoscaler = world.Options.Heals ? new(world) : null;
 
     // Requested configurations that may still be chosen, by request id.
     private readonly Dictionary<ulong, Configuration> asked = [];
@@ -33,12 +34,17 @@ internal sealed class Administrator(LogSimulation world)
     // The members of the newest configuration that run or can be restarted.
     public IEnumerable<SimulatedNode> Living => world.Nodes.Where(node => !node.IsLost && Current.Names(node.Self));
 
-    public bool IsDone => Lost is null && Current.Joining.IsEmpty && HasSettled;
+    public bool IsDone => Lost is null && Current.Joining.IsEmpty && HasSettled && autoscaler?.IsDone != false;
 
     private bool HasSettled => world.Groups.All(group => group.Changes.Settled >= Current.Epoch);
 
     public void Change()
     {
+        if (autoscaler is not null)
+        {
+            autoscaler.Change();
+            return;
+        }
         if (Lost is { } lost)
         {
             Replace(lost);
@@ -71,7 +77,9 @@ internal sealed class Administrator(LogSimulation world)
 
     public void Finish()
     {
-        if (Lost is { } lost)
+        if (autoscaler is not null)
+            autoscaler.Finish();
+        else if (Lost is { } lost)
             Replace(lost);
     }
 
@@ -117,7 +125,9 @@ internal sealed class Administrator(LogSimulation world)
         world.Marks.Hit(next.Voters.Any(voter => seen.Learners.Contains(voter)), LogMarks.Promoted);
         world.Marks.Hit(Members(next).Any(member => seen.Find(member.Id) is { } known && known != member), LogMarks.Replaced);
         world.Marks.Hit(world.Invariants.ChosenAt(slot) is { } at && next.IndexOfVoter(at.Ballot.Node) < 0, LogMarks.RemovedItself);
-        if (next.Voters.FirstOrDefault(voter => !wantedVoters.Contains(voter.Id)) is { Id: var unwanted } && unwanted != default)
+        if (autoscaler is not null)
+            autoscaler.Check(seen, next);
+        else if (next.Voters.FirstOrDefault(voter => !wantedVoters.Contains(voter.Id)) is { Id: var unwanted } && unwanted != default)
             world.Invariants.Break(LogInvariant.Validity, $"{unwanted} votes in {next}, and nobody asked for that");
         seen = next;
     }
@@ -196,7 +206,7 @@ internal sealed class Administrator(LogSimulation world)
         return next.SelectMany(each => (IEnumerable<Configuration>)[each, .. each.Joining.Select(each.Promote)]).All(each => Survives(each, member));
     }
 
-    private void Lose(Member member)
+    public void Lose(Member member)
     {
         if (!MayLose(member))
             return;
@@ -222,7 +232,8 @@ internal sealed class Administrator(LogSimulation world)
 
     private bool IsLost(Member member) => !world.Nodes.Exists(node => node.Self == member && !node.IsLost);
 
-    private SimulatedNode Waiting(NodeId id)
+    /// <summary>Returns the node with this id. If there is none with its disk, an empty one starts.</summary>
+    public SimulatedNode Waiting(NodeId id)
     {
         if (world.Find(id) is { IsLost: false } waiting)
             return waiting;

@@ -76,6 +76,7 @@ internal sealed class SimulatedFormation
             Identity, journal.Count > 0, settings.Voters.Select(voter => voter.Id), settings.Learners.Select(learner => learner.Id), settings.Rule, joins, process, began)
         {
             Rules = world.Options.FirstRules,
+            Search = world.Options.Heals ? new ClusterSearch(node.Self) { HasAskedEveryone = true } : null,
         };
         foreach (var @event in journal)
             formation.Recover(@event);
@@ -127,6 +128,7 @@ internal sealed class SimulatedFormation
             return;
         if (formation.On(from, hello, node.Disk.Written, openEpoch) is null)
             openEpochs[from] = openEpoch;
+        node.Members?.OnHello(from, hello);
         if (formation.Stranger(from.Id) == from)
             strangers.Add(from.Id);
         GoOn();

@@ -1,5 +1,6 @@
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
+using Paxos.Protocol.Healing;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Members;
 
@@ -14,30 +15,43 @@ internal sealed class SimulatedMembers : IHost, IMembershipView
     private readonly Effects effects = new();
     private readonly Outbox outbox = new();
     private readonly HashSet<ulong> calls = [];
+    private readonly Healer? healer;
     private ulong lastCall;
+    private ulong healingCall;
 
     public SimulatedMembers(SimulatedNode node, LogSimulation world)
     {
         this.node = node;
         this.world = world;
         changes = new MemberChanges(node.Id, this, RequestIds.FirstOfChanges(world.NextId() << 24));
+        healer = world.Options.Heals ? new Healer(node.Self, Autoscaler.PolicyOf(world.Options)) : null;
     }
 
     public bool IsBusy => calls.Count > 0;
 
     /// <param name="next">Returns the next configuration, or throws an <see cref="ArgumentException"/>.</param>
-    public void Change(NodeId changed, Func<Configuration, Configuration> next)
+    public void Change(NodeId changed, Func<Configuration, Configuration> next) => Call(call => changes.Change(call, changed, next, node.Now, effects));
+
+    public void PauseHealing(bool isPaused) => Call(call => changes.PauseHealing(call, current => current.PauseHealing(isPaused), node.Now, effects));
+
+    public void OnHello(Member from, Hello hello) => healer?.OnHello(from, hello, address: "");
+
+    private void Call(Action<ulong> begin)
     {
         var call = ++lastCall;
         calls.Add(call);
         node.At(world.Schedule.NowUs + (long)world.Options.CallWithin.TotalMicroseconds, () => Act(() => changes.GiveUp(call, effects)));
-        Act(() => changes.Change(call, changed, next, node.Now, effects));
+        Act(() => begin(call));
     }
 
     public void OnRound()
     {
         if (IsBusy)
             Act(() => changes.OnTick(node.Now, effects));
+        if (healer is null || node.Log.Life?.State is not { InForce.Configuration: var current, Leader: var leader })
+            return;
+        if (healer.OnTick(current, leader, node.Rules, node.Connectivity, node.Now.MonotonicMs) is { } step)
+            Call(call => changes.Change(healingCall = call, step.Node, step.After, node.Now, effects));
     }
 
     public void OnApplied(Configuration applied)
@@ -87,18 +101,25 @@ internal sealed class SimulatedMembers : IHost, IMembershipView
         {
             case MembersChanged m:
                 world.Marks.Hit(LogMarks.ChangeReported);
-                calls.Remove(m.CallId);
+                End(m.CallId, failure: null);
                 break;
             case ChangeRejected m:
                 world.Trace($"{node.Id} rejects a change: {m.Why}");
-                calls.Remove(m.CallId);
+                End(m.CallId, m.Why);
                 break;
             case ChangeNotMade m:
-                calls.Remove(m.CallId);
+                End(m.CallId, "not made");
                 break;
             case ChangeUnknown m:
-                calls.Remove(m.CallId);
+                End(m.CallId, "unknown");
                 break;
         }
+    }
+
+    private void End(ulong call, string? failure)
+    {
+        calls.Remove(call);
+        if (call == healingCall)
+            healer!.OnEnded(failure);
     }
 }

@@ -38,7 +38,7 @@ public sealed class OptionFormsTests
         (["sqlite", "SQLite"], "--to"),
         (["json", "JSON"], "--log-format"),
         (Text, "--endpoints,--prefix,--if-version,--from,--floor,--id,--cluster,--mistake,--read,--write,--admin"),
-        (Text, "--bind,--http,--members,node --zookeeper,node --data"),
+        (Text, "--bind,--http,--members,--founders,--discover,--address,node --zookeeper,node --data"),
     ];
 
     public static TheoryData<string> Commands => [.. Paths(CommandLine.Root(), "")];

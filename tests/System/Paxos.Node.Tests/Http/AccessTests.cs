@@ -60,6 +60,7 @@ public sealed class AccessTests : IAsyncLifetime
         (ScenarioRoutes.Prefix, "GET", "/v1/scenarios/1", "reader writer lead reader-of-all root"),
         (MemberRoutes.Members, "POST", "/v1/members", "root"),
         (MemberRoutes.Leader, "POST", "/v1/leader", "root"),
+        (MemberRoutes.Healing, "POST", "/v1/healing", "root"),
         (UserRoutes.All, "GET", "/v1/users", "lead root"),
         (UserRoutes.Prefix, "PUT", "/v1/users/new", "lead root"),
         (UserRoutes.Prefix, "DELETE", "/v1/users/reader", "lead root"),

@@ -94,6 +94,16 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Healing_is_paused_and_resumed_and_a_request_must_say_which()
+    {
+        using var vague = await PostAsync(MemberRoutes.Healing, "{}");
+        Assert.Contains("is missing", await vague.Content.ReadAsStringAsync());
+        Assert.Equal("paused", (await CommandLineRun.Of("healing", "pause", "--endpoints", server.Url)).Output.Trim());
+        Assert.Equal("resumed", (await CommandLineRun.Of("healing", "resume", "--endpoints", server.Url)).Output.Trim());
+        Assert.Equal(["pause", "resume"], members.Asked);
+    }
+
+    [Fact]
     public async Task The_commands_print_the_configuration()
     {
         var added = await CommandLineRun.Of("members", "add", "d", "h:1", "--wait", "0", "--endpoints", server.Url);
@@ -174,6 +184,10 @@ public sealed class MemberHttpTests : IAsyncLifetime, IDisposable
         public Task<ConfigurationStatus> ReplaceAsync(NodeId node, string? address, CancellationToken ct) => AnswerAsync($"replace {node} {address}");
 
         public Task TransferLeadershipAsync(NodeId node, CancellationToken ct) => AnswerAsync($"transfer {node}");
+
+        public Task PauseHealingAsync(CancellationToken ct) => AnswerAsync("pause");
+
+        public Task ResumeHealingAsync(CancellationToken ct) => AnswerAsync("resume");
 
         private Task<ConfigurationStatus> AnswerAsync(string asked)
         {

@@ -52,6 +52,7 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
         new("POST /v1/members", "action", """POST /v1/members {@,"id":"d"}""", "\"action\":\"add\"", "\"Action\":\"Add\"", "\"acton\":\"add\""),
         new("POST /v1/members", "id", """POST /v1/members {"action":"add",@}""", "\"id\":\"d\"", "\"ID\":\" d \"", "\"ids\":\"d\""),
         new("POST /v1/members", "address", """POST /v1/members {"action":"add","id":"d",@}""", "\"address\":\"h:1\"", "\"Address\":\" h:1\"", "\"adress\":\"h:1\""),
+        new("POST /v1/healing", "paused", "POST /v1/healing @", """{"paused":false}""", "\uFEFF{\"Paused\":false}", """{"pause":false}"""),
         new("POST /v1/leader", "id", "POST /v1/leader @", """{"id":"a"}""", "\uFEFF{\"Id\":\"a\"}", """{"di":"a"}"""),
         new("PUT /v1/users/{name}", "name", """PUT /v1/users/ann {"read":["a"],@}""", "\"name\":\"ann\"", "\"Name\":\"ann\"", "\"nam\":\"ann\""),
         new("PUT /v1/users/{name}", "read", "PUT /v1/users/ann @", """{"read":["a"]}""", "\uFEFF{\"Read\":[\"a\"]}", """{"raed":["a"]}"""),

@@ -1,0 +1,35 @@
+using Akka.Actor;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Settings;
+
+namespace Paxos.Actors;
+
+/// <summary>
+/// Paxos for an Akka.Cluster app whose nodes all have the same settings. The nodes with the role in <c>paxos.cluster-role</c> run a Paxos
+/// node. All nodes make their calls as clients, because a node with the role need not be a member at the moment.
+/// </summary>
+public sealed class PaxosByRole : IExtension
+{
+    internal PaxosByRole(ExtendedActorSystem system)
+    {
+        if (ClusterRole.In(system.Settings.Config) is "")
+            throw SettingReader.Wrong("paxos", "cluster-role", "is not set. Name the role of the nodes that may vote");
+        Node = ClusterRole.IsOnlyClient(system.Settings.Config) ? null : PaxosExtension.For(system);
+        Client = PaxosClient.For(system);
+    }
+
+    /// <summary>Makes the app's calls, on every node.</summary>
+    public PaxosClient Client { get; }
+
+    /// <summary>Has the status, and changes the members. Null: this node does not have the role.</summary>
+    public PaxosExtension? Node { get; }
+
+    /// <exception cref="PaxosConfigurationException">A setting is wrong, or the data directory cannot be used.</exception>
+    public static PaxosByRole For(ActorSystem system) => system.WithExtension<PaxosByRole, PaxosByRoleProvider>();
+}
+
+/// <summary>Creates the extension once for each actor system.</summary>
+public sealed class PaxosByRoleProvider : ExtensionIdProvider<PaxosByRole>
+{
+    public override PaxosByRole CreateExtension(ExtendedActorSystem system) => new(system);
+}

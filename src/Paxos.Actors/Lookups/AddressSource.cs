@@ -1,0 +1,88 @@
+using Akka.Actor;
+using Akka.Discovery;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
+using Paxos.Actors.Settings;
+
+namespace Paxos.Actors.Lookups;
+
+/// <summary>The result of one lookup.</summary>
+/// <param name="Addresses">Each as HOST:PORT, sorted and without duplicates.</param>
+/// <param name="Problem">Why there are no addresses, or null.</param>
+internal sealed record Discovered(IReadOnlyList<string> Addresses, string? Problem = null) : INoSerializationVerificationNeeded;
+
+/// <summary>Looks up the addresses of nodes with Akka.Discovery, for one actor. An address says nothing about ids, votes or liveness.</summary>
+internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings settings, Platform platform)
+{
+    private const int MaxAddresses = 256;
+
+    private Task lookup = Task.CompletedTask;
+    private long dueMs = long.MinValue;
+
+    /// <summary>Returns null if discovery is off.</summary>
+    /// <exception cref="PaxosConfigurationException">The method cannot be loaded.</exception>
+    public static AddressSource? Load(ActorSystem system, DiscoverySettings? settings) =>
+        settings is null ? null : new AddressSource(MethodOf(system, settings), settings, Platform.Of(system));
+
+    /// <summary>Begins a lookup if one is due. The receiver gets a <see cref="Discovered"/>.</summary>
+    public void Poll(IActorRef receiver)
+    {
+        if (!lookup.IsCompleted || platform.NowMs < dueMs)
+            return;
+        dueMs = platform.NowMs + (long)settings.Interval.TotalMilliseconds;
+        lookup = LookUpAsync().PipeTo(receiver);
+    }
+
+    private static ServiceDiscovery MethodOf(ActorSystem system, DiscoverySettings settings)
+    {
+        if (settings.Method == DiscoverySettings.AkkaCluster)
+        {
+            return system.Settings.HasCluster
+                ? new RoleDiscovery(system)
+                : throw new PaxosConfigurationException($"Paxos cannot find the nodes with the role '{settings.ServiceName}' without akka.actor.provider = cluster.");
+        }
+        try
+        {
+            return settings.Method == DiscoverySettings.Dns ? new DnsDiscovery() : Discovery.Get(system).LoadServiceDiscovery(settings.Method);
+        }
+        // The constructor of a plugin may throw any exception.
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            throw SettingReader.Wrong(settings.Path, "method", $"is '{settings.Method}', which Akka.Discovery cannot load: {Cause(e)}");
+        }
+    }
+
+    private async Task<Discovered> LookUpAsync()
+    {
+        try
+        {
+            // A plugin may block, or ignore its timeout.
+            var question = new Lookup(settings.ServiceName, settings.PortName is "" ? null : settings.PortName);
+            var resolved = await Task.Run(() => method.Lookup(question, settings.Timeout)).WaitAsync(settings.Timeout, platform.Time).ConfigureAwait(false);
+            List<string> addresses = [.. resolved.Addresses.Select(AddressOf).OfType<string>().Distinct().Order(StringComparer.Ordinal)];
+            return addresses.Count switch
+            {
+                0 when resolved.Addresses.IsEmpty => Failed("finds no node"),
+                0 => Failed($"gives no ports. Set {settings.Path}.port"),
+                > MaxAddresses => Failed($"finds {addresses.Count} addresses, but the limit is {MaxAddresses}"),
+                _ => new Discovered(addresses),
+            };
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return Failed($"has failed: {Cause(e)}");
+        }
+    }
+
+    // The IP address comes first, because Kubernetes' method makes up host names that not every DNS server resolves.
+    private string? AddressOf(ServiceDiscovery.ResolvedTarget target)
+    {
+        var host = (target.Address?.ToString() ?? target.Host).Trim('[', ']');
+        var port = settings.Port > 0 ? settings.Port : target.Port;
+        return port is null ? null : host.Contains(':') ? $"[{host}]:{port}" : $"{host}:{port}";
+    }
+
+    private Discovered Failed(string what) => new([], $"The discovery of '{settings.ServiceName}' ({settings.Method}) {what}.");
+
+    private static string Cause(Exception e) => e.GetBaseException().Message.TrimEnd('.');
+}

@@ -1,0 +1,90 @@
+using Akka.Actor;
+using Akka.Event;
+using Paxos.Actors.Log;
+using Paxos.Actors.Monitoring;
+using Paxos.Actors.Roles;
+using Paxos.Protocol;
+using Paxos.Protocol.Healing;
+
+namespace Paxos.Actors.Members;
+
+/// <summary>A node asks self-healing to make it a member.</summary>
+internal sealed record ApplicantHeard(Member From, Hello Hello, string Address) : INoSerializationVerificationNeeded;
+
+/// <summary>Runs the <see cref="Healer"/>. It passes each step to the <see cref="MembersActor"/>, and logs and publishes what happens.</summary>
+internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActorRef members) : UntypedActor, IWithTimers
+{
+    private const int MaxChanges = 10;
+
+    private readonly ILoggingAdapter log = Context.GetLogger();
+    private readonly Healer healer = new(node.Self, policy);
+    private IReadOnlyList<HealingChange> changes = [];
+
+    // The waits that were logged since the last change, or since all was well.
+    private readonly HashSet<string> logged = [];
+    private uint epoch;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void PreStart() => Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, node.Settings.HeartbeatInterval);
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case ApplicantHeard heard:
+                healer.OnHello(heard.From, heard.Hello, heard.Address);
+                break;
+            // A learner that restarts reports old configurations again.
+            case ConfigurationApplied applied when applied.Configuration.Epoch > epoch:
+                OnApplied(applied);
+                break;
+            case Ended ended:
+                healer.OnEnded(ended.Failure);
+                break;
+            case Tick when node.Board.State == NodeState.Running:
+                OnTick();
+                break;
+        }
+    }
+
+    private void OnApplied(ConfigurationApplied applied)
+    {
+        epoch = applied.Configuration.Epoch;
+        changes = [.. applied.Configurations.Where(each => each.Healing.Reason is not "").TakeLast(MaxChanges).Select(each => new HealingChange(each.Epoch, each.Healing.Reason))];
+        logged.Clear();
+        if (applied.Configuration.Healing.Reason is { Length: > 0 } reason)
+            log.Info("Self-healing, configuration {0}: {1}", epoch, reason);
+        Publish(applied.Configuration, waits: []);
+    }
+
+    private void OnTick()
+    {
+        var first = node.Board.Logs.Membership.Board;
+        if (first.State is not { InForce.Configuration: var current, Leader: var leader })
+            return;
+        if (healer.OnTick(current, leader, first.Rules, node.Board.Hearing, (ulong)node.Platform.NowMs) is { } step)
+        {
+            var call = new ChangeCall(new MemberChange.Heal(step), new(TaskCreationOptions.RunContinuationsAsynchronously));
+            call.Done.Task.PipeTo(Self, success: _ => new Ended(Failure: null), failure: e => new Ended(e.GetBaseException().Message));
+            members.Tell(call);
+        }
+        if (healer.Waits.Count == 0)
+            logged.Clear();
+        foreach (var wait in healer.Waits.Where(wait => leader == node.Self.Id && logged.Add(wait)))
+            log.Info("Self-healing waits. {0}", wait);
+        Publish(current, healer.Waits);
+    }
+
+    private void Publish(Configuration current, IReadOnlyList<string> waits) =>
+        node.Board.Healing = new HealingStatus(policy.Voters, current.Healing.IsPaused, waits, changes);
+
+    private sealed record Ended(string? Failure) : INoSerializationVerificationNeeded;
+
+    private sealed record Tick : INoSerializationVerificationNeeded
+    {
+        public static readonly Tick Instance = new();
+    }
+
+    public static Props Props(NodeContext node, HealingPolicy policy, IActorRef members) => Akka.Actor.Props.Create(() => new HealerActor(node, policy, members));
+}

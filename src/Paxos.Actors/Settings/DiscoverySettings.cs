@@ -1,0 +1,32 @@
+using Akka.Configuration;
+
+namespace Paxos.Actors.Settings;
+
+/// <summary>The settings of <c>paxos.discovery</c> or <c>paxos.client.discovery</c>.</summary>
+/// <param name="Path">The path of the section, for errors.</param>
+/// <param name="Port">0: the port comes from the method.</param>
+internal sealed record DiscoverySettings(string Path, string Method, string ServiceName, string PortName, int Port, TimeSpan Interval, TimeSpan Timeout)
+{
+    /// <summary>The method for which the service name is a host name with several addresses.</summary>
+    public const string Dns = "dns";
+
+    /// <summary>The method for which the service name is a role of Akka.Cluster.</summary>
+    public const string AkkaCluster = "akka-cluster";
+
+    /// <summary>Returns null if discovery is off.</summary>
+    /// <param name="role">The value of <c>paxos.cluster-role</c>. It applies if the section names no method.</param>
+    public static DiscoverySettings? Read(Config section, string path, string role)
+    {
+        var read = new SettingReader(section, path);
+        var given = new DiscoverySettings(
+            path, read.Text("method"), read.Text("service-name"), read.Text("port-name"), read.Number("port", 0, ushort.MaxValue), read.Duration("interval"), read.Duration("timeout"));
+        return given switch
+        {
+            { Method: "", ServiceName: "" } => role is "" ? null : given with { Method = AkkaCluster, ServiceName = role },
+            { Method: "" } => throw read.Wrong("method", $"is not set, but service-name is. Use {Dns}, config, or another method of Akka.Discovery"),
+            { ServiceName: "" } => throw read.Wrong("service-name", $"is not set. The method {given.Method} needs it"),
+            { Method: Dns, Port: 0 } => throw read.Wrong("port", "is not set, and DNS gives only addresses. Set the port of the members' remoting"),
+            _ => given,
+        };
+    }
+}

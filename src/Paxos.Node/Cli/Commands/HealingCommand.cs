@@ -1,0 +1,50 @@
+using System.CommandLine;
+using System.Text.Json;
+using Paxos.Node.Client;
+using Paxos.Node.Http;
+
+namespace Paxos.Node.Commands;
+
+/// <summary><c>paxos healing [pause|resume]</c></summary>
+internal static class HealingCommand
+{
+    private const string Name = "healing";
+
+    public static Command Create()
+    {
+        var command = ClientCommand.Create(Name, "Show what self-healing has done and waits for, or pause it", [], (_, run, ct) => ShowAsync(run, ct));
+        command.Add(ClientCommand.Create("pause", "Stop self-healing on all nodes, until it is resumed", [], (_, run, ct) => SetAsync(run, isPaused: true, ct), Name));
+        command.Add(ClientCommand.Create("resume", "End the pause of self-healing", [], (_, run, ct) => SetAsync(run, isPaused: false, ct), Name));
+        return command;
+    }
+
+    private static async Task<int> ShowAsync(ClientRun run, CancellationToken ct)
+    {
+        if (await MembersCommand.StatusOfMemberAsync(run, ct) is not { } status)
+            return ExitCode.NotServed;
+        if (status.Healing is not { } healing)
+        {
+            await run.Error.WriteLineAsync(Printable.Line($"{run.Name}: self-healing is off on node {status.Node}. Start the nodes with --heal."));
+            return ExitCode.Refused;
+        }
+        if (run.Json)
+        {
+            await run.Output.WriteLineAsync(JsonSerializer.Serialize(healing, TerminalJson.Indented.HealingDocument));
+            return ExitCode.Done;
+        }
+        foreach (var line in HealingText.Of(status, maxChanges: int.MaxValue))
+            await run.Output.WriteLineAsync(Printable.Line(line));
+        return ExitCode.Done;
+    }
+
+    private static async Task<int> SetAsync(ClientRun run, bool isPaused, CancellationToken ct)
+    {
+        using var node = run.Connect();
+        var client = new MemberClient(node);
+        var outcome = await EndpointRound.RunAsync(node, run.Endpoints, (endpoint, token) => client.PauseAsync(endpoint, new PauseDocument(isPaused), token), ct);
+        if (outcome.Answer is not Answer.Document<PauseDocument> { Content: var state })
+            return await MembersCommand.FailAsync(run, outcome, "it is not known whether self-healing is paused. You can repeat the command:");
+        await run.Output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(state, TerminalJson.Indented.PauseDocument) : isPaused ? "paused" : "resumed");
+        return ExitCode.Done;
+    }
+}
