@@ -96,6 +96,8 @@ internal sealed class Voting(GroupView group, ServerLog log, LogOptions options,
         if (!election.OnTimer())
             return;
         election.Forget();
+        if (Term > 0)
+            ReleaseLearners(effects);
         if (!hasPreVotes)
         {
             Stand(isTransfer: false, effects);
@@ -190,6 +192,17 @@ internal sealed class Voting(GroupView group, ServerLog log, LogOptions options,
         {
             if (voter.Id != self)
                 effects.SendNow(voter.Id, new LeaderWanted(Term));
+        }
+        ReleaseLearners(effects);
+    }
+
+    // A learner that still follows this server refuses all votes. Another server may need its vote, because its log has promoted the learner.
+    private void ReleaseLearners(Effects effects)
+    {
+        foreach (var learner in group.Configuration.Learners.AsSpan())
+        {
+            if (learner.Id != self)
+                effects.SendNow(learner.Id, new LeaderWanted(Term));
         }
     }
 
