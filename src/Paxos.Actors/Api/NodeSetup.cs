@@ -31,7 +31,7 @@ internal static class NodeSetup
     public static NodeContext Prepare(
         ExtendedActorSystem system, PaxosSettings settings, PaxosSetup setup, DataDirectory directory, PortCounts ports)
     {
-        var discovery = AddressSource.Load(system, settings.Discovery);
+        var discovery = AddressSource.ForNode(system, settings.Discovery);
         var board = new StatusBoard(settings, settings.Time)
         {
             JournalBytes = directory.JournalBytes,

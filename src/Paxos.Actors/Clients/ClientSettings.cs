@@ -27,7 +27,7 @@ internal sealed class ClientSettings
         }
         var reader = new SettingReader(section, Path);
         var discovery = DiscoverySettings.Read(reader.Section("discovery"), $"{Path}.discovery", ClusterRole.In(system.Settings.Config));
-        Discovery = AddressSource.Load(system, discovery);
+        Discovery = AddressSource.ForClient(system, discovery);
         // All nodes of an Akka.Cluster have the same name.
         SystemName = discovery?.Method == DiscoverySettings.AkkaCluster ? system.Name : reader.Text("system");
         Contacts = [.. reader.Texts("contacts").Select(contact =>

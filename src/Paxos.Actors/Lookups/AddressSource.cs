@@ -3,16 +3,25 @@ using Akka.Discovery;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Lookups;
 
 /// <summary>The result of one lookup.</summary>
 /// <param name="Addresses">Each as HOST:PORT, sorted and without duplicates.</param>
 /// <param name="Problem">Why there are no addresses, or null.</param>
-internal sealed record Discovered(IReadOnlyList<string> Addresses, string? Problem = null) : INoSerializationVerificationNeeded;
+internal sealed record Discovered(IReadOnlyList<string> Addresses, string? Problem = null) : INoSerializationVerificationNeeded
+{
+    /// <summary>True if an actor system is known to run at each of the addresses.</summary>
+    public bool AreRunning { get; init; }
+
+    /// <summary>Further addresses at which no node answers, each with the reason.</summary>
+    public IReadOnlyList<string> Unreachable { get; init; } = [];
+}
 
 /// <summary>Looks up the addresses of nodes with Akka.Discovery, for one actor. An address says nothing about ids, votes or liveness.</summary>
-internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings settings, Platform platform)
+/// <param name="query">Turns each address into the one that its node gives itself. Null: the addresses stay as they are.</param>
+internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings settings, Platform platform, AddressQuery? query)
 {
     private const int MaxAddresses = 256;
 
@@ -21,8 +30,12 @@ internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings s
 
     /// <summary>Returns null if discovery is off.</summary>
     /// <exception cref="PaxosConfigurationException">The method cannot be loaded.</exception>
-    public static AddressSource? Load(ActorSystem system, DiscoverySettings? settings) =>
-        settings is null ? null : new AddressSource(MethodOf(system, settings), settings, Platform.Of(system));
+    public static AddressSource? ForClient(ActorSystem system, DiscoverySettings? settings) => Load(system, settings, query: null);
+
+    /// <inheritdoc cref="ForClient"/>
+    /// <remarks>Nodes also connect back, so they need one spelling of each address. Akka.Cluster has only one.</remarks>
+    public static AddressSource? ForNode(ActorSystem system, DiscoverySettings? settings) =>
+        Load(system, settings, settings?.Method == DiscoverySettings.AkkaCluster ? null : AddressQuery.Of(system));
 
     /// <summary>Begins a lookup if one is due. The receiver gets a <see cref="Discovered"/>.</summary>
     public void Poll(IActorRef receiver)
@@ -32,6 +45,9 @@ internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings s
         dueMs = platform.NowMs + (long)settings.Interval.TotalMilliseconds;
         lookup = LookUpAsync().PipeTo(receiver);
     }
+
+    private static AddressSource? Load(ActorSystem system, DiscoverySettings? settings, AddressQuery? query) =>
+        settings is null ? null : new AddressSource(MethodOf(system, settings), settings, Platform.Of(system), query);
 
     private static ServiceDiscovery MethodOf(ActorSystem system, DiscoverySettings settings)
     {
@@ -65,13 +81,24 @@ internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings s
                 0 when resolved.Addresses.IsEmpty => Failed("finds no node"),
                 0 => Failed($"gives no ports. Set {settings.Path}.port"),
                 > MaxAddresses => Failed($"finds {addresses.Count} addresses, but the limit is {MaxAddresses}"),
-                _ => new Discovered(addresses),
+                _ => query is null ? new Discovered(addresses) : await RespellAsync(addresses, query).ConfigureAwait(false),
             };
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             return Failed($"has failed: {Cause(e)}");
         }
+    }
+
+    private async Task<Discovered> RespellAsync(List<string> addresses, AddressQuery asking)
+    {
+        var answers = await Task.WhenAll(addresses.Select(address => ActorPath.TryParseAddress($"akka.tcp://any@{address}", out var target)
+            ? asking.AskAsync(target, settings.Timeout)
+            : Task.FromResult<(string? Own, string? Problem)>((null, "not an address")))).ConfigureAwait(false);
+        List<string> unreachable = [.. answers.Index().Where(each => each.Item.Own is null).Select(each => $"{addresses[each.Index]} ({each.Item.Problem})")];
+        return unreachable.Count == addresses.Count
+            ? Failed($"finds no node that answers: {string.Join(", ", unreachable)}")
+            : new Discovered([.. answers.Select(answer => answer.Own).OfType<string>().Distinct().Order(StringComparer.Ordinal)]) { AreRunning = true, Unreachable = unreachable };
     }
 
     // The IP address comes first, because Kubernetes' method makes up host names that not every DNS server resolves.

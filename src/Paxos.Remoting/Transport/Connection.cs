@@ -33,8 +33,8 @@ internal sealed class Connection : AssociationHandle
     // The other side has not sent its first message.
     private bool isNew = true;
 
-    // An invalid frame has arrived, so the rest cannot be read either.
-    private bool isBad;
+    // Nothing more is read, because a frame was invalid, or the other side has only asked for this system's address.
+    private bool isOver;
 
     /// <param name="socket">A socket that does not block.</param>
     /// <param name="tls">If it is not authenticated yet, <see cref="TryAccept"/> must follow.</param>
@@ -236,7 +236,7 @@ internal sealed class Connection : AssociationHandle
     {
         // If a turn blocks this thread, another thread continues to read.
         var queue = new SameThreadQueue(() => StartThread(() => Read(listener), "reader"));
-        while (!isBad && TryReceive())
+        while (!isOver && TryReceive())
         {
             if (!queue.Run(NotifyAll))
                 return;
@@ -251,6 +251,12 @@ internal sealed class Connection : AssociationHandle
                 {
                     tls?.Check(frame.Span);
                     silence.OnFrame(frame.Span);
+                    if (isNew && frame == AddressQuery.Question)
+                    {
+                        Write(AddressQuery.AnswerOf(LocalAddress));
+                        isOver = true;
+                        return;
+                    }
                     if (isNew)
                     {
                         isNew = false;
@@ -263,7 +269,7 @@ internal sealed class Connection : AssociationHandle
             catch (Exception e) when (e is InvalidDataException or AuthenticationException)
             {
                 transport.LogFailure($"with {RemoteAddress.Host}", e.Message);
-                isBad = true;
+                isOver = true;
             }
         }
     }

@@ -100,6 +100,7 @@ internal sealed class SocketTransport : Transport
         }
         var port = settings.PublicPort ?? ((IPEndPoint)server.LocalEndPoint!).Port;
         local = new Address(SchemeIdentifier, System.Name, HostIn(settings.PublicHost), port);
+        AddressQuery.Support(this);
         // Akka.Remote must first set the listener for the connections.
         _ = listener.Task.ContinueWith(
             named => new Thread(() => Accept(named.Result)) { IsBackground = true, Name = "paxos-remoting-accept" }.UnsafeStart(),

@@ -93,11 +93,12 @@ internal sealed class FormationActor : JournaledActor
         report.ForgetSilent();
         whereabouts.Search(formation.Peers, formation.Newest);
         SayHello();
-        // After a restart, the known addresses are tried first.
-        var isLost = formation.State != FormationState.Open || (!Node.Board.HasJustStarted && !report.HearsQuorumOf(formation.Newest!));
+        // A node with a quorum need not search, because the others look for it.
+        var isLost = formation.State != FormationState.Open || !report.HearsQuorumOf(formation.Newest!);
         if (formation.HelloTo(Node.Self.Id, Node.Journal.Current) is { } hello)
         {
-            foreach (var address in search.OnBeat(isLost, Self))
+            var known = formation.Peers.Where(Node.Board.IsHeard).Select(peer => Node.Board.LastHeard(peer)!.Address).Append(Node.Settings.Self.Address);
+            foreach (var address in search.OnBeat(isLost, Self).Except(known))
                 SayAt(address, HeartbeatFor(Node.Self.Id, hello) with { WantsAnswer = true, ReachedAt = "", OpenEpoch = 0 });
         }
         List<string> notices = [.. report.Notices()];
@@ -108,12 +109,9 @@ internal sealed class FormationActor : JournaledActor
 
     private void OnHeartbeat(Member from, Heartbeat heartbeat)
     {
-        // Discovery has found this node itself, or this node now has the old address of another node.
+        // This node now has the old address of another node, and has received its own heartbeat.
         if (heartbeat.Hello.Process == Node.Process)
-        {
-            search.OnOwnHeartbeat(heartbeat);
             return;
-        }
         formation.LookForCluster(from, heartbeat.Hello);
         if (formation.IsOfEarlierCluster(heartbeat.Hello))
         {
@@ -156,16 +154,13 @@ internal sealed class FormationActor : JournaledActor
         // Another node may use the name of a member, but must not get its messages while the member is up.
         var isPeer = from.Id != Node.Self.Id && ((formation.Current?.Find(from.Id) ?? from) == from || !Node.Board.IsHeard(from.Id));
         if (isPeer)
-        {
             whereabouts.Hear(from.Id, heartbeat);
-            search.OnAnswer(from.Id, heartbeat);
-        }
         SaveAddresses();
         GoOn();
         return isPeer;
     }
 
-    private void UpdateSearch() => formation.Search?.HasAskedEveryone = search.HasAskedEveryone && !report.HasTwinFounders;
+    private void UpdateSearch() => formation.Search?.HasAskedEveryone = formation.Genesis is null && search.HasAskedEveryone && report.WhyNotFound() is null;
 
     private void Meet(Member stranger, Heartbeat heartbeat)
     {

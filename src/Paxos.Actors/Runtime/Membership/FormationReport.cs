@@ -16,8 +16,15 @@ internal sealed class FormationReport(NodeContext node, Formation formation, Pee
 
     private IEnumerable<Sender> Everyone => senders.Append(new Sender(node.Self, node.Settings.Self.Address, formation.Genesis is null, null, 0));
 
-    /// <summary>True if two nodes that answer have the id of the same founder.</summary>
-    public bool HasTwinFounders => Twins().Any(same => node.Settings.Members.ContainsKey(same.Key));
+    /// <summary>Returns why the founders must wait, even if they all answer and no member does. Null: they need not.</summary>
+    public string? WhyNotFound()
+    {
+        if (Twins().FirstOrDefault(same => node.Settings.Members.ContainsKey(same.Key)) is { } twins)
+            return $"Two nodes have the id of founder {twins.Key}. Stop one of them.";
+        return search.Last.AreRunning && search.Last.Addresses.FirstOrDefault(address => Everyone.All(sender => sender.Address != address)) is { } mute
+            ? $"Discovery finds a running actor system at {Describe(mute)}. It may be a member. If it is not, remove it from discovery."
+            : null;
+    }
 
     public void Hear(Member from, Heartbeat heartbeat)
     {
@@ -35,7 +42,7 @@ internal sealed class FormationReport(NodeContext node, Formation formation, Pee
     /// <summary>Returns the problems that a node can have in any state.</summary>
     public IEnumerable<string> Notices()
     {
-        if (search.Problem is { } problem)
+        if (search.Last.Problem is { } problem)
             yield return problem;
         if (formation.IsEvicted)
             yield return "Self-healing has evicted this node while it was away. It keeps its data, and waits until the cluster has room for a learner.";
@@ -72,7 +79,7 @@ internal sealed class FormationReport(NodeContext node, Formation formation, Pee
         return Describe(node.Settings.Members.Keys.Where(founder => Everyone.All(sender => sender.Member.Id != founder))) is { Length: > 0 } missing
             ? $"No member answers, and a new cluster needs every founder. Waiting for {missing}.{Discovered()} If the cluster has existed "
                 + "before, start its other nodes with their data directories, and do not empty them."
-            : "All founders answer. They found the cluster when each of them has looked for an existing one (paxos.found-after).";
+            : WhyNotFound() ?? "All founders answer. They found the cluster when each of them has looked for an existing one (paxos.found-after).";
     }
 
     private string HowToJoin(Configuration found)
@@ -84,7 +91,8 @@ internal sealed class FormationReport(NodeContext node, Formation formation, Pee
             : "Self-healing adds this node when the cluster has room for a learner.";
     }
 
-    private string Discovered() => search.Addresses.Count == 0 ? "" : $" Discovery finds {string.Join(", ", search.Addresses.Select(Describe))}.";
+    private string Discovered() =>
+        search.Last.Addresses.Count == 0 ? "" : $" Discovery finds {string.Join(", ", search.Last.Addresses.Select(Describe).Concat(search.Last.Unreachable))}.";
 
     private string? LostMajority(Configuration members)
     {
@@ -113,5 +121,6 @@ internal sealed class FormationReport(NodeContext node, Formation formation, Pee
     private string Describe(IEnumerable<NodeId> peers) =>
         string.Join(", ", peers.Select(peer => node.Board.ProblemOf(peer) is { } problem ? $"{peer} at {problem}" : $"{peer}"));
 
-    private string Describe(string address) => search.Unanswered.Contains(address) ? $"{address} ({node.Transport.ProblemAt(address) ?? "no answer"})" : address;
+    private string Describe(string address) =>
+        Everyone.Any(sender => sender.Address == address) ? address : $"{address} ({node.Transport.ProblemAt(address) ?? "no answer for this cluster"})";
 }

@@ -25,7 +25,7 @@ internal sealed class PeerAddresses(NodeContext node, AddressFile file)
 
     public string AddressOf(NodeId peer) => places.GetValueOrDefault(peer).Address ?? "";
 
-    public string ReachedBy(NodeId peer) => node.Board.Answers(peer) ? reachedAt.GetValueOrDefault(peer, "") : "";
+    public string ReachedBy(NodeId peer) => node.Board.IsHeard(peer) ? reachedAt.GetValueOrDefault(peer, "") : "";
 
     public void Hear(NodeId from, Heartbeat heartbeat)
     {

@@ -115,9 +115,6 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     public bool IsHeard(NodeId peer) => heard.TryGetValue(peer, out var known) && IsRecent(known);
 
-    /// <summary>Returns true if a node with this id sends heartbeats, whether it is the member or not.</summary>
-    public bool Answers(NodeId peer) => IsHeard(peer) || Stranger(peer) is not null;
-
     public void Meet(Member stranger, string address)
     {
         foreach (var (gone, last) in strangers)

@@ -1,0 +1,62 @@
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Akka.Remote.Transport;
+using Google.Protobuf;
+
+namespace Paxos.Remoting;
+
+/// <summary>Asks another actor system for the address that it gives itself, on a connection that Akka.Remote never uses.</summary>
+/// <remarks>
+/// Discovery may give the IP address of a system that calls itself by a host name. Messages to both spellings would open two associations.
+/// Akka.Remote reads only the newest one, and loses the messages on the other without an error.
+/// </remarks>
+internal sealed class AddressQuery(SocketTransport transport)
+{
+    public static readonly ByteString Question = new Proto.AddressFrame { IsQuestion = true }.ToByteString();
+
+    private static readonly ConditionalWeakTable<ActorSystem, AddressQuery> Systems = [];
+
+    public static void Support(SocketTransport transport) => Systems.AddOrUpdate(transport.System, new AddressQuery(transport));
+
+    /// <summary>Returns null if the system has another transport. That accepts only the exact spelling of an address anyway.</summary>
+    public static AddressQuery? Of(ActorSystem system) => Systems.TryGetValue(system, out var query) ? query : null;
+
+    public static ByteString AnswerOf(Address own) => new Proto.AddressFrame { Address = $"{own.Host}:{own.Port}" }.ToByteString();
+
+    /// <summary>Returns the other system's own address as HOST:PORT, or why it has not told it.</summary>
+    public async Task<(string? Own, string? Problem)> AskAsync(Address target, TimeSpan timeout)
+    {
+        // The test needs no thread while it waits for a machine that is gone.
+        if (await ConnectionTest.RunAsync(target, timeout).ConfigureAwait(false) is not SocketError.Success and var error)
+            return (null, new SocketException((int)error).Message);
+        Connection? connection = null;
+        try
+        {
+            var listener = new FirstFrame();
+            connection = (Connection)await transport.Associate(target).ConfigureAwait(false);
+            connection.ReadHandlerSource.SetResult(listener);
+            connection.Write(Question);
+            var own = Proto.AddressFrame.Parser.ParseFrom(await listener.Received.WaitAsync(timeout).ConfigureAwait(false)).Address;
+            return own is "" ? (null, "not a node with this version and transport") : (own, null);
+        }
+        catch (Exception e) when (e is InvalidAssociationException or TimeoutException or InvalidProtocolBufferException)
+        {
+            return (null, e.Message.TrimEnd('.'));
+        }
+        finally
+        {
+            connection?.Close();
+        }
+    }
+
+    private sealed class FirstFrame : IHandleEventListener
+    {
+        private readonly TaskCompletionSource<ByteString> received = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Empty: the connection has ended.</summary>
+        public Task<ByteString> Received => received.Task;
+
+        public void Notify(IHandleEvent ev) => received.TrySetResult((ev as InboundPayload)?.Payload ?? ByteString.Empty);
+    }
+}
