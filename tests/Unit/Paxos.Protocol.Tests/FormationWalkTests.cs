@@ -25,6 +25,18 @@ public sealed class FormationWalkTests
     }
 
     [Fact]
+    public void With_auto_join_no_second_genesis_opens_and_all_open_unless_one_is_wiped()
+    {
+        for (var seed = 0; seed < Walks / 4; seed++)
+        {
+            var walk = new Walk(seed, forgets: false).WithAutoJoin();
+            Assert.True(walk.Run(Steps) is null, walk.Violation);
+            walk.TalkItOver();
+            Assert.True(walk.Violation is null && (walk.AllAreOpen || walk.Marks.Contains("wipe")), $"seed {seed}");
+        }
+    }
+
+    [Fact]
     public void Without_wiped_directories_all_open_in_the_end()
     {
         for (var seed = 0; seed < Walks / 4; seed++)
@@ -94,6 +106,16 @@ public sealed class FormationWalkTests
 
         public bool AllAreOpenOrExplain => nodes.All(node =>
             node.Formation.State == FormationState.Open || node.Formation.Reason is not null || node.Formation.WaitingFor.Any());
+
+        public Walk WithAutoJoin()
+        {
+            foreach (var node in nodes)
+            {
+                (node.Searches, node.Rules) = (true, Configuration.LowestHealingRules);
+                node.Crash();
+            }
+            return this;
+        }
 
         public string? Run(int steps)
         {

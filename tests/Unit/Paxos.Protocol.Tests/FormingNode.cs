@@ -31,6 +31,9 @@ internal sealed class FormingNode
     /// <summary>The newest log rules that the node supports. A change takes effect at its next start.</summary>
     public ulong Rules { get; set; }
 
+    /// <summary>True: the node uses auto-join from its next start on.</summary>
+    public bool Searches { get; set; }
+
     public Identity Identity { get; private set; } = null!;
 
     public Formation Formation { get; private set; }
@@ -99,7 +102,11 @@ internal sealed class FormingNode
     private Formation Start()
     {
         writing = null;
-        Formation = new Formation(Identity, isFormed, voters.Select(Node), learners.Select(Node), rule, joins, ++process, Number) { Rules = Rules };
+        Formation = new Formation(Identity, isFormed, voters.Select(Node), learners.Select(Node), rule, joins, ++process, Number)
+        {
+            Rules = Rules,
+            Search = Searches ? new ClusterSearch(Identity.Member) { HasAskedEveryone = true } : null,
+        };
         foreach (var @event in journal)
             Formation.Recover(@event);
         Continue();

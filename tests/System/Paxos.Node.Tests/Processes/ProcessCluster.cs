@@ -54,6 +54,8 @@ public class ProcessCluster : IAsyncLifetime
             running[id] = new NodeProcess(Program, Arguments(id));
     }
 
+    internal void Start(string id, NodeProcess process) => running[id] = process;
+
     // The node is added, or replaces a lost node of the same name.
     public void Join(string id) => running[id] = new NodeProcess(Program, [.. Arguments(id)[..^1], "--join"]);
 

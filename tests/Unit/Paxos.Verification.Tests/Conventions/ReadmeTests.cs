@@ -31,7 +31,7 @@ public sealed class ReadmeTests
     [Fact]
     public void The_examples_for_a_lease_compile()
     {
-        var blocks = Blocks("docs/guide/akka-cluster.md", 5);
+        var blocks = Blocks("docs/guide/akka-cluster.md", 6);
         Compile(
             WebUsings,
             blocks[1],
@@ -41,8 +41,10 @@ public sealed class ReadmeTests
                 "builder.Services.AddAkka(\"shop\", akka => {",
                 blocks[2],
                 blocks[3],
+                blocks[4],
+                Blocks("docs/operations/self-healing.md", 1)[0],
                 "});",
-                blocks[4]));
+                blocks[5]));
     }
 
     [Fact]

@@ -1,0 +1,104 @@
+"""The checks of the manifest. run.sh starts them in namespaces of their own. Each one needs those before it."""
+import json
+import os
+import sys
+import time
+import traceback
+from pathlib import Path
+
+from commands import run, until
+from control_plane import ControlPlane
+from pods import PROGRAM, Pods, prepare_network
+
+MANIFEST = Path('docs/operations/deploy/kubernetes.yaml').read_text()
+
+
+def validate(api):
+    api.apply(MANIFEST)
+    api.kubectl('create', 'serviceaccount', 'default')
+    service, stateful_set = api.spec('service', 'paxos-nodes'), api.spec('statefulset', 'paxos')
+    assert (service['clusterIP'], service['publishNotReadyAddresses'], stateful_set['podManagementPolicy']) == ('None', True, 'Parallel')
+    assert service['selector'] == api.spec('pdb', 'paxos')['selector']['matchLabels'] == stateful_set['template']['metadata']['labels']
+    try:
+        api.apply(MANIFEST.replace('minReadySeconds', 'minReadySecs'))
+    except OSError as error:
+        assert 'unknown field' in str(error), error
+    else:
+        raise AssertionError('The server has accepted an unknown field.')
+
+
+def checks(work):
+    prepare_network(work)
+    api = ControlPlane(work)
+    validate(api)
+    yield 'kube-apiserver accepts the manifest, and refuses a misspelled one'
+    *_, admin = [api.issue(name) for name in ('paxos-ca', 'paxos-nodes', 'paxos-admin')]
+    pods = Pods(work, api)
+    env = {name: value for name, value in os.environ.items() if not name.lower().endswith('_proxy')}
+
+    def paxos(*arguments, host='paxos.paxos.svc'):
+        connection = ['--endpoints', f'https://{host}:8080', '--certificate', admin, '--authority', admin / 'ca.crt']
+        return run(PROGRAM / 'paxos', *arguments, *connection, env=env).strip()
+
+    def healed():
+        for name in pods.addresses:
+            until(lambda: all(pods.probe(name, kind) for kind in ('startupProbe', 'livenessProbe', 'readinessProbe')))
+        until(lambda: (members := paxos('members')).count(' voter ') == 3 and 'is done' in members)
+
+    founders = [f'paxos-{number}' for number in range(pods.set['replicas'])]
+    for name in founders:
+        pods.start(name)
+    healed()
+    paxos('set', 'lamp', 'on')
+    yield 'the pods found a cluster, and pass their probes'
+
+    for name in founders:
+        began = time.monotonic()
+        pods.kill(name, keeps_volume=False)
+        pods.start(name)
+        healed()
+        yield f'{name} loses its volume and its address, and votes again after {time.monotonic() - began:.1f} s'
+
+    for name in founders:
+        pods.kill(name, keeps_volume=True)
+    for name in founders:
+        pods.start(name)
+    healed()
+    assert paxos('get', 'lamp') == 'on'
+    yield 'all pods get other addresses at once, and the data are there'
+
+    pods.start('paxos-3')
+    healed()
+    assert [learner['id'] for learner in json.loads(paxos('members', '--json'))['learners']] == ['paxos-3']
+    yield 'a fourth replica becomes a learner'
+
+    assert 'lamp=on' in run('dotnet', work / 'app/bin/Debug/net10.0/app.dll', '10.9.0.1', admin, env={**env, **api.mount_account()})
+    yield 'an app finds the pods with Akka.Discovery.KubernetesApi'
+
+    for name in founders:
+        pods.kill(name, keeps_volume=False)
+    for name in founders:
+        pods.start(name)
+    for name in founders:
+        until(lambda: "run 'paxos recover'" in paxos('status', host=f'{name}.{pods.domain}'))
+    yield 'all founders lose their volumes, hear the learner, and found no second cluster'
+
+
+def main(work):
+    passed = failed = 0
+    try:
+        for check in checks(work):
+            print(f'ok: {check}', flush=True)
+            passed += 1
+    except Exception:
+        for log in sorted(work.glob('paxos-*.log')):
+            print(f'== {log.name}', *log.read_text().splitlines()[-30:], sep='\n')
+        traceback.print_exc(file=sys.stdout)
+        failed = 1
+    print(f'{passed} passed, {failed} failed')
+    return failed
+
+
+if __name__ == '__main__':
+    assert os.getpid() == 1, 'Use run.sh. These checks change mounts and the network.'
+    sys.exit(main(Path(sys.argv[1])))

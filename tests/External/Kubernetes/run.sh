@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# Validates docs/operations/deploy/kubernetes.yaml with a real kube-apiserver, and runs its pods as processes.
+# usage: [NO_BUILD=1] run.sh
+# Needs Linux, root, iproute2, openssl and python3. Installs kube-apiserver, kubectl and etcd with micromamba if they are missing.
+# The last line is "N passed, N failed".
+set -uo pipefail
+cd "$(dirname "$0")/../../.." || exit 1
+here=$PWD/tests/External/Kubernetes
+PATH=$PWD/out/kubernetes/bin:$PATH
+
+fail() { echo "$1"; echo "0 passed, 1 failed"; exit 1; }
+
+[[ $EUID == 0 ]] || fail "This test needs root, for namespaces and mounts."
+type kube-apiserver kubectl etcd >/dev/null 2>&1 \
+  || micromamba create --yes --quiet --prefix "$PWD/out/kubernetes" --channel conda-forge kubernetes-server kubernetes-client etcd \
+  || fail "Install kube-apiserver, kubectl and etcd, or micromamba."
+[[ -n ${NO_BUILD:-} ]] || dotnet build src/Paxos.Node --nologo -v q || fail "The build failed."
+work=$(mktemp -d) || exit 1
+trap 'rm -rf "$work"' EXIT
+
+# The app is not in the solution, so that no other build needs the client library of Kubernetes.
+mkdir "$work/app"
+cat >"$work/app/app.csproj" <<END
+<Project Sdk="Microsoft.NET.Sdk.Web">
+  <PropertyGroup>
+    <OutputType>Exe</OutputType>
+    <TargetFramework>net10.0</TargetFramework>
+    <ImplicitUsings>enable</ImplicitUsings>
+  </PropertyGroup>
+  <ItemGroup>
+    <Compile Include="$here/App.cs" />
+    <ProjectReference Include="$PWD/src/Paxos.Hosting/Paxos.Hosting.csproj" />
+    <PackageReference Include="Akka.Discovery.KubernetesApi" Version="1.5.73" />
+  </ItemGroup>
+</Project>
+END
+dotnet build "$work/app" --nologo -v q >"$work/build.log" || { cat "$work/build.log"; fail "The app does not build."; }
+
+# All mounts, links and processes end with these namespaces.
+unshare --net --mount --pid --fork --mount-proc --kill-child python3 -B "$here/checks.py" "$work"

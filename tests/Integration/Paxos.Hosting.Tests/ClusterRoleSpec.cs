@@ -1,0 +1,162 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Coordination;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Paxos.Actors;
+using Paxos.Actors.Monitoring;
+using Paxos.Coordination;
+
+namespace Paxos.Hosting.Tests;
+
+/// <summary>An Akka.Cluster app whose nodes all have the same settings of Paxos, and compete for one lease.</summary>
+[Trait("Tier", "ci")]
+public sealed class ClusterRoleSpec : IAsyncLifetime
+{
+    private const string Role = "consensus";
+
+    // Nine actor systems share a busy machine, which must not make them give up on each other.
+    private const string Patient = """
+        akka.cluster.failure-detector.acceptable-heartbeat-pause = 60s
+        akka.coordinated-shutdown.default-phase-timeout = 60s
+        akka.cluster { gossip-interval = 200ms, leader-actions-interval = 200ms }
+        paxos.hearing.patience = 20
+        paxos.found-after = 1s
+        """;
+
+    private static readonly TimeSpan Bound = TimeSpan.FromMinutes(3);
+
+    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-role-");
+    private readonly int[] ports = FreePorts.Take(9);
+    private readonly ConcurrentDictionary<string, App> apps = [];
+    private readonly ConcurrentDictionary<ulong, string> holders = [];
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(apps.Keys.Select(StopAsync));
+        directory.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task The_app_grows_to_nine_nodes_and_its_voters_leave_and_the_lease_never_has_two_holders()
+    {
+        for (var number = 0; number < 3; number++)
+            await StartAsync(number, [Role]);
+        await HealedAsync(learners: 0);
+        for (var number = 3; number < 9; number++)
+            await StartAsync(number, number < 7 ? [Role] : []);
+        await HealedAsync(learners: 2);
+
+        // Voters, learners, the two nodes that stand by and the two clients all get the lease.
+        await UntilAsync(() => holders.Values.Distinct().Count() == 9);
+        Assert.Null(apps["n8"].Status);
+        Assert.False(Directory.Exists(Path.Combine(directory.FullName, "n8")));
+        Assert.IsType<PaxosClient>(apps["n0"].Host.Services.GetRequiredService<IPaxos>());
+        var health = apps["n8"].Host.Services.GetRequiredService<HealthCheckService>();
+        await UntilAsync(async () => (await health.CheckHealthAsync(Ct)).Status == HealthStatus.Healthy);
+
+        foreach (var (node, learners) in new[] { ("n0", 2), ("n8", 2), ("n1", 2), ("n7", 2), ("n2", 1), ("n3", 0) })
+        {
+            await StopAsync(node);
+            await HealedAsync(learners);
+        }
+        Assert.Equal(["n4", "n5", "n6"], apps["n4"].Status!.Groups[0].Voters.Select(voter => $"{voter.Id}"));
+    }
+
+    private async Task HealedAsync(int learners)
+    {
+        await UntilAsync(() => apps.Values.Count(app =>
+            app.Status is { IsReady: true, HasSettled: true, Groups: [{ Voters.Count: 3 } group, ..] }
+            && group.Learners.Count == learners
+            && group.Voters.Concat(group.Learners).All(member => apps.ContainsKey($"{member.Id}"))) == 3 + learners);
+        var grants = holders.Count;
+        await UntilAsync(() => holders.Count > grants + 3);
+    }
+
+    private async Task CompeteAsync(string name, App app)
+    {
+        while (apps.ContainsKey(name))
+        {
+            try
+            {
+                if (await app.Lease.Acquire() && app.Lease.FencingToken is { } token)
+                {
+                    Assert.Equal(name, holders.GetOrAdd(token, name));
+                    await Task.Delay(20, Ct);
+                    // If this node has the token before and after it looks at the others, it had the lease meanwhile.
+                    var rivals = apps.Values.Count(other => other != app && other.Lease.CheckLease());
+                    var highest = holders.Keys.Max();
+                    Assert.True(app.Lease.FencingToken != token || (rivals == 0 && highest == token), $"{name} is not the only holder.");
+                    await app.Lease.Release();
+                }
+            }
+            catch (LeaseException)
+            {
+                // The cluster has not formed yet, or elects a leader.
+            }
+            await Task.Delay(Random.Shared.Next(300), Ct);
+        }
+    }
+
+    private async Task StartAsync(int number, string[] roles)
+    {
+        var name = $"n{number}";
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddHealthChecks();
+        builder.Services.AddPaxos().AddAkka("shop", akka => akka
+            .AddHocon(Patient, HoconAddMode.Prepend)
+            .WithRemoting("127.0.0.1", ports[number])
+            .WithPaxos(options =>
+            {
+                options.Node = name;
+                options.DataDirectory = Path.Combine(directory.FullName, name);
+                options.ClusterRole = Role;
+                options.Founders = ["n0", "n1", "n2"];
+                options.Healing = new() { EvictAfter = TimeSpan.FromSeconds(3), StableAfter = TimeSpan.FromSeconds(1) };
+            })
+            .WithPaxosReadinessCheck()
+            .WithClustering(new ClusterOptions { Roles = roles, SeedNodes = [$"akka.tcp://shop@127.0.0.1:{ports[0]}"] }));
+        var host = builder.Build();
+        await host.StartAsync(Ct);
+        var system = host.Services.GetRequiredService<ActorSystem>();
+        var lease = (PaxosLease)LeaseProvider.Get(system).GetLease("report", "akka.coordination.lease.paxos", name);
+        var app = apps[name] = new App(host, PaxosByRole.For(system).Node, lease);
+        app.Competing = CompeteAsync(name, app);
+    }
+
+    private async Task StopAsync(string name)
+    {
+        apps.TryRemove(name, out var app);
+        using var host = app!.Host;
+        await app.Competing;
+        await host.StopAsync(CancellationToken.None);
+    }
+
+    private Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
+
+    private async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        for (var waited = Stopwatch.StartNew(); !await condition(); await Task.Delay(50, Ct))
+        {
+            await Task.WhenAll(apps.Values.Select(app => app.Competing).Where(task => task.IsFaulted));
+            if (waited.Elapsed > Bound)
+                Assert.Fail(string.Join('\n', apps.Select(app => $"{app.Key}: {app.Value.Status?.Missing} {string.Join(' ', app.Value.Status?.Healing?.Waits ?? [])}")));
+        }
+    }
+
+    private sealed record App(IHost Host, PaxosExtension? Node, PaxosLease Lease)
+    {
+        public Task Competing { get; set; } = Task.CompletedTask;
+
+        public NodeStatus? Status => Node?.Status;
+    }
+}
