@@ -13,6 +13,7 @@ namespace Paxos.Actors.Storage;
 internal static class JournalSetup
 {
     private const string DurablePostgres = "paxos-postgres-journal";
+    private const string InDataDirectory = "paxos-file-journal";
 
     public static JournalNumber Prepare(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
     {
@@ -35,13 +36,8 @@ internal static class JournalSetup
         {
             var schema = PostgresSchema.Take(
                 new JournalConfig(plugin.WithFallback(SqlPersistence.DefaultJournalConfiguration)), directory.Identity, directory.IsFormed);
-            // A new section, because no fallback can change the connection string that the app has set.
-            system.Settings.InjectTopLevelFallback(ConfigurationFactory.ParseString(
-                $"""
-                {DurablePostgres}.connection-string = {Quoted(schema.DurableConnectionString)}
-                {DurablePostgres}.plugin-id = {DurablePostgres}
-                """).WithFallback(plugin.Root.AtKey(DurablePostgres)));
-            return new JournalNumber(schema.Name, schema.Records, schema) { Plugin = DurablePostgres };
+            var durable = ConfigurationFactory.ParseString($"connection-string = {Quoted(schema.DurableConnectionString)}").WithFallback(plugin);
+            return new JournalNumber(schema.Name, schema.Records, schema) { Plugin = AddCopy(system, DurablePostgres, durable) };
         }
         var isPooled = !isOurPlugin && plugin.GetString("provider-name", "") == ProviderName.SQLiteMS;
         if (!isOurFile)
@@ -66,6 +62,9 @@ internal static class JournalSetup
             {path}.auto-initialize = {(isDefaultTable ? "off" : "on")}
             """);
         system.Settings.InjectTopLevelFallback(section);
+        // The app's own settings have the empty connection string, for example from DefaultConfig. SQLite would use a temporary file.
+        if (string.IsNullOrEmpty(system.Settings.Config.GetString($"{path}.connection-string")))
+            path = AddCopy(system, InDataDirectory, section.GetConfig(path).WithFallback(plugin));
         var inSegments = SegmentSetup.Prepare(system, settings, directory);
         return new JournalNumber(file, isDefaultTable ? SqliteFiles.HighestOrdering(file) + (inSegments ?? 0) : null)
         {
@@ -73,6 +72,13 @@ internal static class JournalSetup
             OfLogs = inSegments is null ? null : (SegmentJournal.Section, directory.SegmentDirectory),
             Pool = isPooled ? new PooledSqlite(SqliteFiles.ConnectionString(file), file) : null,
         };
+    }
+
+    // A new section, because no fallback can change a setting of the app.
+    private static string AddCopy(ActorSystem system, string path, Config plugin)
+    {
+        system.Settings.InjectTopLevelFallback(ConfigurationFactory.ParseString($"{path}.plugin-id = {path}").WithFallback(plugin.Root.AtKey(path)));
+        return path;
     }
 
     /// <summary>Returns the text as a string of HOCON.</summary>
