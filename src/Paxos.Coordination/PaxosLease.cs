@@ -191,7 +191,7 @@ public sealed class PaxosLease : Lease
             }
             catch (OperationCanceledException e)
             {
-                var reason = (Paxos() as PaxosExtension)?.Status.Missing ?? e.Message;
+                var reason = (system.TryGetExtension<PaxosExtension>(out var node) ? node : null)?.Status.Missing ?? e.Message;
                 throw new LeaseTimeoutException(
                     $"Lease {Settings.LeaseName}: the Paxos cluster did not answer within {Settings.TimeoutSettings.OperationTimeout.TotalSeconds:0.#} s. {reason}");
             }

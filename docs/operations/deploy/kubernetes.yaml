@@ -90,8 +90,6 @@ spec:
           secret: {secretName: paxos-nodes, defaultMode: 0440}
         - name: tmp
           emptyDir: {}
-  # A pod that replaces a voter is ready shortly before it has its vote.
-  minReadySeconds: 10
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:

@@ -294,12 +294,14 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         {
             servedAt = Monotonic;
             if (outages.End(Key))
-                log.Info("The member at {0} answers, and gets the calls.", current.Address);
+                log.Info("The member at {0} answers, and gets the calls.", current.Address.Host is null ? PlaceOf(current.Address) : current.Address);
         }
         else if (Monotonic - servedAt > settings.SilentAfter)
         {
             var known = string.Join(", ", contacts.Union(discovered));
-            outages.Warn($"No member of the cluster answers. The contacts are {(known is "" ? "unknown" : known)}. {discoveryProblem}".TrimEnd(), Key);
+            outages.Warn($"No member of the cluster answers. The contacts are {(known is "" ? "unknown" : known)}.", Key);
+            if (discoveryProblem is not null)
+                outages.Warn(discoveryProblem, discoveryProblem);
         }
     }
 

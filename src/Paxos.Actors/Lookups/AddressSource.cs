@@ -3,6 +3,7 @@ using Akka.Discovery;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
+using Paxos.Protocol;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Lookups;
@@ -23,8 +24,6 @@ internal sealed record Discovered(IReadOnlyList<string> Addresses, string? Probl
 /// <param name="query">Turns each address into the one that its node gives itself. Null: the addresses stay as they are.</param>
 internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings settings, Platform platform, AddressQuery? query)
 {
-    private const int MaxAddresses = 256;
-
     private Task lookup = Task.CompletedTask;
     private long dueMs = long.MinValue;
 
@@ -80,8 +79,9 @@ internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings s
             {
                 0 when resolved.Addresses.IsEmpty => Failed("finds no node"),
                 0 => Failed($"gives no ports. Set {settings.Path}.port"),
-                > MaxAddresses => Failed($"finds {addresses.Count} addresses, but the limit is {MaxAddresses}"),
-                _ => query is null ? new Discovered(addresses) : await RespellAsync(addresses, query).ConfigureAwait(false),
+                > ClusterSearch.MaxNodes => Failed($"finds {addresses.Count} addresses, but the limit is {ClusterSearch.MaxNodes}"),
+                _ when query is null => new Discovered(addresses) { AreRunning = settings.Method == DiscoverySettings.AkkaCluster },
+                _ => await RespellAsync(addresses, query).ConfigureAwait(false),
             };
         }
         catch (Exception e) when (e is not OutOfMemoryException)
@@ -94,7 +94,7 @@ internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings s
     {
         var answers = await Task.WhenAll(addresses.Select(address => ActorPath.TryParseAddress($"akka.tcp://any@{address}", out var target)
             ? asking.AskAsync(target, settings.Timeout)
-            : Task.FromResult<(string? Own, string? Problem)>((null, "not an address")))).ConfigureAwait(false);
+            : Task.FromResult(new AddressAnswer(null, "not an address")))).ConfigureAwait(false);
         List<string> unreachable = [.. answers.Index().Where(each => each.Item.Own is null).Select(each => $"{addresses[each.Index]} ({each.Item.Problem})")];
         return unreachable.Count == addresses.Count
             ? Failed($"finds no node that answers: {string.Join(", ", unreachable)}")

@@ -8,13 +8,13 @@ public enum NodeRoles
 {
     None = 0,
 
-    /// <summary>Gets the values of decisions chosen. A voter may lead the logs without this role.</summary>
+    /// <summary>Gets the values of decisions chosen. A voter may lead the logs even if it lacks this role.</summary>
     Proposer = 1,
 
     /// <summary>Votes, and remembers its votes.</summary>
     Acceptor = 2,
 
-    /// <summary>Remembers the chosen values of decisions. Every member applies the logs without this role.</summary>
+    /// <summary>Remembers the chosen values of decisions. Every member applies the logs even if it lacks this role.</summary>
     Learner = 4,
 
     All = Proposer | Acceptor | Learner,

@@ -260,7 +260,7 @@ public sealed class PaxosSettings
         if (string.IsNullOrEmpty(address))
             throw Wrong("node", $"is '{Node}', which is not one of paxos.members ({members}). To join them, set paxos.address");
         if (Members.Values.FirstOrDefault(member => member.Address == address) is { } taken)
-            throw Wrong("address", $"is {address}, which is the address of member {taken.Id}");
+            throw Wrong("address", $"is {address}, which is the address of member {taken.Id}. This node has the id {Node}");
         return new MemberSettings(Node, address, NodeRoles.All);
     }
 

@@ -25,6 +25,8 @@ internal sealed class DataDirectory : IDisposable
 
     public const string AddressesName = "addresses";
 
+    private const string ClusterSeenName = "cluster-seen";
+
     private readonly string path;
     private readonly string identityFile;
     private readonly DurableFile files;
@@ -45,6 +47,9 @@ internal sealed class DataDirectory : IDisposable
     public Identity Identity { get; private set; } = null!;
 
     public bool IsFormed { get; private set; }
+
+    /// <summary>True if a member has answered this node while it was empty. The node must then never found a cluster.</summary>
+    public bool HasSeenCluster { get; private set; }
 
     public string JournalFile { get; }
 
@@ -130,6 +135,14 @@ internal sealed class DataDirectory : IDisposable
         IsFormed = true;
     }
 
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public void MarkClusterSeen()
+    {
+        if (!HasSeenCluster)
+            files.Replace(Path.Combine(path, ClusterSeenName), "This node has seen its cluster, so it never founds one.\n"u8.ToArray());
+        HasSeenCluster = true;
+    }
+
     public void Dispose() => held?.Dispose();
 
     private void Open(string cluster, NodeId node, bool bootstrap, KeyLayout registerGroups, bool isBeingFilled)
@@ -171,6 +184,7 @@ internal sealed class DataDirectory : IDisposable
         // The last process may have renamed a file, and then failed to sync the directory.
         files.SyncDirectory(path);
         (Identity, IsFormed) = (identity, isFormed);
+        HasSeenCluster = File.Exists(Path.Combine(path, ClusterSeenName));
     }
 
     private void BeBorn(string cluster, NodeId node, KeyLayout registerGroups)
@@ -189,7 +203,7 @@ internal sealed class DataDirectory : IDisposable
     private PaxosConfigurationException NoIdentity(NodeId node) => new(
         $"The data directory {path} holds no identity of node '{node}'. If this node ran before, start it with its old directory, because "
         + "that holds what the node promised. If the node is new, start it with --bootstrap (paxos.bootstrap = on), or with --join "
-        + "(paxos.join = on) if the cluster exists already.");
+        + "(paxos.join = on) if the cluster exists already. --auto-join (paxos.auto-join = on) covers both cases.");
 
     private PaxosConfigurationException IdentityLost() => new(
         $"The data directory {path} holds a journal ({(File.Exists(JournalFile) ? JournalFile : SegmentDirectory)}) but no identity. Either the file {identityFile} was deleted, or the "

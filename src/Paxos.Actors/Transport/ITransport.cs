@@ -27,7 +27,7 @@ public interface ITransport
     void Send(NodeEnvelope envelope);
 
     /// <summary>
-    /// Sends a heartbeat to whichever node has this address, and ignores <see cref="NodeEnvelope.To"/>. <c>paxos.discovery</c> needs this
+    /// Sends a heartbeat to whichever node has this address, even if <see cref="NodeEnvelope.To"/> names another. <c>paxos.discovery</c> needs this
     /// method. The default drops the envelope.
     /// </summary>
     void SendTo(string address, NodeEnvelope envelope) { }

@@ -20,6 +20,8 @@ internal static class FormationFormat
             Rules = hello.Rules,
             IsApplicant = hello.IsApplicant,
             WantsAnswer = heartbeat.WantsAnswer,
+            IsProbe = heartbeat.IsProbe,
+            IsLagging = heartbeat.IsLagging,
             Heard = hello.Heard is { } heard
                 ? new Proto.Heard { Incarnation = heard.Incarnation.ToProto(), Journal = heard.Journal, Process = heard.Process }
                 : null,
@@ -59,7 +61,9 @@ internal static class FormationFormat
         proto.ReachedAt,
         proto.Protocols.ToDictionary(),
         proto.QuotaBytes,
-        proto.WantsAnswer);
+        proto.WantsAnswer,
+        proto.IsProbe,
+        proto.IsLagging);
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {

@@ -10,6 +10,8 @@ namespace Paxos.Actors.Wire;
 /// </param>
 /// <param name="Protocols">The protocol of each group that the sender hosts. Null or empty: the sender has an earlier version.</param>
 /// <param name="WantsAnswer">True if the sender looks for its cluster. It gets an answer even from a node that otherwise ignores it.</param>
+/// <param name="IsProbe">True if the sender does not know which node has the address.</param>
+/// <param name="IsLagging">True if the sender is a learner that has not caught up in all groups.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -21,4 +23,6 @@ internal sealed record Heartbeat(
     string ReachedAt = "",
     IReadOnlyDictionary<string, string>? Protocols = null,
     long QuotaBytes = 0,
-    bool WantsAnswer = false) : Message;
+    bool WantsAnswer = false,
+    bool IsProbe = false,
+    bool IsLagging = false) : Message;

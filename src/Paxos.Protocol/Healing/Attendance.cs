@@ -7,8 +7,6 @@ internal sealed record Applicant(Member Member, string Address, bool HasData, Ti
 /// <summary>Measures for how long each member has been heard or silent, and keeps the applicants.</summary>
 internal sealed class Attendance(NodeId self, HealingPolicy policy)
 {
-    private const int MaxApplicants = 256;
-
     private readonly List<Applicant> applicants = [];
     private Dictionary<Member, (bool IsHeard, TimeSpan Since)> members = [];
     private ulong? lastLookMs;
@@ -21,7 +19,7 @@ internal sealed class Attendance(NodeId self, HealingPolicy policy)
 
     public bool IsHeard(Member member) => members[member].IsHeard;
 
-    public bool IsStable(Member member) => IsHeard(member) && clock - members[member].Since >= policy.StableAfter;
+    public bool IsHeardFor(Member member, TimeSpan time) => IsHeard(member) && clock - members[member].Since >= time;
 
     // One late Hello of a node that has ended is not enough.
     public bool IsStable(Applicant applicant) => applicant.LastHeard - applicant.FirstHeard >= policy.StableAfter;
@@ -33,7 +31,7 @@ internal sealed class Attendance(NodeId self, HealingPolicy policy)
         var index = applicants.FindIndex(applicant => applicant.Member == from);
         if (index >= 0)
             applicants[index] = applicants[index] with { Address = address, HasData = hasData, LastHeard = clock };
-        else if (applicants.Count < MaxApplicants)
+        else if (applicants.Count < ClusterSearch.MaxNodes)
             applicants.Add(new Applicant(from, address, hasData, clock, clock));
     }
 

@@ -14,7 +14,8 @@ namespace Paxos.Protocol.Healing;
 /// failure detector:  Connectivity           ->  | Healer |  ->  status:         Waits
 /// </code>
 /// </remarks>
-internal sealed class Healer(Member self, HealingPolicy policy)
+/// <param name="whyUnfit">Returns why a learner could not vote in every group, or null. The leader itself checks only the first group.</param>
+internal sealed class Healer(Member self, HealingPolicy policy, Func<Member, string?> whyUnfit)
 {
     private readonly Attendance attendance = new(self.Id, policy);
     private HealingStep? pending;
@@ -47,7 +48,7 @@ internal sealed class Healer(Member self, HealingPolicy policy)
             Waits = [obstacle];
             return null;
         }
-        var plan = new HealingPlan(current, attendance, policy);
+        var plan = new HealingPlan(current, attendance, policy, whyUnfit);
         var acts = leader == self.Id && plan.Steps.Count > 0;
         if (!acts || failures.Epoch != current.Epoch + 1)
             failures = default;

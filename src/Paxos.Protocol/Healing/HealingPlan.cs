@@ -16,20 +16,26 @@ internal sealed class HealingPlan
 
     // The learners that may get a seat.
     private readonly List<Member> spares;
+
+    // The spares that could vote now.
+    private readonly List<Member> ready;
     private readonly List<HealingStep> steps = [];
     private readonly List<string> waits = [];
 
-    public HealingPlan(Configuration current, Attendance attendance, HealingPolicy policy)
+    public HealingPlan(Configuration current, Attendance attendance, HealingPolicy policy, Func<Member, string?> whyUnfit)
     {
         (this.current, this.attendance, this.policy) = (current, attendance, policy);
         seated = [.. current.Voters, .. current.Learners.Where(learner => current.Joining.Contains(learner.Id))];
         spares = [.. current.Learners.Except(seated).Where(learner => !policy.FixedLearners.Contains(learner.Id))];
-        var catchingUp = seated.Except(current.Voters).Where(member => attendance.SilenceOf(member) < policy.ReplaceAfter).ToList();
-        waits.AddRange(catchingUp.Select(member => $"Node {member.Id} gets its vote when it has caught up."));
+        var stable = spares.FindAll(spare => attendance.IsHeardFor(spare, policy.StableAfter));
+        ready = stable.FindAll(spare => whyUnfit(spare) is null);
+        waits.AddRange(stable.Select(whyUnfit).OfType<string>());
+        var outgoing = current.Find(current.Healing.Outgoing);
+        var catchingUp = seated.Except(current.Voters).Where(member => member != outgoing && attendance.SilenceOf(member) < policy.ReplaceAfter).ToList();
+        catchingUp.ForEach(AwaitVote);
         if (catchingUp.Count > 0)
             return;
         var applicants = StableApplicants();
-        var outgoing = current.Find(current.Healing.Outgoing);
         if (outgoing is not null)
             FinishExchange(outgoing.Value);
         ReplacePredecessors(applicants);
@@ -46,6 +52,13 @@ internal sealed class HealingPlan
     public IReadOnlyList<string> Waits => waits;
 
     private int MissingSeats => Math.Max(0, policy.Voters - seated.Count);
+
+    private void AwaitVote(Member joining)
+    {
+        waits.Add($"Node {joining.Id} gets its vote when it has caught up.");
+        if (current.Voters.Length < policy.Voters && current.Healing.Outgoing == default && attendance.IsHeardFor(joining, policy.EvictAfter))
+            OfferSuccessors(joining, $"has not caught up in {Text(policy.EvictAfter)}");
+    }
 
     private List<Applicant> StableApplicants()
     {
@@ -78,15 +91,14 @@ internal sealed class HealingPlan
             else if (attendance.IsHeard(predecessor))
                 waits.Add($"The empty node at {address} has the id of member {member.Id}, which still answers. Give each node its own id.");
             else
-                waits.Add($"The empty node {member.Id} at {address} replaces its predecessor when that has been silent for {Text(policy.ReplaceAfter)}.");
+                waits.Add($"The empty node {member.Id} at {address} waits until its predecessor has been silent for {Text(policy.ReplaceAfter)}.");
         }
     }
 
     private void FillSeats()
     {
-        var ready = spares.FindAll(attendance.IsStable);
         foreach (var silent in seated.Where(member => !attendance.IsHeard(member)))
-            BeginExchange(silent, ready);
+            BeginExchange(silent);
         if (MissingSeats == 0)
             return;
         // An even number of voters survives no more losses than one voter less, and has one more node that can fail.
@@ -99,12 +111,11 @@ internal sealed class HealingPlan
             Offer(spare.Id, current.Promote(spare.Id), $"Learner {spare.Id} becomes a voter, because the cluster has {seated.Count} of {policy.Voters}.");
     }
 
-    // The successor gets its vote first. The leader refuses that until the successor has caught up.
-    private void BeginExchange(Member silent, List<Member> ready)
+    private void BeginExchange(Member silent)
     {
         if (!IsGone(silent))
         {
-            waits.Add($"Node {silent.Id} is silent. After {Text(policy.EvictAfter)}, a learner can take its place.");
+            waits.Add($"Node {silent.Id} is silent. It counts as gone after {Text(policy.EvictAfter)}.");
             return;
         }
         if (ready.Count == 0 || seated.Count >= Configuration.MaxVoters)
@@ -112,10 +123,16 @@ internal sealed class HealingPlan
             waits.Add($"Node {silent.Id} is gone, but no learner can take its place. Start it again, or start another node.");
             return;
         }
+        OfferSuccessors(silent, $"has been silent for {Silence(silent)}");
+    }
+
+    // The successor gets its vote first, so the number of voters does not fall.
+    private void OfferSuccessors(Member outgoing, string why)
+    {
         foreach (var spare in ready)
         {
             var next = current.Promote(spare.Id);
-            Offer(spare.Id, next.With(next.Healing with { Outgoing = silent.Id }), $"Learner {spare.Id} takes the place of {silent.Id}, which has been silent for {Silence(silent)}.");
+            Offer(spare.Id, next.With(next.Healing with { Outgoing = outgoing.Id }), $"Learner {spare.Id} takes the place of {outgoing.Id}, which {why}.");
         }
     }
 

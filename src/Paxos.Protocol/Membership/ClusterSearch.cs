@@ -1,44 +1,47 @@
 namespace Paxos.Protocol;
 
 /// <summary>
-/// Decides whether an empty node joins a cluster or founds one (<c>paxos.auto-join</c>). One Hello from a member rules out founding for the
-/// life of the process. Founding itself is the work of <see cref="Formation"/>, and needs every founder.
+/// Decides whether an empty node joins a cluster or founds one (<c>paxos.auto-join</c>). One Hello from a member rules out founding for
+/// good. Founding itself is the work of <see cref="Formation"/>, and needs every founder.
 /// </summary>
 internal sealed class ClusterSearch(Member self)
 {
+    /// <summary>The limit for discovered addresses, and for the nodes of which a node keeps track although they are not members.</summary>
+    public const int MaxNodes = 256;
+
     // The nodes whose last Hello had a genesis that does not name this node. They never adopt another one.
-    private readonly SortedSet<NodeId> bound = [];
-    private Member foundAt;
+    private readonly SortedSet<NodeId> withOtherGenesis = [];
+    private Member shownBy;
 
     /// <summary>The host sets this when all nodes that it can find have had the time to answer.</summary>
     public bool HasAskedEveryone { get; set; }
 
     /// <summary>The newest configuration that a member has shown. Null: no member has answered.</summary>
-    public Configuration? Found { get; private set; }
+    public Configuration? Existing { get; private set; }
 
     /// <summary>Members of two different clusters that have both answered, or null.</summary>
     public (Member First, Member Second)? Rivals { get; private set; }
 
     /// <summary>The nodes that began to found a cluster without this data directory, and have not seen it open.</summary>
-    public IReadOnlyCollection<NodeId> Bound => bound;
+    public IReadOnlyCollection<NodeId> WithOtherGenesis => withOtherGenesis;
 
-    public bool MayFound => HasAskedEveryone && Found is null && bound.Count == 0;
+    public bool MayFound => HasAskedEveryone && Existing is null && withOtherGenesis.Count == 0;
 
-    public bool MayApply => Found is not null && Rivals is null;
+    public bool MayApply => Existing is not null && Rivals is null;
 
     public void Hear(Member from, Hello hello)
     {
         if (hello is { IsOpen: false, Genesis: { } genesis } && !genesis.Names(self))
-            bound.Add(from.Id);
+            withOtherGenesis.Add(from.Id);
         else
-            bound.Remove(from.Id);
+            withOtherGenesis.Remove(from.Id);
         if (!hello.IsOpen || (hello.Current ?? hello.Genesis) is not { } theirs)
             return;
-        if (Found is null || theirs.Succession.Floor > Found.Succession.Floor)
-            (Found, foundAt, Rivals) = (theirs, from, null);
-        else if (theirs.IsUnrelatedTo(Found))
-            Rivals ??= (foundAt, from);
-        else if (theirs.Succession == Found.Succession && theirs.Epoch > Found.Epoch)
-            Found = theirs;
+        if (Existing is null || theirs.Succession.Floor > Existing.Succession.Floor)
+            (Existing, shownBy, Rivals) = (theirs, from, null);
+        else if (theirs.IsUnrelatedTo(Existing))
+            Rivals ??= (shownBy, from);
+        else if (theirs.Succession == Existing.Succession && theirs.Epoch > Existing.Epoch)
+            Existing = theirs;
     }
 }

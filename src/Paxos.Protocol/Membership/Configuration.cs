@@ -147,8 +147,11 @@ public sealed class Configuration : IEquatable<Configuration>
         Next(Voters, Learners.Add(member), Joining, Addresses.SetItem(member.Id, address), isNewEpoch: true);
 
     /// <summary>Returns the next configuration, with the same members. It overtakes any change that self-healing has asked for.</summary>
-    internal Configuration PauseHealing(bool isPaused) => Next(Voters, Learners, Joining, Addresses)
-        .With(Healing with { IsPaused = isPaused, Reason = isPaused ? "An operator has paused self-healing." : "An operator has resumed self-healing." });
+    internal Configuration PauseHealing(bool isPaused) => Next(Voters, Learners, Joining, Addresses).With(Healing with
+    {
+        IsPaused = isPaused,
+        Reason = isPaused == Healing.IsPaused ? "" : $"An operator has {(isPaused ? "paused" : "resumed")} self-healing.",
+    });
 
     internal Configuration With(HealingState healing) => new(this) { Joining = Joining, Addresses = Addresses, Healing = healing };
 

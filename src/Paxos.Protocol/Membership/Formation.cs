@@ -117,7 +117,7 @@ internal sealed class Formation
     /// <summary>True if self-healing has removed this node. The node keeps its data, and asks to be added again.</summary>
     public bool IsEvicted => Newest?.Healing.Evicted.Contains(self.Member) == true;
 
-    private bool Joins => joins || Search?.Found is not null;
+    private bool Joins => joins || Search?.Existing is not null;
 
     private bool MayFound => !joins && Search?.MayFound != false;
 
@@ -186,7 +186,7 @@ internal sealed class Formation
         && (sender == self.Member || (heard.TryGetValue(sender.Id, out var last) && last.Incarnation == sender.Incarnation));
 
     // A member has answered after this node began to write a genesis. That genesis must not open.
-    private bool IsFoundingInVain => !isOpen && Genesis is { Epoch: Configuration.FirstEpoch } && Search?.Found is not null;
+    private bool IsFoundingInVain => !isOpen && Genesis is { Epoch: Configuration.FirstEpoch } && Search?.Existing is not null;
 
     /// <summary>
     /// Returns the event to write now, or null. There is no other event until <see cref="Recover"/> is called with this one.
@@ -202,7 +202,7 @@ internal sealed class Formation
         }
         if (IsFoundingInVain)
         {
-            Refuse(text.FoundedInVain(Search!.Found!));
+            Refuse(text.FoundedInVain(Search!.Existing!));
             return null;
         }
         Event? next = null;

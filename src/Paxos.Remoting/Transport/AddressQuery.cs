@@ -1,10 +1,14 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Akka.Remote;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 
 namespace Paxos.Remoting;
+
+/// <param name="Own">The address that the system gives itself, as HOST:PORT. Null: <paramref name="Problem"/> says why it is unknown.</param>
+internal sealed record AddressAnswer(string? Own, string? Problem, bool IsSelf = false);
 
 /// <summary>Asks another actor system for the address that it gives itself, on a connection that Akka.Remote never uses.</summary>
 /// <remarks>
@@ -22,14 +26,18 @@ internal sealed class AddressQuery(SocketTransport transport)
     /// <summary>Returns null if the system has another transport. That accepts only the exact spelling of an address anyway.</summary>
     public static AddressQuery? Of(ActorSystem system) => Systems.TryGetValue(system, out var query) ? query : null;
 
-    public static ByteString AnswerOf(Address own) => new Proto.AddressFrame { Address = $"{own.Host}:{own.Port}" }.ToByteString();
+    public static ByteString AnswerOf(ActorSystem system, Address own) =>
+        new Proto.AddressFrame { Address = $"{own.Host}:{own.Port}", SystemUid = UidOf(system) }.ToByteString();
 
-    /// <summary>Returns the other system's own address as HOST:PORT, or why it has not told it.</summary>
-    public async Task<(string? Own, string? Problem)> AskAsync(Address target, TimeSpan timeout)
+    /// <summary>Returns true if another actor system answers at the address that this one gives itself.</summary>
+    public async Task<bool> IsOwnAddressTakenAsync(TimeSpan timeout) =>
+        await AskAsync(((ExtendedActorSystem)transport.System).Provider.DefaultAddress, timeout).ConfigureAwait(false) is { Own: not null, IsSelf: false };
+
+    public async Task<AddressAnswer> AskAsync(Address target, TimeSpan timeout)
     {
-        // The test needs no thread while it waits for a machine that is gone.
+        // Unlike Associate, ConnectionTest needs no thread while it waits for a machine that is gone.
         if (await ConnectionTest.RunAsync(target, timeout).ConfigureAwait(false) is not SocketError.Success and var error)
-            return (null, new SocketException((int)error).Message);
+            return new(null, new SocketException((int)error).Message);
         Connection? connection = null;
         try
         {
@@ -37,18 +45,22 @@ internal sealed class AddressQuery(SocketTransport transport)
             connection = (Connection)await transport.Associate(target).ConfigureAwait(false);
             connection.ReadHandlerSource.SetResult(listener);
             connection.Write(Question);
-            var own = Proto.AddressFrame.Parser.ParseFrom(await listener.Received.WaitAsync(timeout).ConfigureAwait(false)).Address;
-            return own is "" ? (null, "not a node with this version and transport") : (own, null);
+            var answer = Proto.AddressFrame.Parser.ParseFrom(await listener.Received.WaitAsync(timeout).ConfigureAwait(false));
+            return answer.Address is ""
+                ? new(null, "not a node with this version and transport")
+                : new(answer.Address, null, answer.SystemUid == UidOf(transport.System));
         }
         catch (Exception e) when (e is InvalidAssociationException or TimeoutException or InvalidProtocolBufferException)
         {
-            return (null, e.Message.TrimEnd('.'));
+            return new(null, e.Message.TrimEnd('.'));
         }
         finally
         {
             connection?.Close();
         }
     }
+
+    private static ulong UidOf(ActorSystem system) => (ulong)AddressUidExtension.Uid(system);
 
     private sealed class FirstFrame : IHandleEventListener
     {

@@ -253,7 +253,7 @@ internal sealed class Connection : AssociationHandle
                     silence.OnFrame(frame.Span);
                     if (isNew && frame == AddressQuery.Question)
                     {
-                        Write(AddressQuery.AnswerOf(LocalAddress));
+                        Write(AddressQuery.AnswerOf(transport.System, LocalAddress));
                         isOver = true;
                         return;
                     }

@@ -20,7 +20,7 @@ def validate(api):
     assert (service['clusterIP'], service['publishNotReadyAddresses'], stateful_set['podManagementPolicy']) == ('None', True, 'Parallel')
     assert service['selector'] == api.spec('pdb', 'paxos')['selector']['matchLabels'] == stateful_set['template']['metadata']['labels']
     try:
-        api.apply(MANIFEST.replace('minReadySeconds', 'minReadySecs'))
+        api.apply(MANIFEST.replace('maxUnavailable', 'maxUnavailible'))
     except OSError as error:
         assert 'unknown field' in str(error), error
     else:

@@ -14,8 +14,12 @@ using Paxos.Coordination;
 
 namespace Paxos.Hosting.Tests;
 
+[CollectionDefinition(nameof(ClusterRoleSpec), DisableParallelization = true)]
+public sealed class ClusterRoleSpecRunsAlone;
+
 /// <summary>An Akka.Cluster app whose nodes all have the same settings of Paxos, and compete for one lease.</summary>
 [Trait("Tier", "ci")]
+[Collection(nameof(ClusterRoleSpec))]
 public sealed class ClusterRoleSpec : IAsyncLifetime
 {
     private const string Role = "consensus";
@@ -35,6 +39,12 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
     private readonly int[] ports = FreePorts.Take(9);
     private readonly ConcurrentDictionary<string, App> apps = [];
     private readonly ConcurrentDictionary<ulong, string> holders = [];
+
+    // If set, only these nodes ask for the lease.
+    private volatile Func<string, bool>? mayAsk;
+
+    // This node does not release the lease.
+    private volatile string? keeper;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -57,6 +67,7 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
         await HealedAsync(learners: 2);
 
         // Voters, learners, the two nodes that stand by and the two clients all get the lease.
+        mayAsk = name => !holders.Values.Contains(name);
         await UntilAsync(() => holders.Values.Distinct().Count() == 9);
         Assert.Null(apps["n8"].Status);
         Assert.False(Directory.Exists(Path.Combine(directory.FullName, "n8")));
@@ -64,12 +75,21 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
         var health = apps["n8"].Host.Services.GetRequiredService<HealthCheckService>();
         await UntilAsync(async () => (await health.CheckHealthAsync(Ct)).Status == HealthStatus.Healthy);
 
-        foreach (var (node, learners) in new[] { ("n0", 2), ("n8", 2), ("n1", 2), ("n7", 2), ("n2", 1), ("n3", 0) })
+        // A client keeps the lease while a voter leaves. The last voter takes the lease with it.
+        foreach (var learners in new[] { 2, 2, 1, 0 })
         {
-            await StopAsync(node);
+            var voter = $"{apps.Values.Select(app => app.Status?.Groups[0]).MaxBy(group => group?.Epoch)!.Voters[0].Id}";
+            var holder = keeper = learners > 0 ? "n8" : voter;
+            mayAsk = name => name == holder;
+            await UntilAsync(apps[holder].Lease.CheckLease);
+            mayAsk = null;
+            await StopAsync(voter);
             await HealedAsync(learners);
         }
-        Assert.Equal(["n4", "n5", "n6"], apps["n4"].Status!.Groups[0].Voters.Select(voter => $"{voter.Id}"));
+        await StopAsync("n7");
+        await StopAsync("n8");
+        await HealedAsync(learners: 0);
+        Assert.Equal(3, apps.Count);
     }
 
     private async Task HealedAsync(int learners)
@@ -78,6 +98,7 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
             app.Status is { IsReady: true, HasSettled: true, Groups: [{ Voters.Count: 3 } group, ..] }
             && group.Learners.Count == learners
             && group.Voters.Concat(group.Learners).All(member => apps.ContainsKey($"{member.Id}"))) == 3 + learners);
+        keeper = null;
         var grants = holders.Count;
         await UntilAsync(() => holders.Count > grants + 3);
     }
@@ -88,7 +109,7 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
         {
             try
             {
-                if (await app.Lease.Acquire() && app.Lease.FencingToken is { } token)
+                if (mayAsk?.Invoke(name) != false && await app.Lease.Acquire() && app.Lease.FencingToken is { } token)
                 {
                     Assert.Equal(name, holders.GetOrAdd(token, name));
                     await Task.Delay(20, Ct);
@@ -96,8 +117,9 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
                     var rivals = apps.Values.Count(other => other != app && other.Lease.CheckLease());
                     var highest = holders.Keys.Max();
                     Assert.True(app.Lease.FencingToken != token || (rivals == 0 && highest == token), $"{name} is not the only holder.");
-                    await app.Lease.Release();
                 }
+                if (name != keeper)
+                    await app.Lease.Release();
             }
             catch (LeaseException)
             {
@@ -121,8 +143,9 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
                 options.DataDirectory = Path.Combine(directory.FullName, name);
                 options.ClusterRole = Role;
                 options.Founders = ["n0", "n1", "n2"];
-                options.Healing = new() { EvictAfter = TimeSpan.FromSeconds(3), StableAfter = TimeSpan.FromSeconds(1) };
+                options.Healing = new() { EvictAfter = TimeSpan.FromSeconds(5), StableAfter = TimeSpan.FromSeconds(1) };
             })
+            .WithPaxosLease(lease => lease.HeartbeatTimeout = TimeSpan.FromSeconds(8))
             .WithPaxosReadinessCheck()
             .WithClustering(new ClusterOptions { Roles = roles, SeedNodes = [$"akka.tcp://shop@127.0.0.1:{ports[0]}"] }));
         var host = builder.Build();
@@ -137,8 +160,9 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
     {
         apps.TryRemove(name, out var app);
         using var host = app!.Host;
-        await app.Competing;
+        await app.Competing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await host.StopAsync(CancellationToken.None);
+        await app.Competing;
     }
 
     private Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));

@@ -76,7 +76,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
         {
             Epoch = members.Epoch,
             ConfigurationSlot = members.Slot,
-            Reason = now.State == NodeState.Running ? log.WhyNotReady(self.Id) : null,
+            Reason = now.State == NodeState.Running ? log.WhyNotReady(self.Id) ?? AwaitedVote(log.State) : null,
             // A node that hears no quorum cannot lead, even if it has not noticed yet.
             Leader = log.State.Leader == default || (log.State.Leader == self.Id && !isConnected) ? null : log.State.Leader,
             Ballot = log.State.Ballot,
@@ -92,6 +92,11 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             JournalBytes = journalBytes,
         };
     }
+
+    // An orchestrator takes the next node away as soon as this one is ready.
+    private string? AwaitedVote(GroupState group) => settings.AutoJoin && group.Leader != default && group.InForce?.Configuration.Joining.Contains(self.Id) == true
+        ? $"This node waits for its vote in group {group.Group}."
+        : null;
 
     public ConfigurationStatus Describe(Configuration configuration, ulong slot)
     {

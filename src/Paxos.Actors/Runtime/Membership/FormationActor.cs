@@ -7,6 +7,7 @@ using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Members;
 
@@ -20,6 +21,8 @@ internal sealed class FormationActor : JournaledActor
     private readonly HashSet<string> said = [];
     private readonly SortedDictionary<NodeId, string> conflicts = [];
     private readonly PeerAddresses whereabouts;
+    private readonly RecentSenders senders;
+    private readonly OwnAddressCheck ownAddress;
     private readonly PeerSearch search;
     private readonly FormationReport report;
     private Formed? told;
@@ -37,7 +40,7 @@ internal sealed class FormationActor : JournaledActor
             directory.IsFormed,
             members.Where(member => member.Roles.HasFlag(NodeRoles.Acceptor)).Select(member => member.Id),
             members.Where(member => !member.Roles.HasFlag(NodeRoles.Acceptor)).Select(member => member.Id),
-            joins: node.Settings.Join,
+            joins: node.Settings.Join || directory.HasSeenCluster,
             process: node.Process,
             began: node.Journal.Began,
             beganAsCountedBy: node.Journal.BeganAsCountedBy,
@@ -46,8 +49,10 @@ internal sealed class FormationActor : JournaledActor
             Rules = node.Settings.NewestLogRules,
             Search = node.Settings.AutoJoin ? new ClusterSearch(node.Self) : null,
         };
-        search = new PeerSearch(node);
-        report = new FormationReport(node, formation, search);
+        senders = new RecentSenders(node, formation);
+        ownAddress = new OwnAddressCheck(node.Settings.AutoJoin && node.Remote is not null ? AddressQuery.Of(Context.System) : null, node.Settings.SilentAfter);
+        search = new PeerSearch(node, senders);
+        report = new FormationReport(node, formation, search, senders);
     }
 
     protected override void Recover(Event @event)
@@ -72,8 +77,9 @@ internal sealed class FormationActor : JournaledActor
     {
         switch (message)
         {
-            case NodeEnvelope { Message: Heartbeat heartbeat } envelope:
-                OnHeartbeat(envelope.From, heartbeat);
+            case NodeEnvelope { Message: Heartbeat heartbeat } envelope when MaySpeak:
+                // This node may have the address that another one had.
+                OnHeartbeat(envelope.From, envelope.To.Id == Node.Self.Id ? heartbeat : heartbeat with { IsProbe = true });
                 break;
             case Beat:
                 OnBeat();
@@ -90,21 +96,30 @@ internal sealed class FormationActor : JournaledActor
 
     private void OnBeat()
     {
-        report.ForgetSilent();
-        whereabouts.Search(formation.Peers, formation.Newest);
-        SayHello();
-        // A node with a quorum need not search, because the others look for it.
-        var isLost = formation.State != FormationState.Open || !report.HearsQuorumOf(formation.Newest!);
-        if (formation.HelloTo(Node.Self.Id, Node.Journal.Current) is { } hello)
+        senders.ForgetSilent();
+        if (!MaySpeak)
+            ownAddress.OnBeat();
+        if (MaySpeak)
         {
-            var known = formation.Peers.Where(Node.Board.IsHeard).Select(peer => Node.Board.LastHeard(peer)!.Address).Append(Node.Settings.Self.Address);
-            foreach (var address in search.OnBeat(isLost, Self).Except(known))
-                SayAt(address, HeartbeatFor(Node.Self.Id, hello) with { WantsAnswer = true, ReachedAt = "", OpenEpoch = 0 });
+            whereabouts.Search(formation.Peers, formation.Newest);
+            SayHello();
+            Probe();
         }
-        List<string> notices = [.. report.Notices()];
-        notices.ForEach(Warn);
-        Node.Board.Notices = notices;
+        report.Publish(Log);
         GoOn();
+    }
+
+    private bool MaySpeak => formation.Genesis is not null || ownAddress.HasPassed;
+
+    private void Probe()
+    {
+        if (formation.HelloTo(Node.Self.Id, Node.Journal.Current) is not { } hello)
+            return;
+        // A node with a quorum need not search, because the others look for it.
+        var isLost = formation.State != FormationState.Open || !formation.Newest!.HasQuorum(senders.Contains);
+        var known = formation.Peers.Where(Node.Board.IsHeard).Select(peer => Node.Board.LastHeard(peer)!.Address).Append(Node.Settings.Self.Address);
+        foreach (var address in search.OnBeat(isLost, Self).Except(known, StringComparer.OrdinalIgnoreCase))
+            SayAt(address, Node.Self.Id, HeartbeatFor(Node.Self.Id, hello) with { IsProbe = true, WantsAnswer = true, OpenEpoch = 0 });
     }
 
     private void OnHeartbeat(Member from, Heartbeat heartbeat)
@@ -118,32 +133,39 @@ internal sealed class FormationActor : JournaledActor
             AnswerEarlierCluster(from, heartbeat);
             return;
         }
-        report.Hear(from, heartbeat);
+        senders.Hear(from, heartbeat);
         // The cluster that has replaced this one may have other settings.
         var isIgnored = formation.WhyUnrelated(from, heartbeat.Hello) is not null || (!formation.IsOfLaterCluster(heartbeat.Hello) && HasOtherSettings(from, heartbeat));
-        var isPeer = !isIgnored && Accept(from, heartbeat);
+        var isPeer = !isIgnored && HandleHello(from, heartbeat);
         if (formation.HelloTo(from.Id, Node.Journal.Current) is not { } hello)
             return;
         // A node that has just started accepts no messages before a heartbeat, so it gets one at once.
-        if (isPeer && (heartbeat.WantsAnswer || (heartbeat.Hello.Heard is null && hello.Heard is not null)))
+        if (isPeer && (heartbeat.WantsAnswer || (!heartbeat.IsProbe && heartbeat.Hello.Heard is null && hello.Heard is not null)))
             Say(from.Id, hello);
         else if (heartbeat.WantsAnswer)
-            SayAt(heartbeat.Address, HeartbeatFor(from.Id, hello) with { ReachedAt = heartbeat.SentTo });
+            SayAt(heartbeat.Address, from.Id, HeartbeatFor(from.Id, hello) with { ReachedAt = heartbeat.SentTo });
     }
 
     /// <summary>Returns true if the messages for the sender's id go to the sender from here on.</summary>
-    private bool Accept(Member from, Heartbeat heartbeat)
+    private bool HandleHello(Member from, Heartbeat heartbeat)
     {
+        // A probe does not say what its sender remembers of this node. So it must not admit a member, because this disk may be an old copy.
+        if (heartbeat.IsProbe && from.Id != Node.Self.Id && formation.Listened.Contains(from))
+        {
+            if (!Node.Board.IsHeard(from.Id))
+                whereabouts.Hear(from.Id, heartbeat with { ReachedAt = "" });
+            return true;
+        }
         UpdateSearch();
         if (formation.On(from, heartbeat.Hello, Node.Journal.Current, heartbeat.OpenEpoch) is not { } ignored)
         {
-            Node.Board.Hear(from, heartbeat.Http, heartbeat.Address, heartbeat.OpenEpoch);
+            Node.Board.Hear(from, heartbeat.Http, heartbeat.Address, heartbeat.OpenEpoch, heartbeat.IsLagging);
             whereabouts.HearOf(heartbeat.Addresses);
             Node.Board.Quota.Hear(from, heartbeat.QuotaBytes);
             Node.Board.GroupsOfPeers[from] = heartbeat.Protocols?.Keys ?? [];
         }
-        // The advice is about commands, which self-healing makes needless.
-        else if (Node.Settings.Healing is null)
+        // The advice is about commands, which self-healing makes needless for nodes with auto-join.
+        else if (Node.Settings.Healing is null || !(heartbeat.WantsAnswer || heartbeat.Hello.IsApplicant || formation.IsEvicted))
         {
             Warn(ignored);
         }
@@ -155,12 +177,12 @@ internal sealed class FormationActor : JournaledActor
         var isPeer = from.Id != Node.Self.Id && ((formation.Current?.Find(from.Id) ?? from) == from || !Node.Board.IsHeard(from.Id));
         if (isPeer)
             whereabouts.Hear(from.Id, heartbeat);
-        SaveAddresses();
+        Save(whereabouts.Save, "The addresses of the other nodes cannot be written, so a node that moved may not be found after a restart");
         GoOn();
         return isPeer;
     }
 
-    private void UpdateSearch() => formation.Search?.HasAskedEveryone = formation.Genesis is null && search.HasAskedEveryone && report.WhyNotFound() is null;
+    private void UpdateSearch() => formation.Search?.HasAskedEveryone = formation.Genesis is null && search.HasAskedEveryone;
 
     private void Meet(Member stranger, Heartbeat heartbeat)
     {
@@ -184,7 +206,7 @@ internal sealed class FormationActor : JournaledActor
 
     private bool HasOtherSettings(Member from, Heartbeat heartbeat)
     {
-        var conflict = DifferenceInGroups(from.Id, heartbeat) ?? DifferenceInProtocols(from.Id, heartbeat);
+        var conflict = new SettingConflicts(Node.Settings, directory.Protocols).With(from.Id, heartbeat);
         Node.Board.Conflict(from.Id, conflict);
         if (conflict is null)
         {
@@ -197,34 +219,13 @@ internal sealed class FormationActor : JournaledActor
         return true;
     }
 
-    // Nodes with different numbers of groups would look for a key in different groups.
-    private string? DifferenceInGroups(NodeId node, Heartbeat heartbeat) => heartbeat.RegisterGroups == Node.Settings.KeyLayout ? null
-        : heartbeat.RegisterGroups.Groups == Node.Settings.RegisterGroups
-        ? $"Node {node} has paxos.registers.group-segments = {heartbeat.RegisterGroups.Segments}, and this node has {Node.Settings.KeyLayout.Segments}. "
-        + "Set the same number on all nodes. Until then, the two nodes ignore each other."
-        : $"Node {node} spreads the registers over {heartbeat.RegisterGroups.Groups} groups, and this node over {Node.Settings.RegisterGroups}. Set "
-        + "paxos.registers.groups to the same number on all nodes. Until then, the two nodes ignore each other.";
-
-    private string? DifferenceInProtocols(NodeId node, Heartbeat heartbeat)
-    {
-        foreach (var (group, own) in directory.Protocols)
-        {
-            // A node of an earlier version does not say what it hosts, but it has the group of the registers.
-            var theirs = heartbeat.Protocols?.GetValueOrDefault(group) ?? (group == GroupId.Default.ToString() ? ProtocolNames.Paxos : own);
-            if (theirs != own)
-            {
-                return $"Node {node} uses {theirs} for the log of group '{group}', and this node uses {own}. Set paxos.protocol and "
-                    + "paxos.protocols to the same values on all nodes. Until then, the two nodes ignore each other.";
-            }
-        }
-        return null;
-    }
-
     private void GoOn()
     {
         // The directory is marked after the journal is durable, so a marked directory without a journal has lost it.
         if (isBorn && !directory.IsFormed)
             directory.MarkFormed();
+        if (formation.Search?.Existing is not null)
+            Save(directory.MarkClusterSeen, "This node cannot note that its cluster exists, so it may help to found another one after a restart");
         UpdateSearch();
         if (formation.Next() is { } @event)
             Write(@event);
@@ -249,15 +250,15 @@ internal sealed class FormationActor : JournaledActor
         Context.Parent.Tell(now);
     }
 
-    private void SaveAddresses()
+    private void Save(Action write, string otherwise)
     {
         try
         {
-            whereabouts.Save();
+            write();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            Warn($"The addresses of the other nodes cannot be written, so a node that moved may not be found after a restart: {e.Message}");
+            Warn($"{otherwise}: {e.Message}");
         }
     }
 
@@ -267,6 +268,8 @@ internal sealed class FormationActor : JournaledActor
         {
             FormationState.Open => new Formed(NodeState.Running, formation.Genesis, null),
             FormationState.Refused => new Formed(NodeState.Refused, null, formation.Reason),
+            _ when ownAddress.IsTaken => new Formed(
+                NodeState.Forming, null, $"Another process answers at {Node.Settings.Self.Address}, the address of node {Node.Self.Id}. Give each node its own id and address."),
             _ when formation.WaitsToBeAdded && conflicts.Count > 0 => new Formed(NodeState.Forming, null, string.Join(' ', conflicts.Values)),
             _ => new Formed(NodeState.Forming, null, string.Join(' ', (string[])[report.WhyForming(), .. conflicts.Values])),
         };
@@ -304,8 +307,7 @@ internal sealed class FormationActor : JournaledActor
     private void Say(NodeId peer, Hello hello, bool wantsAnswer = false) =>
         Node.Transport.Send(Envelope(peer, HeartbeatFor(peer, hello) with { WantsAnswer = wantsAnswer }));
 
-    // The receiver of a heartbeat does not read for whom it was meant.
-    private void SayAt(string address, Heartbeat heartbeat) => Node.Transport.SendTo(address, Envelope(Node.Self.Id, heartbeat with { SentTo = address }));
+    private void SayAt(string address, NodeId peer, Heartbeat heartbeat) => Node.Transport.SendTo(address, Envelope(peer, heartbeat with { SentTo = address }));
 
     private NodeEnvelope Envelope(NodeId peer, Heartbeat heartbeat) =>
         new(Node.Settings.Cluster, GroupId.Default, 0, Node.Self, new Member(peer, default), "", heartbeat);
@@ -320,7 +322,8 @@ internal sealed class FormationActor : JournaledActor
         whereabouts.AddressOf(peer),
         whereabouts.ReachedBy(peer),
         directory.Protocols,
-        Node.Settings.QuotaBytes);
+        Node.Settings.QuotaBytes,
+        IsLagging: Node.Settings.Healing is not null && Node.Board.IsLaggingLearner(formation.Current));
 
     private sealed record Beat : INoSerializationVerificationNeeded
     {

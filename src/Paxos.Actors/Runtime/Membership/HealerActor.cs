@@ -3,6 +3,7 @@ using Akka.Event;
 using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
+using Paxos.Actors.Settings;
 using Paxos.Protocol;
 using Paxos.Protocol.Healing;
 
@@ -17,7 +18,7 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
     private const int MaxChanges = 10;
 
     private readonly ILoggingAdapter log = Context.GetLogger();
-    private readonly Healer healer = new(node.Self, policy);
+    private readonly Healer healer = new(node.Self, policy, learner => WhyUnfit(node, learner));
     private IReadOnlyList<HealingChange> changes = [];
 
     // The waits that were logged since the last change, or since all was well.
@@ -26,7 +27,11 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, node.Settings.HeartbeatInterval);
+    protected override void PreStart()
+    {
+        node.Board.Healing = new HealingStatus(policy.Voters, IsPaused: false, ["This node has just started."], changes);
+        Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, node.Settings.HeartbeatInterval);
+    }
 
     protected override void OnReceive(object message)
     {
@@ -50,11 +55,11 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
 
     private void OnApplied(ConfigurationApplied applied)
     {
-        epoch = applied.Configuration.Epoch;
         changes = [.. applied.Configurations.Where(each => each.Healing.Reason is not "").TakeLast(MaxChanges).Select(each => new HealingChange(each.Epoch, each.Healing.Reason))];
         logged.Clear();
-        if (applied.Configuration.Healing.Reason is { Length: > 0 } reason)
-            log.Info("Self-healing, configuration {0}: {1}", epoch, reason);
+        foreach (var change in changes.Where(change => change.Epoch > epoch))
+            log.Info("Self-healing, configuration {0}: {1}", change.Epoch, change.Reason);
+        epoch = applied.Configuration.Epoch;
         Publish(applied.Configuration, waits: []);
     }
 
@@ -74,6 +79,19 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
         foreach (var wait in healer.Waits.Where(wait => leader == node.Self.Id && logged.Add(wait)))
             log.Info("Self-healing waits. {0}", wait);
         Publish(current, healer.Waits);
+    }
+
+    private static string? WhyUnfit(NodeContext node, Member learner)
+    {
+        if (learner == node.Self)
+            return null;
+        if (node.Board.LastHeard(learner.Id) is not { IsLagging: false } || !node.Board.GroupsOfPeers.TryGetValue(learner, out var hosted))
+            return $"Learner {learner.Id} cannot get a vote before it has caught up in all groups.";
+        // A group that has never had an entry may be known to this node alone.
+        var needed = node.Board.Logs.Open.Where(log => log.Board.Chosen > 0).Select(log => log.Group.ToString());
+        return needed.FirstOrDefault(group => !PaxosSettings.IsRegisterGroup(group) && !hosted.Contains(group)) is { } lacking
+            ? $"Learner {learner.Id} cannot get a vote, because it does not host group {lacking}."
+            : null;
     }
 
     private void Publish(Configuration current, IReadOnlyList<string> waits) =>

@@ -92,11 +92,15 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
             : 0;
     }
 
-    public void Hear(Member peer, string? http, string address, uint open) =>
-        heard[peer.Id] = new Heard(peer.Incarnation, time.GetTimestamp(), http, address, open);
+    public void Hear(Member peer, string? http, string address, uint open, bool isLagging = false) =>
+        heard[peer.Id] = new Heard(peer.Incarnation, time.GetTimestamp(), http, address, open, isLagging);
 
     public IReadOnlyDictionary<NodeId, string> AddressesHeard =>
         heard.Where(known => IsRecent(known.Value)).OrderBy(known => known.Key).ToDictionary(known => known.Key, known => known.Value.Address);
+
+    /// <summary>Returns true if this node is a learner, and has not caught up in one of the groups that have begun.</summary>
+    public bool IsLaggingLearner(Configuration? current) => current?.IndexOfVoter(Self) < 0 && logs.Open.Any(log =>
+        log.Board.WhyNotReady(Self) is not null || (log.Board.Chosen > 0 && log.State.InForce?.Configuration.Epoch < current.Epoch));
 
     public void Miss(NodeId peer, string problem) => problems[peer] = problem;
 
@@ -177,5 +181,5 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     public sealed record Phase(NodeState State, string? Reason);
 
-    public sealed record Heard(Incarnation Incarnation, long At, string? Http, string Address, uint OpenEpoch);
+    public sealed record Heard(Incarnation Incarnation, long At, string? Http, string Address, uint OpenEpoch, bool IsLagging = false);
 }

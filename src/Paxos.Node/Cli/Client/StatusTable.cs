@@ -35,9 +35,7 @@ internal static class StatusTable
             foreach (var peer in status.Peers.Where(peer => peer.Problem is not null))
                 yield return $"{status.Node}: does not hear {peer.Id} at {peer.Problem}";
         }
-        // Only the leader knows why a change was refused.
-        var healer = all.Select(endpoint => endpoint.Status).Where(status => status?.Healing is not null).MaxBy(status => status!.Leader?.Id == status.Node);
-        foreach (var line in HealingText.Of(healer, maxChanges: 1))
+        foreach (var line in HealingText.Of(HealingText.SourceIn(all), maxChanges: 1))
             yield return line;
         var servers = all
             .Where(endpoint => endpoint.Status?.ZooKeeper is not null)

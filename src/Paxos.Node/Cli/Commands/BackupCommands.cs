@@ -76,7 +76,7 @@ internal static class BackupCommands
             await WarnOfOmittedAsync(summary, console.Error);
             await console.Output.WriteLineAsync(SuccessionOptions.Describe(options));
             await console.Output.WriteLineAsync(
-                $"Start node {id} with this directory. Start the other nodes with new directories and --join, and run 'paxos members add ID' for each.");
+                $"Start node {id} with this directory. Start the other nodes with new directories and --join, and run 'paxos members add ID' for each. With --auto-join and --heal, new directories are enough.");
             return ExitCode.Done;
         }
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException or PaxosConfigurationException)

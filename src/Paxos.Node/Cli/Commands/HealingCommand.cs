@@ -20,12 +20,14 @@ internal static class HealingCommand
 
     private static async Task<int> ShowAsync(ClientRun run, CancellationToken ct)
     {
-        if (await MembersCommand.StatusOfMemberAsync(run, ct) is not { } status)
-            return ExitCode.NotServed;
-        if (status.Healing is not { } healing)
+        var all = await StatusCommand.AskAllAsync(run, ct);
+        if (HealingText.SourceIn(all) is not { Healing: { } healing } status)
         {
-            await run.Error.WriteLineAsync(Printable.Line($"{run.Name}: self-healing is off on node {status.Node}. Start the nodes with --heal."));
-            return ExitCode.Refused;
+            var isOff = all.Any(endpoint => endpoint.Status?.State == "running");
+            await run.Error.WriteLineAsync(isOff
+                ? $"{run.Name}: self-healing is off. Start the nodes with --heal."
+                : $"{run.Name}: no running member of a cluster answers at --endpoints. 'paxos status' says why.");
+            return isOff ? ExitCode.Refused : ExitCode.NotServed;
         }
         if (run.Json)
         {

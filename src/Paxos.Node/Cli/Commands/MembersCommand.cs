@@ -65,29 +65,23 @@ internal static class MembersCommand
 
     private static async Task<int> ListAsync(ClientRun run, CancellationToken ct)
     {
-        if (await StatusOfMemberAsync(run, ct) is not { } status)
-            return ExitCode.NotServed;
-        await PrintAsync(run, status.Groups[0].Configuration);
-        if (!run.Json)
-            await run.Output.WriteLineAsync(status.Settled ? Settled : NotSettled);
-        return ExitCode.Done;
-    }
-
-    /// <summary>Returns the status of the first running member that answers. If there is none, it prints why, and returns null.</summary>
-    public static async Task<StatusDocument?> StatusOfMemberAsync(ClientRun run, CancellationToken ct)
-    {
         using var client = run.Connect();
         var said = new List<string>();
         await foreach (var (_, (endpoint, status, problem)) in SideBySide.AskAsync(run.Endpoints, client.StatusAsync, ct))
         {
             said.Add($"  {endpoint}: {problem ?? status?.Reason ?? status?.State}");
             // Only a running node knows the current members.
-            if (status is { State: "running", Groups: [_, ..] })
-                return status;
+            if (status is { State: "running", Groups: [var group, ..] })
+            {
+                await PrintAsync(run, group.Configuration);
+                if (!run.Json)
+                    await run.Output.WriteLineAsync(status.Settled ? Settled : NotSettled);
+                return ExitCode.Done;
+            }
         }
         await run.Error.WriteLineAsync($"{run.Name}: no running member of a cluster answers at --endpoints.");
         said.ForEach(line => run.Error.WriteLine(Printable.Line(line)));
-        return null;
+        return ExitCode.NotServed;
     }
 
     private static async Task<int> ChangeAsync(ClientRun run, MemberRequest request, TimeSpan wait, CancellationToken ct)

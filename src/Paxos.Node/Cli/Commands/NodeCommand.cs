@@ -55,7 +55,7 @@ internal static class NodeCommand
                 Members = parsed.GetValue(members),
                 Bootstrap = parsed.GetValue(bootstrap),
                 Join = parsed.GetValue(join),
-                Auto = new AutoJoinOptions(
+                Membership = new MembershipOptions(
                     parsed.GetValue(autoJoin), parsed.GetValue(founders), parsed.GetValue(discover), parsed.GetValue(address), parsed.GetValue(heal), parsed.GetValue(voters)),
                 Users = parsed.GetValue(users),
                 Insecure = parsed.GetValue(insecure),

@@ -12,12 +12,17 @@ internal static class StatusCommand
     public static Command Create() =>
         ClientCommand.Create("status", "Show the state of each node, and which other nodes it hears", [], (_, run, ct) => RunAsync(run, ct));
 
-    private static async Task<int> RunAsync(ClientRun run, CancellationToken ct)
+    public static async Task<IReadOnlyList<EndpointStatus>> AskAllAsync(ClientRun run, CancellationToken ct)
     {
         using var client = run.Connect();
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(ct);
         deadline.CancelAfter(Timeout);
-        IReadOnlyList<EndpointStatus> all = await Task.WhenAll(run.Endpoints.Select(endpoint => client.StatusAsync(endpoint, deadline.Token)));
+        return await Task.WhenAll(run.Endpoints.Select(endpoint => client.StatusAsync(endpoint, deadline.Token)));
+    }
+
+    private static async Task<int> RunAsync(ClientRun run, CancellationToken ct)
+    {
+        var all = await AskAllAsync(run, ct);
         if (run.Json)
         {
             await run.Output.WriteLineAsync(JsonSerializer.Serialize(all, TerminalJson.Indented.IReadOnlyListEndpointStatus));

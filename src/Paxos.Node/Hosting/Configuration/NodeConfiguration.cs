@@ -158,8 +158,8 @@ internal sealed class NodeConfiguration
         {
             MemberList.CheckId(id, "--id");
             // A node that is not in --members joins or has joined the cluster. The others reach it at --bind.
-            var hasAddress = bind is { IsWildcard: false } || options.Auto.Address is not null;
-            if (members is not null && !members.ContainsKey(id) && !options.Auto.IsOn && (options.Bootstrap || !hasAddress))
+            var hasAddress = bind is { IsWildcard: false } || options.Membership.Address is not null;
+            if (members is not null && !members.ContainsKey(id) && !options.Membership.AutoJoin && (options.Bootstrap || !hasAddress))
             {
                 throw new UsageException(
                     $"--id: '{id}' is not one of --members ({string.Join(", ", members.Keys)}). A node that joins them needs --join, and also --bind HOST:PORT, "
@@ -183,7 +183,7 @@ internal sealed class NodeConfiguration
         List<string> warnings = [.. environment.Warnings, .. SimilarMembers(settings)];
         CheckRemoting(given, settings);
         var self = HostPort.Parse(WithoutSystem(settings.Self.Address), MembersSource(options, settings));
-        if (options.Auto.Address is { } address && HostPort.Parse(address, "--address") != self)
+        if (options.Membership.Address is { } address && HostPort.Parse(address, "--address") != self)
             throw new UsageException($"--address: the list of members gives node {settings.Node} the address {self}. Change it there.");
         var listen = (bind ?? Listen(given, self)).ToListen();
         var serve = http ?? (settings.HttpAddress is { } announced ? FromUrl(announced) : DefaultHttp);
@@ -263,10 +263,10 @@ internal sealed class NodeConfiguration
     {
         var environment = NodeFile.Parse("the environment", options.Environment.ToHocon());
         var missing = new List<string>();
-        if (options.Id is null && !environment.HasPath("paxos.node") && !options.Auto.IsOn && !environment.HasPath("paxos.auto-join"))
+        if (options.Id is null && !environment.HasPath("paxos.node") && !options.Membership.AutoJoin && !environment.HasPath("paxos.auto-join"))
             missing.Add("--id ID");
-        if (options.Members is null && !environment.HasPath("paxos.members") && options.Auto.Founders is null && !environment.HasPath("paxos.founders"))
-            missing.Add(options.Auto.Discover is null ? "--members a=HOST:PORT,b=..." : "--founders a,b,...");
+        if (options.Members is null && !environment.HasPath("paxos.members") && options.Membership.Founders is null && !environment.HasPath("paxos.founders"))
+            missing.Add(options.Membership.Discover is null ? "--members a=HOST:PORT,b=..." : "--founders a,b,...");
         if (options.Data is null && !environment.HasPath("paxos.data-dir"))
             missing.Add("--data DIR");
         if (missing.Count > 0)
@@ -382,7 +382,7 @@ internal sealed class NodeConfiguration
             Set(hocon, "paxos.address", own.ToString());
         if (members is not null)
             MemberList.Set(hocon, members);
-        options.Auto.AppendTo(hocon);
+        options.Membership.AppendTo(hocon);
         return hocon.ToString();
     }
 

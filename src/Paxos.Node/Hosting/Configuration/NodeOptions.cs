@@ -25,7 +25,7 @@ internal sealed record NodeOptions
 
     public bool Join { get; init; }
 
-    public AutoJoinOptions Auto { get; init; } = new();
+    public MembershipOptions Membership { get; init; } = new();
 
     public bool Users { get; init; }
 

@@ -36,7 +36,7 @@ export function healingPanel(app) {
     isPaused = paused;
     button.textContent = paused ? 'Resume' : 'Pause';
     update(report, h('div', {},
-      h('p', {}, `Self-healing is ${paused ? 'paused' : 'on'}. The cluster has ${status.groups[0].configuration.voters.length} of ${wantedVoters} voters.`),
+      h('p', {}, `Self-healing is ${paused ? 'paused' : 'on'}. Wanted number of voters: ${wantedVoters}.`),
       ...[...waits, ...status.notices ?? []].map((wait) => h('p', {}, wait)),
       h('ul', {}, ...[...changes].reverse().map(({ epoch, reason }) => h('li', {}, `Configuration ${epoch}: ${reason}`)))));
   }

@@ -46,13 +46,14 @@ internal sealed class Fleet(World world, Site site)
     public async Task WipeFoundersAsync()
     {
         var wiped = site.Nodes.Take(Voters).Except([site.Members[^1]]).ToList();
+        var survivor = site.Members[^1].Machine.Node!.Status.Incarnation;
         wiped.ForEach(node => node.IsMember = false);
         await Task.WhenAll(wiped.Select(WipeAsync));
         await world.DelayAsync(5, 5);
         foreach (var status in wiped.Select(node => node.Machine.Node!.Status))
         {
             world.Require(
-                status.State == NodeState.Forming || status is { State: NodeState.Running, Groups: [{ Epoch: > 1 }, ..] },
+                status.State == NodeState.Forming || status.Groups[0].Voters.Concat(status.Groups[0].Learners).Any(member => member.Incarnation == survivor),
                 LogInvariant.OneCluster,
                 () => $"The empty node {status.Node} has founded a second cluster, or has begun to. {status.Reason}");
         }

@@ -24,7 +24,8 @@ internal sealed class SimulatedMembers : IHost, IMembershipView
         this.node = node;
         this.world = world;
         changes = new MemberChanges(node.Id, this, RequestIds.FirstOfChanges(world.NextId() << 24));
-        healer = world.Options.Heals ? new Healer(node.Self, Autoscaler.PolicyOf(world.Options)) : null;
+        // Safety must not depend on the choice of the learner.
+        healer = world.Options.Heals ? new Healer(node.Self, Autoscaler.PolicyOf(world.Options), whyUnfit: _ => null) : null;
     }
 
     public bool IsBusy => calls.Count > 0;

@@ -24,5 +24,5 @@ test('Self-healing shows its reasons, and is paused and resumed', async (context
   await panel.getByRole('button', { name: 'Pause' }).click();
   await panel.getByText('Configuration 2: An operator has paused self-healing.').waitFor();
   await panel.getByRole('button', { name: 'Resume' }).click();
-  await panel.getByText('Self-healing is on. The cluster has 1 of 3 voters.').waitFor();
+  await panel.getByText('Self-healing is on. Wanted number of voters: 3.').waitFor();
 });

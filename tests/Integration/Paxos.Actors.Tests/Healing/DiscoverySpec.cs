@@ -3,6 +3,7 @@ using Akka.Discovery;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
+using Paxos.Actors.Wire;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;
 using static Paxos.Actors.Tests.Healing.HealingCluster;
@@ -44,6 +45,20 @@ public sealed class DiscoverySpec
         cluster.Start("c");
         await cluster.HasAsync("abc/d");
         Assert.Contains("No member of cluster 'other' answers", cluster["e"].Status.Missing);
+    });
+
+    [Fact]
+    public Task A_probe_does_not_admit_its_sender_because_it_cannot_reveal_an_old_disk() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Discovers("paxos", "ab"), nodes: 2);
+        await cluster.CrashAsync("b");
+        cluster.Network.Lose(envelope => envelope.Message is Heartbeat { IsProbe: false });
+        cluster.Network.Watch(envelope => envelope.Message is Heartbeat { IsProbe: true } && $"{envelope.To.Id}" == "b");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+        cluster.Start("b");
+        await OutwaitAsync();
+        await cluster.Network.AllFiredAsync();
+        Assert.False(Assert.Single(cluster["b"].Status.Peers).IsHeard);
     });
 
     [Fact]

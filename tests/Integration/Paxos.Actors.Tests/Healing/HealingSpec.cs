@@ -137,4 +137,34 @@ public sealed class HealingSpec
         await cluster["b"].Members.ReplaceAsync(new("a"));
         await cluster.HasAsync("abc/");
     });
+
+    [Fact]
+    public Task A_learner_that_lacks_a_group_gets_no_vote() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync($"{Heals}paxos.leases = on");
+        cluster.Join("d", "paxos.leases = off");
+        await cluster.HasAsync("abc/d");
+        await cluster.CrashAsync("c");
+        await OutwaitAsync();
+        Assert.Contains("Learner d cannot get a vote, because it does not host group paxos-leases.", cluster["a"].Status.Healing!.Waits);
+        await cluster.RestartAsync("d");
+        await cluster.HasAsync("abd/");
+    });
+
+    [Fact]
+    public Task Founders_that_have_seen_the_cluster_found_none_after_a_restart() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Heals);
+        cluster.Join("d");
+        await cluster.HasAsync("abc/d");
+        await cluster.WipeAsync("a", "b", "c");
+        await cluster.SaysAsync("a", "with the directory of a learner");
+        await Task.WhenAll(cluster.Names.Select(cluster.LosePowerAsync));
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+        foreach (var founder in cluster.Others("d"))
+            cluster.Start(founder);
+        await OutwaitAsync();
+        Assert.Contains("it has seen that cluster before", cluster["a"].Status.Missing);
+        Assert.Contains(cluster.LogOf("a"), line => $"{line.Message}".Contains("it has seen that cluster before", StringComparison.Ordinal));
+    });
 }

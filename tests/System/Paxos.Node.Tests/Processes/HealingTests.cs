@@ -18,6 +18,7 @@ public sealed class HealingTests(ITestOutputHelper output) : IAsyncLifetime
     // Discovery spells the addresses differently than the nodes do.
     public Task InitializeAsync() => File.WriteAllTextAsync(Settings, $$"""
         paxos.protocol = {{Environment.GetEnvironmentVariable("PAXOS_PROTOCOL") ?? "paxos"}}
+        paxos.cluster = healing
         paxos.found-after = 2s
         paxos.healing { replace-after = 2s, stable-after = 1s }
         paxos.discovery { method = config, service-name = nodes }
@@ -33,6 +34,12 @@ public sealed class HealingTests(ITestOutputHelper output) : IAsyncLifetime
         await WipeInTurnAsync(rounds: 1);
         Assert.Contains($"The empty node c at {addresses["c"]} replaces", await ProcessCluster.RunAsync(cluster.Endpoint("a"), "healing"));
 
+        // On a busy machine, c could be silent for long enough to be replaced.
+        await File.AppendAllTextAsync(Settings, "\npaxos.healing.replace-after = 1h");
+        await StopAsync("a", "b", "c");
+        foreach (var node in cluster.Ids)
+            Start(node);
+        await cluster.ReadyAsync(cluster.Ids);
         Start("d", id: "c");
         await StatusSaysAsync("d", "have the same id c");
         await StatusSaysAsync("a", "has the id of member c, which still answers");

@@ -30,6 +30,15 @@ public sealed class HealerTests
     }
 
     [Fact]
+    public void A_learner_takes_the_place_of_a_replacement_that_never_catches_up()
+    {
+        var rig = new HealerRig(learners: "d");
+        rig.Current = rig.Current.Replace(Node('c', 2), "");
+        Assert.Empty(rig.Run(60));
+        Assert.Equal(["abd/c", "abd/"], rig.Run(Long));
+    }
+
+    [Fact]
     public void A_learner_gets_its_vote_before_the_voter_is_evicted()
     {
         var rig = new HealerRig(learners: "d") { Silent = "c" };

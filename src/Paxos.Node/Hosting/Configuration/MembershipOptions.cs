@@ -4,12 +4,12 @@ using Paxos.Actors.Settings;
 namespace Paxos.Node.Configuration;
 
 /// <summary>The options of <c>paxos node</c> with which all nodes can have the same command line, not checked yet.</summary>
-internal sealed record AutoJoinOptions(bool IsOn = false, string? Founders = null, string? Discover = null, string? Address = null, bool Heals = false, int? Voters = null)
+internal sealed record MembershipOptions(bool AutoJoin = false, string? Founders = null, string? Discover = null, string? Address = null, bool Heals = false, int? Voters = null)
 {
     /// <exception cref="UsageException">An option is wrong.</exception>
     public void AppendTo(StringBuilder hocon)
     {
-        if (IsOn)
+        if (AutoJoin)
             NodeConfiguration.Set(hocon, "paxos.auto-join", "on");
         if (Founders is not null)
             NodeConfiguration.Set(hocon, "paxos.founders", string.Join(',', HostPort.Split(Founders)));
