@@ -30,6 +30,13 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         }
         """;
 
+    private const string Heals = "paxos.healing { enabled = on, voters = 5, stable-after = 1s }";
+
+    private const string Discovers = """
+        paxos.discovery { method = dns, service-name = nodes, port = 1, timeout = 1s }
+        paxos.client.discovery { method = dns, service-name = nodes, port = 1, timeout = 1s }
+        """;
+
     private static readonly Config Defaults = NodeFile.Settings();
     private static readonly Config Base = ConfigurationFactory.ParseString(Needed).WithFallback(Defaults);
     private static readonly string Home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
@@ -76,6 +83,16 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (On, "", "bootstrap join http-users tls.accept-both tls.keep-addresses"),
         (On, "zookeeper.", "enforce.auth.enabled enforce-quota read-only-mode reconfig exists-needs-read"),
         (Off, "", "leases tls.check-node-ids election.spread-leaders zookeeper.require-certificate"),
+        (On, "", "auto-join healing.enabled"),
+        (Duration, "", "found-after"),
+        (Duration with { With = Heals }, "healing.", "replace-after evict-after stable-after"),
+        (Number with { With = Heals }, "healing.", "voters max-learners"),
+        (Text("b"), "", "cluster-role"),
+        (List("a", "b") with { With = $"{Discovers}\npaxos {{ node = a, address = \"h:1\" }}" }, "", "founders"),
+        (Text("config") with { With = Discovers }, "", "discovery.method client.discovery.method"),
+        (Text("b") with { With = Discovers }, "", "discovery.service-name discovery.port-name client.discovery.service-name client.discovery.port-name"),
+        (Number with { With = Discovers }, "", "discovery.port client.discovery.port"),
+        (Duration with { With = Discovers }, "", "discovery.interval discovery.timeout client.discovery.interval client.discovery.timeout"),
         (FilePath, "", "data-dir tls.authority"),
         (Text("b"), "", "cluster node journal-plugin client.system client.token sqlite-journal.connection-string zookeeper.super-digest"),
         (Text("127.0.0.1:9"), "zookeeper.", "address secure-address"),
@@ -120,7 +137,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
     [Fact]
     public void Every_duration_without_a_unit_is_warned_of()
     {
-        var durations = Rows.Where(row => row.Value == Duration || row.Key.EndsWith("-timeout", StringComparison.Ordinal))
+        var durations = Rows.Where(row => row.Value.Clean == Duration.Clean || row.Key.EndsWith("-timeout", StringComparison.Ordinal))
             .Select(row => row.Key)
             .Append("akka.coordination.lease.paxos.heartbeat-timeout");
 
@@ -176,7 +193,8 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
     // Returns everything that the production code has read, or its error.
     private string Read(string setting, string hocon)
     {
-        var config = ConfigurationFactory.ParseString(hocon).WithFallback(Base);
+        // The founders take the place of the members.
+        var config = ConfigurationFactory.ParseString(hocon).WithFallback(setting == "paxos.founders" ? Defaults : Base);
         try
         {
             return Describe(setting.Split('.')[1] switch
