@@ -18,7 +18,7 @@ internal sealed class HealingPlan
     private readonly List<Member> spares;
 
     // The spares that could vote now.
-    private readonly List<Member> ready;
+    private readonly List<Member> ready = [];
     private readonly List<HealingStep> steps = [];
     private readonly List<string> waits = [];
 
@@ -27,9 +27,13 @@ internal sealed class HealingPlan
         (this.current, this.attendance, this.policy) = (current, attendance, policy);
         seated = [.. current.Voters, .. current.Learners.Where(learner => current.Joining.Contains(learner.Id))];
         spares = [.. current.Learners.Except(seated).Where(learner => !policy.FixedLearners.Contains(learner.Id))];
-        var stable = spares.FindAll(spare => attendance.IsHeardFor(spare, policy.StableAfter));
-        ready = stable.FindAll(spare => whyUnfit(spare) is null);
-        waits.AddRange(stable.Select(whyUnfit).OfType<string>());
+        foreach (var spare in spares.Where(spare => attendance.IsHeardFor(spare, policy.StableAfter)))
+        {
+            if (whyUnfit(spare) is { } why)
+                waits.Add(why);
+            else
+                ready.Add(spare);
+        }
         var outgoing = current.Find(current.Healing.Outgoing);
         var catchingUp = seated.Except(current.Voters).Where(member => member != outgoing && attendance.SilenceOf(member) < policy.ReplaceAfter).ToList();
         catchingUp.ForEach(AwaitVote);

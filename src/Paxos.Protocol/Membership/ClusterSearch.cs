@@ -19,7 +19,7 @@ internal sealed class ClusterSearch(Member self)
     /// <summary>The newest configuration that a member has shown. Null: no member has answered.</summary>
     public Configuration? Existing { get; private set; }
 
-    /// <summary>Members of two different clusters that have both answered, or null.</summary>
+    /// <summary>If two different clusters have answered, one member of each. Otherwise null.</summary>
     public (Member First, Member Second)? Rivals { get; private set; }
 
     /// <summary>The nodes that began to found a cluster without this data directory, and have not seen it open.</summary>

@@ -107,7 +107,7 @@ internal sealed class SleepingScheduler : ActionScheduler, IDisposable
         }
     }
 
-    // A method of its own, because unoptimized code would keep the alarm and its message on the stack of the sleeping thread.
+    // This is a separate method, because unoptimized code would keep the alarm and its message on the stack of the sleeping thread.
     private TimeSpan NextDue() => alarms.Min?.Due ?? TimeSpan.MaxValue;
 
     private sealed class Alarm(SleepingScheduler owner, TimeSpan? interval, Action action, CancellationToken cancelled)

@@ -75,7 +75,7 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
         var health = apps["n8"].Host.Services.GetRequiredService<HealthCheckService>();
         await UntilAsync(async () => (await health.CheckHealthAsync(Ct)).Status == HealthStatus.Healthy);
 
-        // A client keeps the lease while a voter leaves. The last voter takes the lease with it.
+        // A client keeps the lease while a voter leaves. In the last round, the voter holds the lease, and leaves without releasing it.
         foreach (var learners in new[] { 2, 2, 1, 0 })
         {
             var voter = $"{apps.Values.Select(app => app.Status?.Groups[0]).MaxBy(group => group?.Epoch)!.Voters[0].Id}";
@@ -112,6 +112,7 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
                 if (mayAsk?.Invoke(name) != false && await app.Lease.Acquire() && app.Lease.FencingToken is { } token)
                 {
                     Assert.Equal(name, holders.GetOrAdd(token, name));
+                    // Holds the lease for a moment, so that a second holder could overlap with this one.
                     await Task.Delay(20, Ct);
                     // If this node has the token before and after it looks at the others, it had the lease meanwhile.
                     var rivals = apps.Values.Count(other => other != app && other.Lease.CheckLease());
@@ -125,6 +126,7 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
             {
                 // The cluster has not formed yet, or elects a leader.
             }
+            // A random pause gives the other nodes their turn.
             await Task.Delay(Random.Shared.Next(300), Ct);
         }
     }
@@ -169,6 +171,7 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
 
     private async Task UntilAsync(Func<Task<bool>> condition)
     {
+        // The status has no event for a change, so this loop polls it.
         for (var waited = Stopwatch.StartNew(); !await condition(); await Task.Delay(50, Ct))
         {
             await Task.WhenAll(apps.Values.Select(app => app.Competing).Where(task => task.IsFaulted));

@@ -75,8 +75,7 @@ internal static class BackupCommands
             await console.Output.WriteLineAsync($"{data} has {Describe(summary)}.");
             await WarnOfOmittedAsync(summary, console.Error);
             await console.Output.WriteLineAsync(SuccessionOptions.Describe(options));
-            await console.Output.WriteLineAsync(
-                $"Start node {id} with this directory. Start the other nodes with new directories and --join, and run 'paxos members add ID' for each. With --auto-join and --heal, new directories are enough.");
+            await console.Output.WriteLineAsync(RecoverCommand.NextStep(new NodeId(id)));
             return ExitCode.Done;
         }
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException or PaxosConfigurationException)

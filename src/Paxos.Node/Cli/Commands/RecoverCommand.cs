@@ -80,7 +80,7 @@ internal static class RecoverCommand
         }
     }
 
-    private static string NextStep(NodeId node) =>
+    public static string NextStep(NodeId node) =>
         $"Start node {node} with this directory. Start the other nodes with new directories and --join, and run 'paxos members add ID' for each. With --auto-join and --heal, new directories are enough.";
 
     private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);

@@ -87,7 +87,7 @@ public enum LogInvariant
     /// <summary>Self-healing never lowers the number of nodes that vote or are about to, and changes nothing while it is paused.</summary>
     KeepsVoters,
 
-    /// <summary>Empty nodes found no second cluster while a founder keeps its disk, or a member answers.</summary>
+    /// <summary>Empty nodes never form a second cluster while a founder keeps its disk, or a member answers.</summary>
     OneCluster,
 }
 
