@@ -21,7 +21,6 @@ version=$(jq -r '.tools["microsoft.dotnet.apicompat.tool"].version' .config/dotn
 tools=obj/apicompat/$version
 [ -e "$tools/apicompat" ] || dotnet tool install Microsoft.DotNet.ApiCompat.Tool --version "$version" --tool-path "$tools" >/dev/null \
   || abort "ApiCompat $version cannot be installed."
-release=$(tests/System/Compatibility/build.sh) || abort "The release cannot be built."
 runtime=$(dotnet --list-runtimes | sed -n 's/^Microsoft.NETCore.App \(.*\) \[\(.*\)\]$/\2\/\1/p' | tail -1)
 
 # Each of these functions reads the result of a project's restore.
@@ -36,7 +35,7 @@ for project in src/Paxos.*/; do
 done
 
 check() { # ID PROJECT-OF-THE-RELEASE
-  local id=$1 old=$2 new=${projects[$1]:-} properties lost library assembly output
+  local id="$1 of $commit" old=$2 new=${projects[$1]:-} properties lost library assembly output
   [ -n "$new" ] || { fail "$id: the package is gone. No project in src has this PackageId."; return; }
   properties=$(dotnet msbuild "$new" -getProperty:IsPackable,TargetPath) || { fail "$id: MSBuild cannot read $new. $properties"; return; }
   [ "$(jq -r .Properties.IsPackable <<<"$properties")" = true ] || { fail "$id: the package is gone. $new is not packable."; return; }
@@ -49,23 +48,28 @@ check() { # ID PROJECT-OF-THE-RELEASE
   lost=$(comm -23 <(query dependencies "$old" | sort) <(query all_dependencies "$new" | sort) | paste -sd' ')
   if [ -z "$lost" ]; then pass "$id: no dependency is gone"; else fail "$id: apps do not get these packages with it any more: $lost"; fi
 
-  library=$(compgen -G "$old/bin/Debug/*/$id.dll")
+  library=$(compgen -G "$old/bin/Debug/*/$1.dll")
   assembly=$(jq -r .Properties.TargetPath <<<"$properties")
   [ -e "$assembly" ] || { fail "$id: $assembly is missing. Run dotnet build."; return; }
   if output=$("$tools/apicompat" --left "$library" --right "$assembly" --enable-rule-cannot-change-parameter-name \
     --left-assembly-references "$(references "$old" "$library")" --right-assembly-references "$(references "$new" "$assembly")" 2>&1); then
     pass "$id: ApiCompat finds no break"
   else
-    fail "$id: ApiCompat finds breaks since the release $(basename "$release"):"
+    fail "$id: ApiCompat finds breaks:"
     echo "${output//"$PWD/"/}"
   fi
 }
 
-while read -r project; do
-  project=$release/$(dirname "$project")
-  check "$(query id "$project")" "$project" </dev/null
-done < <(grep -o 'src/.*\.csproj' "$release/packages.slnx")
-[ $((passed + failed)) -gt 0 ] || abort "The release has no packages. Delete $release, and try again."
+# Apps of aca5d01 must be recompiled, so ReleasedAppTests checks that release.
+for commit in $({ cut -c1-7 tests/System/Compatibility/release; ls tests/System/Compatibility/releases; } | sort -u | grep -vx aca5d01); do
+  release=$(tests/System/Compatibility/build.sh "$commit") || abort "The release $commit cannot be built."
+  checked=$((passed + failed))
+  while read -r project; do
+    project=$release/$(dirname "$project")
+    check "$(query id "$project")" "$project" </dev/null
+  done < <(grep -o 'src/.*\.csproj' "$release/packages.slnx")
+  [ $((passed + failed)) -gt "$checked" ] || abort "The release $commit has no packages. Delete $release, and try again."
+done
 [ $# -eq 0 ] || finish
 
 log=$(mktemp)

@@ -9,7 +9,10 @@ internal sealed record EarlierVersion(string Commit, int LogRules)
     private static readonly string Gate = Path.Combine(Repository.Root, "tests", "System", "Compatibility");
 
     /// <summary>The release that this build must stay compatible with.</summary>
-    public static EarlierVersion Release => new(File.ReadAllText(Path.Combine(Gate, "release")).Trim(), LogRules: 4);
+    public static EarlierVersion Release => new(File.ReadAllText(Path.Combine(Gate, "release")).Trim(), LogRules: 6);
+
+    /// <summary>The release before <see cref="Release"/>.</summary>
+    public static EarlierVersion WithLogRules4 => new("16777b726d647912f17e450322dbd9f29f13eb5d", LogRules: 4);
 
     /// <summary>The last commit before the log rules 4.</summary>
     public static EarlierVersion WithLogRules3 => new("ec831aaeee6960649709bbbbe0993ea8c90dc750", LogRules: 3);
