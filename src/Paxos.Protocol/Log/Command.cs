@@ -25,14 +25,30 @@ internal abstract record Command
     /// <summary>A command for the state machine, in a session.</summary>
     /// <param name="Sequence">The number of the command in its session, from 1. Commands may arrive in any order.</param>
     /// <param name="AcknowledgedThrough">The log may forget the results up to this sequence number.</param>
-    public sealed record Apply(ulong Session, ulong Sequence, ulong AcknowledgedThrough, Value Payload) : Command;
+    public sealed record Apply(ulong Session, ulong Sequence, ulong AcknowledgedThrough, Value Payload) : Command
+    {
+        /// <summary>See <see cref="Revoke"/>. 0: the command cannot be revoked.</summary>
+        public ulong Generation { get; init; }
+    }
 
     /// <summary>A command for the state machine with an idempotency key of the caller (HTTP's Idempotency-Key).</summary>
     /// <param name="Key">1 to 128 bytes in UTF-8.</param>
     /// <param name="Nonce">Unique to the client's call, because an earlier call may have used the same key. 0 in old versions.</param>
     /// <param name="AfterSlot">No copy of this call is in this slot or an earlier one. Null in old versions.</param>
     /// <param name="RepeatedWithinMs">The app may have sent the same call through another node within this time. 0: it has not.</param>
-    public sealed record Keyed(string Key, Value Payload, UInt128 Nonce = default, ulong? AfterSlot = null, ulong RepeatedWithinMs = 0) : Command;
+    public sealed record Keyed(string Key, Value Payload, UInt128 Nonce = default, ulong? AfterSlot = null, ulong RepeatedWithinMs = 0) : Command
+    {
+        /// <summary>As in <see cref="Apply.Generation"/>. It needs <see cref="AfterSlot"/>.</summary>
+        public ulong Generation { get; init; }
+    }
+
+    /// <summary>
+    /// From this entry on, commands of the generations up to this one are refused, whichever client has sent them. So a client can make sure
+    /// that a command without an answer is not applied later. The result is the highest revoked generation, or 0 if the log's rules are too
+    /// old.
+    /// </summary>
+    /// <param name="Nonce">Unique to the client's call.</param>
+    public sealed record Revoke(ulong Generation, UInt128 Nonce) : Command;
 
     /// <summary>From this entry on, replicas follow all <see cref="LogRules"/> up to this number.</summary>
     public sealed record UseRules(ulong Number) : Command;
@@ -77,6 +93,7 @@ internal abstract record Command
                 writer.Number(m.Sequence);
                 writer.Number(m.AcknowledgedThrough);
                 writer.Bytes(m.Payload.Bytes.Span);
+                WriteOptional(writer, m.Generation);
                 break;
             case Keyed m:
                 writer.Number(4);
@@ -100,6 +117,11 @@ internal abstract record Command
                 writer.Number(6);
                 writer.Number(m.Numbers);
                 break;
+            case Revoke m:
+                writer.Number(9);
+                writer.Number(m.Generation);
+                WriteOptional(writer, m.Nonce);
+                break;
         }
         return this is Apply ? writer.Taken : new Value(writer.Written.ToArray());
     }
@@ -115,12 +137,16 @@ internal abstract record Command
                 0 => new Open(reader.Incarnation().Number, (ulong)UInt128.Min(ReadOptional(ref reader), ulong.MaxValue)),
                 1 => new KeepAlive(reader.Number(), ReadOptional(ref reader)),
                 2 => new Close(reader.Number()),
-                3 => new Apply(reader.Number(), reader.Number(), reader.Number(), Tail(value, ref reader)),
+                3 => new Apply(reader.Number(), reader.Number(), reader.Number(), Tail(value, ref reader))
+                {
+                    Generation = (ulong)ReadOptional(ref reader),
+                },
                 4 => ReadKeyed(value, ref reader),
                 5 => new UseRules(reader.Number()),
                 6 => new Skip(reader.Number()),
                 7 => new Succeed(Succession.Read(ref reader)),
                 8 => new Report(GroupReport.Read(ref reader)),
+                9 => new Revoke(reader.Number(), ReadOptional(ref reader)),
                 _ => null,
             };
         }
@@ -141,6 +167,7 @@ internal abstract record Command
         Skip m => $"skip {m.Numbers}",
         Succeed m => $"succeed above {m.Succession.Floor}",
         Report m => $"groups of {m.Groups.Member.Id}",
+        Revoke m => $"revoke {m.Generation}",
         // Scenarios and the exhaustive check also use plain values.
         _ => value.ToString(),
     };
@@ -161,6 +188,7 @@ internal abstract record Command
         }
         writer.Incarnation(new Incarnation(keyed.Nonce));
         writer.Incarnation(new Incarnation(new UInt128(keyed.RepeatedWithinMs, slot)));
+        WriteOptional(writer, keyed.Generation);
     }
 
     private static Keyed ReadKeyed(Value value, ref CanonicalReader reader)
@@ -168,7 +196,10 @@ internal abstract record Command
         var (key, payload, nonce) = (reader.Text(), Tail(value, ref reader), ReadOptional(ref reader));
         var hasSlot = reader.Remaining >= 16;
         var both = ReadOptional(ref reader);
-        return new Keyed(key, payload, nonce, hasSlot ? (ulong)both : null, (ulong)(both >> 64));
+        return new Keyed(key, payload, nonce, hasSlot ? (ulong)both : null, (ulong)(both >> 64))
+        {
+            Generation = (ulong)ReadOptional(ref reader),
+        };
     }
 
     // Fewer than 16 bytes are ignored, because all versions must read the same command.

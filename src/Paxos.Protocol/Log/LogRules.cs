@@ -67,4 +67,10 @@ internal static class LogRules
 
     /// <summary>Every member keeps the <see cref="HealingState"/> of a configuration.</summary>
     public const ulong ClustersHeal = Configuration.LowestHealingRules;
+
+    /// <summary><see cref="Command.Revoke"/> has an effect.</summary>
+    public const ulong CommandsCanBeRevoked = 7;
+
+    /// <summary>A refusal that asks for a retry (<see cref="ResultKind.Busy"/>) does not use up the command's idempotency key.</summary>
+    public const ulong RefusalsLeaveKeysFree = 7;
 }

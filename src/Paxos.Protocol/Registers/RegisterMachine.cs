@@ -57,6 +57,8 @@ internal sealed class RegisterMachine : IStateMachine
         var ofKey => state.GrowthOf(ofKey) > 0,
     };
 
+    public bool AsksForRetry(Value result) => RegisterRefusal.In(result) is { Kind: RefusalKind.SlotFull };
+
     /// <summary>
     /// Revokes all sessions, because their owners may rely on writes that were lost with the old cluster. The keys stay for one more
     /// timeout, because an owner may have renewed its session just before the old cluster ended.

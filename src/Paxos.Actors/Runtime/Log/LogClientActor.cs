@@ -318,6 +318,11 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
             case ResultKind.OverQuota:
                 command.Fail(new NotAppliedException(NotAppliedReason.QuotaExceeded, node.Board.Quota.Refusal));
                 break;
+            // Not a result, because an app that has also sent the call to another member must treat the outcome as unknown.
+            case ResultKind.Busy:
+                command.Fail(new NotAppliedException(
+                    NotAppliedReason.Overloaded, "Concurrent transactions read too many bytes. Try again, with the same idempotency key."));
+                break;
             case ResultKind.TooFarAhead:
                 command.Fail(NotApplied(CallRejection.Overloaded));
                 break;

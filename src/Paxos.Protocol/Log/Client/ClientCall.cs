@@ -14,6 +14,9 @@ internal sealed class ClientCall(ulong callId, ulong order, Value payload, bool 
     /// </summary>
     public bool IsNumbered { get; } = isNumbered;
 
+    /// <summary>See <see cref="Command.Revoke"/>.</summary>
+    public ulong Generation { get; set; }
+
     /// <summary>The command as it is sent, or null before <see cref="Bind"/>.</summary>
     public Value? Encoded { get; private set; }
 

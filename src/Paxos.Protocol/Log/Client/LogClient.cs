@@ -45,20 +45,27 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
 
     /// <summary>Adds a command for the state machine. <see cref="Flush"/> sends it.</summary>
     /// <param name="callId">The host's number for the call. It must not have been used before.</param>
-    public void Submit(ulong callId, Value payload, Now now, Effects effects) => Add(callId, payload, isNumbered: true, now, effects);
+    /// <param name="generation">As in <see cref="Command.Apply.Generation"/>.</param>
+    public void Submit(ulong callId, Value payload, Now now, Effects effects, ulong generation = 0)
+    {
+        if (Add(callId, payload, isNumbered: true, now, effects) is { } call)
+            call.Generation = generation;
+    }
 
     /// <summary>Adds a small command that must get through an overloaded node. Only the session's limit applies, so other calls cannot crowd it out.</summary>
     public void SubmitUrgent(ulong callId, Value payload, Now now, Effects effects) => Add(callId, payload, isNumbered: true, now, effects, isLimited: false);
 
     /// <summary>Adds a command that has an idempotency key of the caller instead of a place in the client's session.</summary>
     /// <param name="repeatedWithinMs">As in <see cref="Command.Keyed"/>.</param>
-    public void SubmitKeyed(ulong callId, string key, Value payload, Now now, Effects effects, ulong repeatedWithinMs = 0)
+    /// <param name="generation">As in <see cref="Command.Apply.Generation"/>.</param>
+    public void SubmitKeyed(
+        ulong callId, string key, Value payload, Now now, Effects effects, ulong repeatedWithinMs = 0, ulong generation = 0)
     {
         // Each call sends its own copy, even if another call has the same key and payload. The other call's copy may have been applied
         // before this call began.
         if (Add(callId, payload, isNumbered: false, now, effects) is not { } call)
             return;
-        Bind(call, new Command.Keyed(key, payload, unchecked(token + orders), applied, repeatedWithinMs));
+        Bind(call, new Command.Keyed(key, payload, unchecked(token + orders), applied, repeatedWithinMs) { Generation = generation });
         keys.OnCallBegun(key);
     }
 
@@ -290,7 +297,7 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
         if (call.Encoded is not null)
             byId.Remove(call.Id);
         Acknowledge();
-        Bind(call, new Command.Apply(session.Number, session.NextSequence(), acknowledged, call.Payload));
+        Bind(call, new Command.Apply(session.Number, session.NextSequence(), acknowledged, call.Payload) { Generation = call.Generation });
     }
 
     // Nobody waits for these commands any more, so the log may forget their results.

@@ -69,6 +69,9 @@ internal interface IStateMachine
     /// <summary>Returns true if the command is to be refused when the quota is reached.</summary>
     bool MayGrow(Value command) => false;
 
+    /// <summary>Returns true if this result says that the command has changed nothing, and may succeed in a later slot.</summary>
+    bool AsksForRetry(Value result) => false;
+
     /// <summary>Answers a question about the state, and changes nothing. The caller gets any exception.</summary>
     Value Query(Value question);
 

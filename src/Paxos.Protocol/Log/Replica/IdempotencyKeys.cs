@@ -35,7 +35,7 @@ internal sealed class IdempotencyKeys(LogSettings settings)
     /// <summary>The number of keys that this object has forgotten early. Only monitoring uses it, so it is not replicated.</summary>
     public long Evictions { get; private set; }
 
-    /// <summary>True if a result is <see cref="ResultKind.OverQuota"/>. Such results are kept under <see cref="OfCall"/>.</summary>
+    /// <summary>True if a result is a refusal that allows a retry. Such results are kept under <see cref="OfCall"/>.</summary>
     public bool HasRefusals => refusals > 0;
 
     private bool HasByteLimit => Rules >= LogRules.ResultsHaveByteLimits;
@@ -82,7 +82,7 @@ internal sealed class IdempotencyKeys(LogSettings settings)
     {
         byKey.Add(kept.Key, byAge.AddLast(HasByteLimit ? kept : kept with { Slot = 0 }));
         Bytes += SizeOf(kept);
-        refusals += kept.Result.Kind == ResultKind.OverQuota ? 1 : 0;
+        refusals += IsRefusal(kept) ? 1 : 0;
     }
 
     public void Renew(string key, ulong timeMs, ulong slot)
@@ -103,6 +103,8 @@ internal sealed class IdempotencyKeys(LogSettings settings)
         (Bytes, refusals) = (0, 0);
     }
 
+    private static bool IsRefusal(KeptResult kept) => kept.Result.Kind is ResultKind.OverQuota or ResultKind.Busy;
+
     private static long SizeOf(KeptResult kept) => OverheadBytes + (sizeof(char) * kept.Key.Length) + kept.Result.CountedBytes;
 
     private void RemoveOldest()
@@ -111,7 +113,7 @@ internal sealed class IdempotencyKeys(LogSettings settings)
         if (oldest.Slot > 0)
             Forgotten = new ForgottenKey(oldest.Slot, oldest.TimeMs);
         Bytes -= SizeOf(oldest);
-        refusals -= oldest.Result.Kind == ResultKind.OverQuota ? 1 : 0;
+        refusals -= IsRefusal(oldest) ? 1 : 0;
         byKey.Remove(oldest.Key);
         byAge.RemoveFirst();
     }

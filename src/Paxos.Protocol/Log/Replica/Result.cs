@@ -25,6 +25,12 @@ internal enum ResultKind : byte
 
     /// <summary>The command would grow the state beyond the quota. Neither this copy nor a later one is applied.</summary>
     OverQuota,
+
+    /// <summary>The command's generation is revoked, so neither this copy nor a later one is applied. The value is as for a revocation.</summary>
+    Revoked,
+
+    /// <summary>The state machine had no room in this slot. No copy of this call is applied, but a new call may use its key.</summary>
+    Busy,
 }
 
 /// <summary>
@@ -65,6 +71,7 @@ internal readonly record struct CommandId(UInt128 Token, ulong Session, ulong Se
         Command.Close m => new CommandId(0, m.Session, 0, null),
         Command.Apply m => new CommandId(0, m.Session, m.Sequence, null),
         Command.Keyed m => new CommandId(m.Nonce, 0, 0, m.Key),
+        Command.Revoke m => new CommandId(m.Nonce, 0, m.Generation, null),
         _ => default,
     };
 
