@@ -43,6 +43,9 @@ internal abstract class BatchingJournal<TStore> : AsyncWriteJournal
     /// <summary>Called in this actor after records were deleted.</summary>
     protected virtual void OnDeleted(TStore store) { }
 
+    /// <summary>Called in this actor after each turn that may have changed the store.</summary>
+    protected virtual void OnUsed(TStore store) { }
+
     protected override void PostStop()
     {
         // Waiting writes get no answer, because the child that sends Akka's answers has already stopped.
@@ -118,13 +121,16 @@ internal abstract class BatchingJournal<TStore> : AsyncWriteJournal
         {
             case CommitNow:
                 Commit();
-                return true;
+                break;
             case Work work:
                 work.Run();
-                return true;
+                break;
             default:
                 return false;
         }
+        if (store is not null)
+            OnUsed(store);
+        return true;
     }
 
     /// <returns>Whether there is more to delete, and the replay that must end first.</returns>

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 
@@ -14,11 +15,19 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
+    // After a power loss, the durable end lacks the commits of about this long.
+    private static readonly TimeSpan EndSyncDelay = TimeSpan.FromSeconds(1);
+
     private readonly ILoggingAdapter log = Context.GetLogger();
+    private readonly IScheduler scheduler = Context.System.Scheduler;
     private readonly SegmentJournalSettings settings;
     private readonly string directory;
     private bool isCompacting;
     private bool hasWarned;
+
+    // Not null from the plan of a sync to its outcome.
+    private ICancelable? endSync;
+    private bool hasEndFailed;
 
     public SegmentJournal(Config section)
         : this(new SegmentJournalSettings(section, SectionPath), section.GetString(DirectorySetting))
@@ -46,6 +55,62 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
             return;
         isCompacting = true;
         BeginCompaction();
+    }
+
+    protected override void OnUsed(SegmentStore store)
+    {
+        if (endSync is null && store.EndFile.NeedsSync)
+            endSync = scheduler.Advanced.ScheduleOnceCancelable(EndSyncDelay, () => Later(SyncEnd, OnEndFailed));
+    }
+
+    protected override void PostStop()
+    {
+        endSync?.Cancel();
+        base.PostStop();
+    }
+
+    // Another thread waits for the disk, so no commit waits for two syncs.
+    private void SyncEnd(SegmentStore store)
+    {
+        var sync = store.EndFile.BeginSync();
+        _ = Platform.WriteInBackground(() =>
+        {
+            try
+            {
+                sync();
+                Later(OnEndSynced, OnEndFailed);
+            }
+            catch (Exception e)
+            {
+                Later(
+                    open =>
+                    {
+                        open.EndFile.OnSyncFailed();
+                        OnEndFailed(e);
+                    },
+                    OnEndFailed);
+            }
+            return 0;
+        });
+    }
+
+    private void OnEndSynced(SegmentStore store)
+    {
+        if (hasEndFailed)
+            log.Info("The file {0} can be written again.", store.EndFile.Path);
+        (endSync, hasEndFailed) = (null, false);
+    }
+
+    private void OnEndFailed(Exception failure)
+    {
+        if (!hasEndFailed)
+        {
+            log.Warning(
+                "The file {0} could not be written. Until a retry succeeds, damage to the newest records may go unnoticed. {1}",
+                DurableEndFile.PathOf(directory),
+                failure.Message);
+        }
+        (endSync, hasEndFailed) = (null, true);
     }
 
     // Any thread may call it.

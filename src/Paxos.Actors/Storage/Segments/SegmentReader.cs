@@ -26,6 +26,7 @@ internal sealed class SegmentReader : IJournalReader
     public SegmentReader(string directory)
     {
         Files = new SegmentFiles(directory);
+        var durable = DurableEndFile.Read(directory);
         var numbers = Files.Numbers();
         foreach (var number in numbers)
             Load(number);
@@ -35,6 +36,7 @@ internal sealed class SegmentReader : IJournalReader
             extents.Remove(number);
         damages.RemoveAll(damage => damage.Segment < State.Oldest);
         CheckChain(numbers);
+        CheckEnd(durable);
         Index.EndLoading(State.Oldest);
     }
 
@@ -159,6 +161,22 @@ internal sealed class SegmentReader : IJournalReader
         }
         if (expected == State.Oldest || extents.GetValueOrDefault(expected - 1) is { IsSealed: true })
             Add(expected, "is missing");
+    }
+
+    // The frames alone cannot tell a lost end from a commit that a crash has interrupted.
+    private void CheckEnd(DurableEnd? durable)
+    {
+        if (durable is not { } end || Segments.LastOrDefault() is not { } newest || !end.IsBeyond(newest))
+            return;
+        var (number, last) = (end.Segment.Number, newest.Header.Number);
+        if (damages.Exists(damage => damage.Segment >= last))
+            return;
+        if (number == last)
+            Add(last, $"is intact only up to byte {newest.End}, but it was durable up to byte {end.Offset}");
+        else if (File.Exists(Files.PathOf(number)))
+            Add(last, $"has lost its end at byte {newest.End}");
+        else
+            Add(number, "is missing");
     }
 
     private void Add(long segment, string what) => damages.Add((segment, $"the file {Files.PathOf(segment)} {what}"));

@@ -22,15 +22,18 @@ internal sealed class SegmentStore : IJournalStore
     private readonly Queue<int> sealedBytes;
     private SegmentWriter tail;
 
-    private SegmentStore(SegmentReader contents, SegmentWriter tail, int segmentBytes)
+    private SegmentStore(SegmentReader contents, SegmentWriter tail, DurableEndFile endFile, int segmentBytes)
     {
-        (this.contents, this.tail, this.segmentBytes) = (contents, tail, segmentBytes);
+        (this.contents, this.tail, EndFile, this.segmentBytes) = (contents, tail, endFile, segmentBytes);
         sealedBytes = new(contents.Segments.SkipLast(1).Select(segment => segment.End));
         Records = contents.State.Records;
     }
 
     /// <inheritdoc cref="FrameState.Records"/>
     public ulong Records { get; private set; }
+
+    /// <summary>Each commit writes it. The caller syncs it from time to time, and <see cref="Dispose"/> does so too.</summary>
+    public DurableEndFile EndFile { get; }
 
     /// <summary>The segment that gets the next frame.</summary>
     public long Newest => tail.Header.Number;
@@ -44,6 +47,8 @@ internal sealed class SegmentStore : IJournalStore
     public bool NeedsCompaction =>
         sealedBytes.TryPeek(out var oldest)
         && (Index.LiveBytesIn(Oldest) <= oldest / SparseShare || sealedBytes.Sum(bytes => (long)bytes) > (2 * Index.LiveBytes) + segmentBytes);
+
+    private DurableEnd End => new(tail.Header, tail.End);
 
     private SegmentIndex Index => contents.Index;
 
@@ -69,9 +74,10 @@ internal sealed class SegmentStore : IJournalStore
         // The last frame of the journal is in the previous segment.
         if (last.IsEmpty && contents.Segments.SkipLast(1).LastOrDefault() is { } previous)
             TakeOver(files, previous).Dispose();
-        var store = new SegmentStore(contents, TakeOver(files, last), segmentBytes);
+        var store = new SegmentStore(contents, TakeOver(files, last), new DurableEndFile(directory), segmentBytes);
         try
         {
+            store.EndFile.Begin(store.End);
             store.DeleteUnneeded();
             return store;
         }
@@ -159,6 +165,7 @@ internal sealed class SegmentStore : IJournalStore
 
     public void Dispose()
     {
+        EndFile.Dispose();
         tail.Dispose();
         frame.Dispose();
         contents.Dispose();
@@ -211,6 +218,7 @@ internal sealed class SegmentStore : IJournalStore
     private void Commit(ulong records, long oldest)
     {
         var at = tail.Append(frame, new FrameState(records, oldest));
+        EndFile.Advance(End);
         Records = records;
         for (var i = 0; i < frame.Entries.Count; i++)
             Index.Apply(frame.Entries[i], tail.Header.Number, at);

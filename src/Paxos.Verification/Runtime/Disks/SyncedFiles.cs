@@ -15,6 +15,10 @@ internal sealed class SyncedFiles(string root)
     // The files as they were at the last sync of their directory.
     private readonly Dictionary<string, byte[]> named = [];
 
+    /// <summary>Returns true for the files that the segment journal writes in place.</summary>
+    public static bool IsOfSegments(string path) =>
+        path.EndsWith(SegmentFiles.Extension, StringComparison.Ordinal) || Path.GetFileName(path) == DurableEndFile.Name;
+
     public void OnFileSynced(SafeFileHandle handle, string path)
     {
         // Windows syncs a name with its file, through a handle that cannot read.
@@ -82,7 +86,7 @@ internal sealed class SyncedFiles(string root)
             && !path.EndsWith("-shm", StringComparison.Ordinal));
 
     private static bool IsOfJournal(string path) =>
-        Path.GetFileName(path).StartsWith(DataDirectory.JournalName, StringComparison.Ordinal) || path.EndsWith(SegmentFiles.Extension, StringComparison.Ordinal);
+        Path.GetFileName(path).StartsWith(DataDirectory.JournalName, StringComparison.Ordinal) || IsOfSegments(path);
 
     // A spec may lock a file, as a backup program does. Only the node must notice that.
     private byte[] ReadUnlessLocked(string path)

@@ -106,7 +106,7 @@ internal sealed class VirtualDisk : IVirtualDisk, IDisposable
     int IVirtualDisk.Sync(SafeFileHandle handle, string path)
     {
         // Windows syncs the name of a new segment through a handle of its own, before any write.
-        if (path.EndsWith(SegmentFiles.Extension, StringComparison.Ordinal) && pages.TryGetValue(path, out var segment))
+        if (SyncedFiles.IsOfSegments(path) && pages.TryGetValue(path, out var segment))
             return TrySync(segment, path) ? 0 : InputOutputError;
         BeforeSync?.Invoke();
         if (IsDetached || Fails(FailsSync?.Invoke(path) == true))

@@ -163,11 +163,13 @@ public sealed class SegmentStoreTests : IDisposable
     public void A_commit_that_lacks_any_of_its_sectors_is_dropped_as_a_whole()
     {
         byte[] before;
+        var end = new byte[DurableEnd.Bytes];
         using (var store = SegmentStore.Open(Folder))
         {
             store.Write("one", "kept");
             using (var stream = new FileStream(Files[0], FileMode.Open, FileAccess.Read, FileShare.ReadWrite))
                 stream.ReadExactly(before = new byte[stream.Length]);
+            DurableEndFile.Read(Folder)!.Value.Encode(end);
             store.Write("one", new string('x', 800), new string('y', 800));
         }
         var after = File.ReadAllBytes(Files[0]);
@@ -175,6 +177,7 @@ public sealed class SegmentStoreTests : IDisposable
         for (var lost = 1; lost < 1 << 4; lost++)
         {
             File.WriteAllBytes(Files[0], [.. after.Select((value, at) => at < 4 * 512 && (lost & (1 << (at / 512))) != 0 ? before[at] : value)]);
+            File.WriteAllBytes(DurableEndFile.PathOf(Folder), end);
             using (var store = SegmentStore.Open(Folder))
                 store.Write("one", "next");
             using var again = SegmentStore.Open(Folder);
