@@ -11,11 +11,18 @@ namespace Paxos.Actors.Clients;
 
 internal sealed class CommandCall(ulong id, ReplyBox box) : Completion
 {
+    /// <summary>True if the command changes nothing, so that it can still be refused when its result is known.</summary>
+    public bool OnlyReads { get; init; }
+
     public override void Succeed(Value result)
     {
         if (Span is not null)
             Spans.End(Span);
-        box.Add(new Proto.Reply { Id = id, Result = UnsafeByteOperations.UnsafeWrap(result.Bytes) });
+        var reply = new Proto.Reply { Id = id, Result = UnsafeByteOperations.UnsafeWrap(result.Bytes) };
+        if (OnlyReads)
+            box.AddRead(reply);
+        else
+            box.AddResult(reply);
     }
 
     public override void Fail(Exception reason)

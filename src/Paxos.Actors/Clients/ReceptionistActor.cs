@@ -47,7 +47,6 @@ internal sealed class ReceptionistActor(
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<IActorRef, ReplyBox> boxes = [];
-    private readonly SharedBuffer unsentReplies = new(node.Settings.Buffers.Replies);
     private readonly PortCounts counts = PortCounts.Of(Context.System);
 
     // The key is a part, because the permission to read it was checked when the watch began.
@@ -136,7 +135,7 @@ internal sealed class ReceptionistActor(
         if (!boxes.TryGetValue(caller, out var box) || box.Number != number)
         {
             box?.Close();
-            boxes[caller] = box = new ReplyBox(Self, caller, number, unsentReplies.NewPart(), counts);
+            boxes[caller] = box = new ReplyBox(Self, caller, number, node.Settings.Buffers.Replies.NewPart(), counts);
         }
         return box;
     }
@@ -288,6 +287,8 @@ internal sealed class ReceptionistActor(
         if (command.OnlyReads)
             call.IdempotencyKey = "";
         var whole = NewCommand(call, registers[only ?? 0], encoded, box, user, command.Rules);
+        if (command.OnlyReads)
+            whole = whole with { Done = new CommandCall(call.Id, box) { Span = whole.Done.Span, OnlyReads = true } };
         if (command.IsUrgent)
             whole = whole with { IsUrgent = true };
         if (only is { } index)

@@ -49,6 +49,20 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
     public void AddRead(Proto.Reply reply) =>
         Add(reply.Result.Length <= SendQueue.SmallBytes || !IsFull ? reply : new Proto.Reply { Id = reply.Id, Failed = CallFailure.ToProto(Refuse()) });
 
+    /// <summary>
+    /// Adds the result of a command that is applied. Calls are admitted before the size of their results is known, so a large result is
+    /// left out if the limit is reached.
+    /// </summary>
+    public void AddResult(Proto.Reply reply)
+    {
+        if (reply.Result.Length > SendQueue.SmallBytes && memory.TotalLoad >= 1 && IsFull)
+        {
+            var lost = new OutcomeUnknownException($"The command was applied, but there is no room for its result. {Refuse().Message}");
+            reply = new Proto.Reply { Id = reply.Id, Failed = CallFailure.ToProto(lost) };
+        }
+        Add(reply);
+    }
+
     /// <summary>Counts a read that is refused because the box is full, and returns its error.</summary>
     public NotAppliedException Refuse()
     {

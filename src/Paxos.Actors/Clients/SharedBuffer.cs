@@ -14,7 +14,22 @@ internal sealed class SharedBuffer(long maxBytes)
 
     public long Bytes => Interlocked.Read(ref bytes);
 
+    /// <summary>Limits this buffer and others together. Null: only its own limit applies.</summary>
+    public SharedBuffer? Pool { get; init; }
+
+    /// <summary>How often the <see cref="Pool"/> counts each byte.</summary>
+    public int Copies { get; init; } = 1;
+
+    // The pool matters only when it is exhausted. Otherwise one full buffer would stop the large holders of the others.
+    private double Load => Math.Max((double)Bytes / maxBytes, Pool?.Load is >= 1.0 and var shared ? shared : 0);
+
     public Part NewPart() => new(this);
+
+    private void Add(long change)
+    {
+        Interlocked.Add(ref bytes, change);
+        Pool?.Add(change * Copies);
+    }
 
     /// <summary>The bytes of one holder.</summary>
     internal sealed class Part(SharedBuffer all)
@@ -26,7 +41,7 @@ internal sealed class SharedBuffer(long maxBytes)
         public long Bytes => Volatile.Read(ref held);
 
         /// <summary>The bytes of all parts, divided by the limit.</summary>
-        public double TotalLoad => (double)all.Bytes / all.MaxBytes;
+        public double TotalLoad => all.Load;
 
         /// <summary>
         /// True if the holder must add nothing. Large parts are full at half of the limit, so that a few slow holders leave room for the
@@ -67,7 +82,7 @@ internal sealed class SharedBuffer(long maxBytes)
             if (isClosed || change == 0)
                 return;
             Volatile.Write(ref held, held + change);
-            Interlocked.Add(ref all.bytes, change);
+            all.Add(change);
         }
     }
 }

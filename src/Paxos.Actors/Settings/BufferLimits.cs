@@ -3,33 +3,39 @@ using Paxos.Actors.Limits;
 
 namespace Paxos.Actors.Settings;
 
-/// <summary>
-/// The limits in bytes of a node's buffers. Each one is its setting, or a share of the process's memory if that is less. reference.conf
-/// names the shares.
-/// </summary>
+/// <summary>The limits in bytes of a node's buffers, from their settings and the <see cref="MemoryBudget"/>.</summary>
 internal sealed class BufferLimits
 {
+    private const int MiB = 1024 * 1024;
+
     public BufferLimits(Config paxos)
     {
         var read = new SettingReader(paxos, "paxos");
-        Watches = new SharedBuffer(MemoryBudget.Share(read.AtLeastOne("log.watch-buffer-bytes"), 8));
-        DecisionsInFlight = MemoryBudget.Share(read.AtLeastOne("decisions.max-in-flight-bytes"), 16);
-        DecisionsLoaded = MemoryBudget.Share(read.AtLeastOne("decisions.max-loaded-bytes"), 16);
-        QueuedForNode = MemoryBudget.Share(read.AtLeastOne("limits.nodes.max-queued-bytes"), 16);
-        Replies = MemoryBudget.Share(read.AtLeastOne("limits.nodes.max-reply-bytes"), 8);
-        UncheckedCalls = MemoryBudget.Share(read.AtLeastOne("limits.nodes.max-unchecked-bytes"), 32);
+        Budget = MemoryBudget.Read(read);
+        Clients = new ClientBuffers(Budget);
+        Watches = Clients.New(read.AtLeastOne("log.watch-buffer-bytes"), divisor: 8);
+        Replies = Clients.New(read.AtLeastOne("limits.nodes.max-reply-bytes"), divisor: 8);
+        DecisionsInFlight = Budget.Cap(read.Bytes("decisions.max-in-flight-bytes", 512 * MiB), 16, Budget.Of(MemoryShare.Decisions) / 3);
+        DecisionsLoaded = Budget.Cap(read.Bytes("decisions.max-loaded-bytes", 256 * MiB), 16, Budget.Of(MemoryShare.Decisions) / 3);
+        QueuedForNode = Budget.Cap(read.Bytes("limits.nodes.max-queued-bytes", 256 * MiB), 16, Budget.Of(MemoryShare.Peers));
+        UncheckedCalls = Budget.Cap(read.Bytes("limits.nodes.max-unchecked-bytes", 64 * MiB), 32, Budget.Of(MemoryShare.UncheckedCalls));
     }
+
+    public MemoryBudget Budget { get; }
+
+    public ClientBuffers Clients { get; }
 
     /// <summary>The events that wait for the watchers of all groups.</summary>
     public SharedBuffer Watches { get; }
+
+    /// <summary>The replies that wait for all apps.</summary>
+    public SharedBuffer Replies { get; }
 
     public long DecisionsInFlight { get; }
 
     public long DecisionsLoaded { get; }
 
     public long QueuedForNode { get; }
-
-    public long Replies { get; }
 
     public long UncheckedCalls { get; }
 }

@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using Paxos.Actors.Limits;
 
 namespace Paxos.Actors.Settings;
 
@@ -11,16 +12,22 @@ internal sealed class HttpLimits
     private const int MinHeaderBytes = 1024;
     private const int MinBufferBytes = 4096;
 
-    public HttpLimits(Config section)
+    private readonly ClientBuffers buffers;
+    private readonly int maxBufferedBytes;
+
+    /// <param name="buffers">Null: those of a node with all memory of this process.</param>
+    public HttpLimits(Config section, ClientBuffers? buffers = null)
     {
+        this.buffers = buffers ??= new ClientBuffers(MemoryBudget.OfProcess);
         var read = new SettingReader(section, Path);
         MaxConnections = read.Number("max-connections", 0, int.MaxValue);
         MaxConnectionsPerAddress = read.Number("max-connections-per-address", 0, int.MaxValue);
         MaxRequestsPerSecond = read.Number("max-requests-per-second", 0, int.MaxValue);
         MaxHeaderBytes = read.Number("max-header-bytes", MinHeaderBytes, int.MaxValue);
         MaxBodyBytes = read.AtLeastOne("max-body-bytes");
-        MaxBufferedBytes = MemoryBudget.Share(read.AtLeastOne("max-buffered-bytes"), 16);
-        ConnectionBufferBytes = (int)MemoryBudget.Share(read.Number("connection-buffer-bytes", MinBufferBytes, int.MaxValue), 8192);
+        maxBufferedBytes = read.AtLeastOne("max-buffered-bytes");
+        ConnectionBufferBytes = (int)Math.Clamp(
+            buffers.Budget.TotalBytes / 8192, MinBufferBytes, read.Number("connection-buffer-bytes", MinBufferBytes, int.MaxValue));
         HeaderTimeout = read.Duration("header-timeout");
         MinBytesPerSecond = read.Number("min-bytes-per-second", 0, int.MaxValue);
     }
@@ -38,11 +45,12 @@ internal sealed class HttpLimits
 
     public int MaxBodyBytes { get; }
 
-    public long MaxBufferedBytes { get; }
-
     public int ConnectionBufferBytes { get; }
 
     public TimeSpan HeaderTimeout { get; }
 
     public int MinBytesPerSecond { get; }
+
+    /// <summary>Returns the buffer for the bodies and the answers of all requests. An answer is also in memory as JSON.</summary>
+    public SharedBuffer NewBuffer() => buffers.New(maxBufferedBytes, divisor: 16, copies: 2);
 }

@@ -10,8 +10,14 @@ public sealed class LogSection
 {
     /// <exception cref="PaxosConfigurationException">A setting is missing or invalid.</exception>
     public LogSection(Config log, Config election)
+        : this(log, election, MemoryBudget.OfProcess)
+    {
+    }
+
+    internal LogSection(Config log, Config election, MemoryBudget budget)
     {
         var read = new SettingReader(log, "paxos.log");
+        Limits = new LogLimits(read, budget);
         var elections = new SettingReader(election, "paxos.election");
         Options = new LogOptions
         {
@@ -19,14 +25,14 @@ public sealed class LogSection
             EagerSlots = read.AtLeastOne("eager-slots"),
             BatchBytes = read.AtLeastOne("batch-bytes"),
             BatchCommands = read.AtLeastOne("batch-commands"),
-            QueueBytes = read.Bytes("queue-bytes", LogOptions.Default.QueueBytes, divisor: 16),
+            QueueBytes = Limits.QueueBytesOfGroup,
             QueueWithin = read.Duration("queue-within"),
             PageBytes = read.AtLeastOne("page-bytes"),
             SnapshotEverySlots = read.AtLeastOne("snapshot-every-slots"),
-            SnapshotEveryBytes = read.Bytes("snapshot-every-bytes", LogOptions.Default.SnapshotEveryBytes, divisor: 16),
+            SnapshotEveryBytes = Limits.SnapshotEveryBytes,
             SnapshotSoonestSlots = read.AtLeastOne("snapshot-soonest-slots"),
             RetainSlots = read.AtLeastOne("retain-slots"),
-            RetainBytes = read.Bytes("retain-bytes", LogOptions.Default.RetainBytes, divisor: 32),
+            RetainBytes = Limits.RetainBytes,
             Retry = new RetryDelays(read.Duration("retry-base"), read.Duration("retry-max")),
             StandWithin = elections.Duration("stand-within"),
             ElectionTimeout = elections.Duration("timeout"),
@@ -44,11 +50,10 @@ public sealed class LogSection
         Clients = new LogClientOptions
         {
             MaxPending = read.AtLeastOne("max-in-flight"),
-            MaxPendingBytes = read.Bytes("max-in-flight-bytes", LogClientOptions.Default.MaxPendingBytes, divisor: 16),
+            MaxPendingBytes = Limits.CommandBytesOfNode,
             SubmitCommands = Options.BatchCommands,
             SubmitBytes = Options.BatchBytes,
         };
-        CatchUpBytes = read.Bytes("catch-up-bytes", DefaultCatchUpBytes, divisor: 8);
         RetriesPerSecond = read.AtLeastOne("retries-per-second");
         MaxStanding = elections.AtLeastOne("max-standing");
         Turn = elections.Duration("turn");
@@ -65,15 +70,15 @@ public sealed class LogSection
     /// <summary>The maximum of <c>snapshot-chunk-bytes</c>. Heartbeats would wait too long behind larger pieces.</summary>
     public const int MaxChunkBytes = 256 * 1024;
 
-    private const int DefaultCatchUpBytes = 256 * 1024 * 1024;
-
     public LogOptions Options { get; }
 
     public LogSettings Sessions { get; }
 
     public LogClientOptions Clients { get; }
 
-    internal int CatchUpBytes { get; }
+    internal LogLimits Limits { get; }
+
+    internal long CatchUpBytes => Limits.CatchUpBytesOfGroup;
 
     public int RetriesPerSecond { get; }
 

@@ -67,7 +67,8 @@ public sealed class PaxosSettings
             read.Number($"limits.nodes.{limit}", limit == "max-handshakes" ? 1 : 0, int.MaxValue);
         foreach (var flag in (string[])["accept-both", "keep-addresses", "check-node-ids"])
             read.Flag($"tls.{flag}");
-        HttpLimits = new HttpLimits(read.Section("limits.http"));
+        Buffers = new BufferLimits(paxos);
+        HttpLimits = new HttpLimits(read.Section("limits.http"), Buffers.Clients);
         OperationTimeout = read.Duration("operation-timeout");
         HeartbeatInterval = read.Duration("heartbeat-interval");
         SilentAfter = read.Duration("silent-after");
@@ -85,13 +86,12 @@ public sealed class PaxosSettings
         var segments = read.Number("registers.group-segments", 0, KeyLayout.MaxSegments);
         KeyLayout = new KeyLayout(RegisterGroups, RegisterGroups == 1 ? 0 : segments);
         KeepsLeases = read.Flag("leases");
-        QuotaBytes = read.BytesOrAuto("quota-bytes") ?? MemoryBudget.Share(long.MaxValue, divisor: 8);
+        QuotaBytes = read.BytesOrAuto("quota-bytes") ?? Math.Max(1, Buffers.Budget.StateBytes);
         Protocol = CheckProtocol("protocol", read.Text("protocol"));
         protocols = ReadProtocols(read.Section("protocols"));
         FailureDetector = new FailureDetectorSettings(read.Section("hearing"));
         NewestLogRules = (ulong)read.Number("log.newest-rules", 0, (int)LogRules.Newest);
-        Log = new LogSection(read.Section("log"), read.Section("election"));
-        Buffers = new BufferLimits(paxos);
+        Log = new LogSection(read.Section("log"), read.Section("election"), Buffers.Budget);
     }
 
     // Each caller gets a Config of its own, because Akka refuses a Config as its own fallback.

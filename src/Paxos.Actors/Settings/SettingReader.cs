@@ -79,9 +79,7 @@ internal sealed class SettingReader(Config section, string path)
 
     public int AtLeastOne(string setting) => Number(setting, 1, int.MaxValue);
 
-    /// <summary>Reads a size. If it has its default value, it is at most a share of the memory.</summary>
-    public int Bytes(string setting, long byDefault, int divisor) =>
-        AtLeastOne(setting) is var bytes && bytes == byDefault ? (int)MemoryBudget.Share(bytes, divisor) : bytes;
+    public ByteSetting Bytes(string setting, long byDefault) => new(AtLeastOne(setting), byDefault);
 
     /// <summary>Reads a size that may exceed 2 GiB. Returns null for the word "auto".</summary>
     public long? BytesOrAuto(string setting) => Word(setting) switch

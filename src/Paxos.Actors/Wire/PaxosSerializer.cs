@@ -25,7 +25,7 @@ internal sealed class PaxosSerializer(ExtendedActorSystem system) : SerializerWi
     static PaxosSerializer()
     {
         DetachedMessages.Shared.SerializerId = Id;
-        DetachedMessages.Shared.MaxWaitingBytes = MemoryBudget.Share(MaxDetachedBytes, 16);
+        DetachedMessages.Shared.MaxWaitingBytes = Math.Min(MaxDetachedBytes, MemoryBudget.OfProcess.Of(MemoryShare.Received));
     }
 
     public override int Identifier => Id;

@@ -45,7 +45,7 @@ internal sealed class ClientLimits : ILoggerFactory
             PortCounts.Http, settings.MaxConnections, settings.MaxConnectionsPerAddress, HttpLimits.Path, counts, warn);
         overRate = counts.RefusalsOf(PortCounts.Http, "max-requests-per-second");
         failures = new LogThrottle(LogThrottle.TenMinutes, warn);
-        buffered = new SharedBuffer(settings.MaxBufferedBytes);
+        buffered = settings.NewBuffer();
         if (settings.MaxRequestsPerSecond > 0)
         {
             rate = PartitionedRateLimiter.Create<IPAddress, IPAddress>(client => RateLimitPartition.GetFixedWindowLimiter(

@@ -54,7 +54,8 @@ internal sealed class ClientListener : IAsyncDisposable
             options,
             await ResolveAsync(options.Address, ct).ConfigureAwait(false),
             new ServerLog(paxos.Logger, paxos.Ports),
-            paxos.Settings.Platform)
+            paxos.Settings.Platform,
+            paxos.Settings.Buffers.Clients)
         {
             DataDirectory = new DirectoryInfo(paxos.Settings.DataDirectory),
             QuotaBytes = paxos.Settings.QuotaBytes,

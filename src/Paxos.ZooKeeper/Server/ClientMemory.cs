@@ -5,7 +5,7 @@ using Paxos.Actors.Settings;
 namespace Paxos.ZooKeeper.Server;
 
 /// <summary>Limits the bytes that all connections of a server keep in memory together. Any thread may use it.</summary>
-internal sealed class ClientMemory(ZooKeeperOptions options, ServerLog serverLog)
+internal sealed class ClientMemory(ZooKeeperOptions options, ServerLog serverLog, ClientBuffers buffers)
 {
     /// <summary>A connection that holds no more than this is never closed for its bytes.</summary>
     public const int SmallBytes = 64 * 1024;
@@ -14,10 +14,10 @@ internal sealed class ClientMemory(ZooKeeperOptions options, ServerLog serverLog
     private const int CloseAtLoad = 2;
 
     /// <summary>Requests that are not answered yet, and replies and events that are not sent yet.</summary>
-    public SharedBuffer Buffers { get; } = new(Math.Max(MemoryBudget.Share(options.MaxBufferedBytes, 16), RoomForLargeRequest(options)));
+    public SharedBuffer Buffers { get; } =
+        WithRoomForLargeRequest(buffers.New(options.MaxBufferedBytes, divisor: 16, copies: CloseAtLoad), options);
 
-    public SharedBuffer WatchBytes { get; } =
-        new(options.MaxWatchBytes == ZooKeeperOptions.DefaultWatchBytes ? MemoryBudget.Share(options.MaxWatchBytes, 4) : options.MaxWatchBytes);
+    public SharedBuffer WatchBytes { get; } = buffers.New(options.MaxWatchBytes, divisor: null);
 
     /// <summary>Sets the bytes of a connection. Returns false, and releases them, if the caller must close the connection.</summary>
     /// <param name="part">A part of <see cref="Buffers"/>.</param>
@@ -33,6 +33,8 @@ internal sealed class ClientMemory(ZooKeeperOptions options, ServerLog serverLog
     }
 
     // A request counts twice: in the buffer that has received it, and until it is answered.
-    private static long RoomForLargeRequest(ZooKeeperOptions options) =>
-        options.MaxRequestBytes > ZooKeeperOptions.DefaultRequestBytes ? 2L * options.MaxRequestBytes : 0;
+    private static SharedBuffer WithRoomForLargeRequest(SharedBuffer usual, ZooKeeperOptions options) =>
+        options.MaxRequestBytes > ZooKeeperOptions.DefaultRequestBytes && 2L * options.MaxRequestBytes > usual.MaxBytes
+            ? new SharedBuffer(2L * options.MaxRequestBytes)
+            : usual;
 }

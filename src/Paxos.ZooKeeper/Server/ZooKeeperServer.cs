@@ -2,6 +2,7 @@ using System.Net;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
+using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Tree;
@@ -20,17 +21,19 @@ internal sealed class ZooKeeperServer
     private readonly Handshake handshake;
 
     /// <param name="address">The address on which clients connect without TLS. Null: there is none.</param>
+    /// <param name="buffers">Null: those of a node with all memory of this process.</param>
     public ZooKeeperServer(
         IReplicatedMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> machine,
         Ensemble ensemble,
         ZooKeeperOptions options,
         IPEndPoint? address,
         ServerLog serverLog,
-        Platform platform)
+        Platform platform,
+        ClientBuffers? buffers = null)
     {
         (this.machine, Ensemble, Options, Address, Log, Platform) = (machine, ensemble, options, address, serverLog, platform);
         AtomicBroadcast = machine;
-        Memory = new ClientMemory(options, serverLog);
+        Memory = new ClientMemory(options, serverLog, buffers ?? new ClientBuffers(MemoryBudget.OfProcess));
         GroupCommit = new GroupCommit(options.GroupCommitMinWrites, options.GroupCommitMaxDelay, local.Gate, Time);
         tracker = new SessionTracker(this, local, ensemble, machine);
         handshake = new Handshake(this, local);
