@@ -57,10 +57,16 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
         if (await RequestBody.ReadAsync(context, TransactionDocument.MaxBytes) is not { } body)
             return Problem.TransactionTooLarge(TransactionDocument.MaxBytes);
         var transaction = TransactionDocument.Parse(body);
-        var result = await StoreOf(context).TransactAsync(transaction, RegisterInputs.IdempotencyKey(context), context.RequestAborted);
-        // A refusal says that nothing was applied, so it is possible only if the branch has written nothing.
-        if (!(result.Succeeded ? transaction.Then : transaction.Else).Any(step => step.IsWrite))
-            RequestMemory.Of(context).Reserve(result.Results.Sum(found => found.Value?.Length ?? 0));
+        var (key, memory) = (RegisterInputs.IdempotencyKey(context), RequestMemory.Of(context));
+        // A refusal says that nothing was applied, so the answer needs its room before the transaction is proposed.
+        if (await TransactionReads.EstimateAsync(registers, transaction, context.RequestAborted) is > 0 and var expected)
+            memory.Reserve(body.Length + expected);
+        var result = await StoreOf(context).TransactAsync(transaction, key, context.RequestAborted);
+        var readBytes = result.Results.Sum(found => found.Value?.Length ?? 0);
+        if ((result.Succeeded ? transaction.Then : transaction.Else).Any(step => step.IsWrite))
+            memory.ReserveForApplied(readBytes);
+        else
+            memory.Reserve(readBytes);
         return await Json.AnswerAsync(context, result, Json.Http.RegisterTransactionResult);
     }
 

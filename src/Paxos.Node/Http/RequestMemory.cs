@@ -11,6 +11,8 @@ internal sealed class RequestMemory(ClientLimits limits, SharedBuffer all) : IDi
     /// <summary>This many bytes are never refused, so that small requests go on while large ones are at the limit.</summary>
     public const int FreeBytes = 4096;
 
+    private const double MaxLoadAfterWrite = 1.5;
+
     private SharedBuffer.Part? held;
 
     public static RequestMemory Of(HttpContext context) => context.Features.GetRequiredFeature<RequestMemory>();
@@ -19,15 +21,16 @@ internal sealed class RequestMemory(ClientLimits limits, SharedBuffer all) : IDi
     /// <exception cref="NotAppliedException">The other requests hold too many bytes.</exception>
     public void Reserve(int bytes)
     {
-        if (bytes <= FreeBytes)
-            return;
-        held ??= all.NewPart();
-        held.Set(bytes);
-        // A request that is alone may be larger than the limit.
-        if (all.Bytes <= Math.Max(all.MaxBytes, bytes))
-            return;
-        held.Set(0);
-        throw limits.RefuseBytes();
+        if (!TryHold(bytes, maxLoad: 1))
+            throw limits.RefuseBytes();
+    }
+
+    /// <summary>Reserves the bytes of the answer to a write that is applied already. They may exceed the limit a little.</summary>
+    /// <exception cref="OutcomeUnknownException">The other requests hold too many bytes.</exception>
+    public void ReserveForApplied(int bytes)
+    {
+        if (!TryHold(bytes, MaxLoadAfterWrite))
+            throw new OutcomeUnknownException($"The request was applied, but there is no room for its answer. {limits.RefuseBytes().Message}");
     }
 
     /// <summary>Writes a value in pieces. Kestrel copies all bytes of a write, and keeps them until the client has read them.</summary>
@@ -40,4 +43,18 @@ internal sealed class RequestMemory(ClientLimits limits, SharedBuffer all) : IDi
     }
 
     public void Dispose() => held?.Close();
+
+    private bool TryHold(int bytes, double maxLoad)
+    {
+        if (bytes <= FreeBytes)
+            return true;
+        held ??= all.NewPart();
+        var before = held.Bytes;
+        held.Set(bytes);
+        // A request that is alone may be larger than the limit.
+        if (bytes <= before || held.TotalLoad <= maxLoad || all.Bytes <= bytes)
+            return true;
+        held.Set(0);
+        return false;
+    }
 }
