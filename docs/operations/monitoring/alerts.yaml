@@ -118,6 +118,14 @@ groups:
           summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} cannot do its part"
           description: "Its disk is full, its journal cannot be written, or its state differs from the others. `paxos status` says which."
 
+      # It fires at once, because a node that stops serving may soon be restarted.
+      - alert: PaxosReplicasDiffer
+        expr: max by (paxos_cluster, paxos_group) (paxos_log_replicas_differ) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "The replicas of group {{ $labels.paxos_group }} of cluster {{ $labels.paxos_cluster }} differ"
+          description: "A disk has lost acknowledged writes, or a state machine is not deterministic. `paxos status` says what to do."
+
       - alert: PaxosDiskAlmostFull
         expr: paxos_disk_free_space_bytes < 1073741824 or predict_linear(paxos_disk_free_space_bytes[1h], 4 * 3600) < 0
         for: 5m

@@ -16,7 +16,7 @@ internal static class LogFormat
                     proto.Submit.Commands.Add(command.ToProto());
                 break;
             case StateDigest m:
-                proto.StateDigest = new Proto.StateDigest { Slot = m.Slot, Digest = m.Digest };
+                proto.StateDigest = new Proto.StateDigest { Slot = m.Slot, Digest = m.Digest, WantsAnswer = m.WantsAnswer };
                 break;
             case ConfirmRead m:
                 proto.ConfirmRead = new Proto.ConfirmRead { Id = m.Id };
@@ -65,7 +65,7 @@ internal static class LogFormat
     public static Message? TryRead(Proto.Envelope proto) => proto.MessageCase switch
     {
         MessageCase.Submit => new Submit(proto.Submit.Id, proto.Submit.Commands.Convert(BasicFormat.FromProto)),
-        MessageCase.StateDigest => new StateDigest(proto.StateDigest.Slot, proto.StateDigest.Digest),
+        MessageCase.StateDigest when proto.StateDigest is var m => new StateDigest(m.Slot, m.Digest, m.WantsAnswer),
         MessageCase.ConfirmRead => new ConfirmRead(proto.ConfirmRead.Id),
         MessageCase.ReadConfirmed => new ReadConfirmed(proto.ReadConfirmed.Id, proto.ReadConfirmed.Slot),
         MessageCase.Fetch => new Fetch(proto.Fetch.From),

@@ -178,5 +178,11 @@ internal interface ILogConsumer
     /// <summary>The next deadline in the log's time, in milliseconds.</summary>
     ulong DueMs { get; }
 
+    /// <summary>
+    /// True while the state machine or an app's session waits for a deadline, however far. Idempotency keys and the sessions of nodes do not
+    /// count, because nobody waits for their end.
+    /// </summary>
+    bool HasUserDeadline => false;
+
     ulong Rules => 0;
 }

@@ -73,4 +73,10 @@ internal static class LogRules
 
     /// <summary>A refusal that asks for a retry (<see cref="ResultKind.Busy"/>) does not use up the command's idempotency key.</summary>
     public const ulong RefusalsLeaveKeysFree = 7;
+
+    /// <summary>The digest covers the bytes of each entry, and not only the results and notifications of its commands.</summary>
+    public const ulong DigestCoversEntries = 7;
+
+    /// <summary>A leader proposes ticks while a user's deadline is pending. Replicas apply entries as before.</summary>
+    public const ulong LeadersTick = 7;
 }

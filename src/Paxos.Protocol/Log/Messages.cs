@@ -126,6 +126,9 @@ public sealed record InForce(Configuration Configuration, ulong Slot) : Message
 /// <param name="TimeMs">In the log's time, in milliseconds. <see cref="ulong.MaxValue"/>: there is no deadline.</param>
 public sealed record Due(ulong TimeMs) : Message
 {
+    /// <inheritdoc cref="ILogConsumer.HasUserDeadline"/>
+    internal bool HasUserDeadline { get; init; }
+
     public override string ToString() => $"Due({TimeMs})";
 }
 

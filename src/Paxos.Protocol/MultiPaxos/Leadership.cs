@@ -161,10 +161,11 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
             BeginChange(now, effects);
     }
 
-    public void On(NodeId from, Transfer message, Effects effects)
+    public void On(NodeId from, Transfer message, Now now, Effects effects)
     {
         if (!Service!.On(from, message, effects))
             return;
+        Propose(now, effects);
         TellSuccessor(effects);
         context.Retry.Start(effects);
     }

@@ -120,7 +120,7 @@ internal sealed class Proposer : ILeadingRole
                 OnApplied(m, now, effects);
                 break;
             case Due m when from == self:
-                context.Clock.OnDue(m.TimeMs, now, effects);
+                context.Clock.OnDue(m, now, effects);
                 break;
             case Submit m:
                 On(from, m, now, effects);
@@ -142,7 +142,7 @@ internal sealed class Proposer : ILeadingRole
                 Refuse(from, m.Id, effects);
                 break;
             case Transfer m:
-                leadership.On(from, m, effects);
+                leadership.On(from, m, now, effects);
                 break;
             case Resign when from == self:
                 election.Resign();

@@ -124,11 +124,12 @@ internal sealed class Leadership(ulong term, ServerLog log, CommittedEntries com
         context.Retry.Start(effects);
     }
 
-    public void On(NodeId from, Transfer message, Effects effects)
+    public void On(NodeId from, Transfer message, Now now, Effects effects)
     {
         if (!Service!.On(from, message, effects))
             return;
         handoverRetries = 0;
+        Propose(now, effects);
         TellSuccessor(effects);
         context.Retry.Start(effects);
     }

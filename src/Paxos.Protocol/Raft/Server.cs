@@ -155,7 +155,7 @@ internal sealed class Server : ILeadingRole, IStoredLog
                 leadership?.On(m, now, effects);
                 break;
             case Due m when from == self:
-                context.Clock.OnDue(m.TimeMs, now, effects);
+                context.Clock.OnDue(m, now, effects);
                 break;
             case Resign when from == self:
                 voting.Resign(effects);
@@ -221,7 +221,7 @@ internal sealed class Server : ILeadingRole, IStoredLog
                 Refuse(from, m.Id, Leader, effects);
                 break;
             case Transfer m:
-                leadership.On(from, m, effects);
+                leadership.On(from, m, now, effects);
                 break;
         }
     }

@@ -162,6 +162,26 @@ tests:
           - { labels: '{alertname="PaxosDiskAlmostFull", paxos_cluster="shop"}', value: 1 }
           - { labels: '{alertname="PaxosSnapshotFails", paxos_cluster="shop"}', value: 1 }
           - { labels: '{alertname="PaxosJournalNotTrimmed", paxos_cluster="shop"}', value: 1 }
+  - name: two replicas of one group differ until one is replaced
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x60'
+      - series: 'paxos_log_replicas_differ{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0x9 1x9 0x40'
+      - series: 'paxos_log_replicas_differ{paxos_cluster="shop", paxos_node="b", paxos_group="default"}'
+        values: '0x60'
+      - series: 'paxos_log_replicas_differ{paxos_cluster="shop", paxos_node="a", paxos_group="orders"}'
+        values: '0x60'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster, paxos_group) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+      - expr: count by (alertname, paxos_cluster, paxos_group) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="PaxosReplicasDiffer", paxos_cluster="shop", paxos_group="default"}', value: 1 }
+      - expr: count by (alertname, paxos_cluster, paxos_group) (ALERTS{alertstate="firing"})
+        eval_time: 21m
   - name: little memory
     interval: 1m
     input_series:

@@ -28,7 +28,9 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
         {
             HasSettled = HasSettled(),
             Healing = now.State == NodeState.Running ? board.Healing : null,
-            Notices = now.State is NodeState.Refused or NodeState.Failed ? [] : board.Notices,
+            Notices = now.State is NodeState.Refused or NodeState.Failed
+                ? []
+                : [.. board.Notices, .. Logs.All.Select(log => log.Board.Disagreement).OfType<string>()],
         };
 
         // A removed member is listed as long as a group still needs it.

@@ -5,6 +5,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Log;
@@ -23,6 +24,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     private readonly Replica replica;
     private readonly Learner learner;
     private readonly DigestComparison digests;
+    private readonly TickRequests ticks;
     private readonly Effects effects = new();
     private readonly Outbox outbox = new();
     private readonly List<Completed> completed = [];
@@ -43,6 +45,8 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         retrier = node.Retries.NewRetrier();
         replica = new Replica(log.NewMachine(), log.Settings.Sessions);
         digests = new DigestComparison(node.Self.Id);
+        ticks = new TickRequests(node.Self.Id, RequestIds.Unawaited);
+        log.Board.Disagreement = null;
         learner = log.Protocol.CreateLearner(node.Self.Id, log.First, replica, log.Options, log.Votes);
         store = new SnapshotStore(log, Self, logger);
         snapshots = new SnapshotKeeper(learner, replica, store, Serve);
@@ -101,8 +105,16 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 return;
             case ConnectivityChanged changed:
                 learner.Connectivity = changed.View;
+                digests.On(changed.View);
+                ticks.On(changed.View);
                 time.OnConnectivity(Voters.IsQuorumHeard(node.Self.Id, changed.View.Hears));
-                return;
+                break;
+            case Chore.CompareDigests:
+                digests.OnTimer(replica, Voters, effects);
+                break;
+            case Chore.RequestTick:
+                ticks.OnTimer(replica, log.Board.State.Leader, node.Now, effects);
+                break;
             case Protocol.Timer timer:
                 retrier.End();
                 learner.OnTimer(timer, node.Now, effects);
@@ -133,6 +145,10 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         // Before the callers get their results, so that their next commands meet the quota with this size.
         limits.Show(replica);
         digests.OnApplied(replica, Voters, effects);
+        if (digests.BeginWait(replica, Voters) is { } pause)
+            Timers.StartSingleTimer(Chore.Digests, Chore.Digests, node.Draw(pause / 2, pause));
+        if (ticks.BeginWait(replica, node.Now) is { } silence)
+            Timers.StartSingleTimer(Chore.Tick, Chore.Tick, silence);
         outbox.Add(effects, this);
         effects.Clear();
         if (snapshots.HasArrived)
@@ -203,6 +219,9 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             case Diverged m:
                 Context.Parent.Tell(new DivergedHere(m));
                 break;
+            case Disagreement m:
+                Report(m);
+                break;
             case SnapshotWanted:
                 retention.OnSnapshot(learner.AppliedThrough, learner.AppliedBytes);
                 snapshots.On(told);
@@ -211,6 +230,21 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 snapshots.On(told);
                 break;
         }
+    }
+
+    private void Report(Disagreement disagreement)
+    {
+        if (disagreement.Nodes.Count == 0)
+        {
+            log.Board.Disagreement = null;
+            logger.Info("Group {0}: no member's replica is known to differ from this one any more.", log.Group.Group);
+            return;
+        }
+        var others = string.Join(", ", disagreement.Nodes.Select(other => $"{other.Node} (after slot {other.Slot})"));
+        log.Board.Disagreement = $"In group {log.Group.Group}, the replica of node {node.Self.Id} differs from that of {others}. They have "
+            + "applied different entries, or their state machine is not deterministic. A replica that differs from a majority stops "
+            + "serving and says what to do. If none has, start the voters that are down.";
+        logger.Error("{0}", log.Board.Disagreement);
     }
 
     private void Serve(NodeId to, SnapshotChunk chunk)
@@ -244,6 +278,16 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             return false;
         logger.Info("Group {0} was restored from another node's snapshot of slot {1}.", log.Group.Group, replica.AppliedSlot);
         return true;
+    }
+
+    private abstract record Chore : INoSerializationVerificationNeeded
+    {
+        public static readonly Chore Digests = new CompareDigests();
+        public static readonly Chore Tick = new RequestTick();
+
+        public sealed record CompareDigests : Chore;
+
+        public sealed record RequestTick : Chore;
     }
 
     public static Props Props(LogContext log, IActorRef client, IActorRef watches) =>

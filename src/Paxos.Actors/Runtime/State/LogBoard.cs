@@ -18,6 +18,7 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     private long keyBytes;
     private volatile Opening opening = new(new GroupState(group));
     private volatile string? trouble;
+    private volatile string? disagreement;
     private volatile bool hasEntries;
     private volatile ImmutableDictionary<NodeId, ulong> learned = ImmutableDictionary<NodeId, ulong>.Empty;
 
@@ -25,6 +26,9 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
 
     /// <summary>Why the journal cannot be written, or null.</summary>
     public string? Trouble { get => trouble; set => trouble = value; }
+
+    /// <summary>Names the members whose replicas differ from this one, or null. This replica may be the right one, and goes on serving.</summary>
+    public string? Disagreement { get => disagreement; set => disagreement = value; }
 
     /// <summary>True if this node has ever stored an entry of the log, as far as it has read its journal.</summary>
     public bool HasEntries { get => hasEntries; set => hasEntries = value; }

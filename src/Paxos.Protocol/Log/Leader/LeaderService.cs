@@ -31,6 +31,9 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
     private bool isPreambleDue = rules < context.Group.Configuration.FirstRules || !context.Group.Configuration.Succession.IsNone;
     private bool awaitsPreamble;
 
+    // The successor continues from the time of the last entry, so a handover ends with a tick.
+    private bool isLastTickDue;
+
     public NodeId Successor { get; private set; }
 
     public bool HasPendingChange => change is not null;
@@ -55,7 +58,12 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
     public Entry? NextEntry(Ballot ballot, int inFlight, Now now)
     {
         if (Successor != default)
-            return null;
+        {
+            if (!isLastTickDue)
+                return null;
+            isLastTickDue = false;
+            return NextBatch(ballot, commands: default, now);
+        }
         // Before any command, because the log may still be as the old cluster left it, or empty.
         if (isPreambleDue)
         {
@@ -63,7 +71,7 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
             var succession = group.Configuration.Succession;
             rules = Math.Max(rules, succession.IsNone ? group.Configuration.FirstRules : LogRules.ClustersHaveSuccessors);
             Command[] commands = succession.IsNone ? [new Command.UseRules(rules)] : [new Command.UseRules(rules), new Command.Succeed(succession)];
-            return Entry.Of(new Batch(ballot, clock.Time(now), now.WallMs, new([.. commands.Select(command => command.Encode())])));
+            return Entry.Of(new Batch(ballot, clock.Stamp(now), now.WallMs, new([.. commands.Select(command => command.Encode())])));
         }
         // With Multi-Paxos, the next leader could otherwise fill that slot with a no-op, and keep the commands after it.
         awaitsPreamble &= inFlight > 0;
@@ -78,14 +86,19 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         if (AreRulesDue)
         {
             rules = SupportedRules;
-            return Entry.Of(new Batch(ballot, clock.Time(now), now.WallMs, new([new Command.UseRules(rules).Encode()])));
+            return Entry.Of(new Batch(ballot, clock.Stamp(now), now.WallMs, new([new Command.UseRules(rules).Encode()])));
         }
         if (queue.IsEmpty && !clock.IsTickWanted)
             return null;
         if (inFlight >= options.EagerSlots && !queue.FillsSlot)
             return null;
+        return NextBatch(ballot, queue.IsEmpty ? default : queue.Take(), now);
+    }
+
+    private Entry NextBatch(Ballot ballot, EquatableArray<Value> commands, Now now)
+    {
         clock.IsTickWanted = false;
-        return Entry.Of(new Batch(ballot, clock.Time(now), now.WallMs, queue.IsEmpty ? default : queue.Take())
+        return Entry.Of(new Batch(ballot, clock.Stamp(now), now.WallMs, commands)
         {
             Limits = rules >= LogRules.StateHasQuota ? context.Limits : default,
         });
@@ -125,7 +138,7 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         void Refuse(Refusal why, EquatableArray<NodeId> lacking = default) => effects.SendNow(from, new Refused(message.Id, why, self, lacking));
     }
 
-    /// <summary>Refuses to hand over, or returns true if <see cref="Successor"/> is to lead now.</summary>
+    /// <summary>Refuses to hand over, or returns true if <see cref="Successor"/> is to lead after the next entries.</summary>
     public bool On(NodeId from, Transfer message, Effects effects)
     {
         if (isChanging || change is { IsAsked: true } || group.Configuration.IndexOfVoter(message.To) < 0)
@@ -140,6 +153,7 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         }
         if (message.To == self)
             return false;
+        isLastTickDue |= Successor == default && clock.HasUserDeadline && !isPreambleDue && !awaitsPreamble;
         Successor = message.To;
         change = null;
         queue.RefuseAll(Successor, effects);
@@ -149,7 +163,7 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
     /// <summary>The last proposed configuration is chosen, and the same leader goes on.</summary>
     public void OnChanged() => isChanging = false;
 
-    public void KeepLeading() => Successor = default;
+    public void KeepLeading() => (Successor, isLastTickDue) = (default, false);
 
     /// <summary>Gives a vote to a node that has caught up. Returns true if such a change is pending now.</summary>
     public bool Promote(ulong chosenThrough)
@@ -222,6 +236,7 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         writer.Flag(isChanging);
         writer.Flag(isPreambleDue);
         writer.Flag(awaitsPreamble);
+        writer.Flag(isLastTickDue);
         writer.Node(Successor);
     }
 
@@ -232,6 +247,7 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         isChanging = reader.Flag();
         isPreambleDue = reader.Flag();
         awaitsPreamble = reader.Flag();
+        isLastTickDue = reader.Flag();
         Successor = reader.Node();
     }
 }

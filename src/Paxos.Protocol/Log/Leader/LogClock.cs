@@ -2,7 +2,7 @@ namespace Paxos.Protocol.Log;
 
 /// <summary>
 /// The log's time, as the leader counts it. A new leader continues from the time of the last applied entry, by its own monotonic clock. So
-/// a change of leader can only delay deadlines.
+/// a change of leader can only delay deadlines. While a user's deadline is pending, ticks keep that entry recent, which bounds the delay.
 /// </summary>
 /// <remarks>
 /// The time stops while the leader has no working quorum, because clients cannot renew their sessions then, and waiting commands must not
@@ -10,16 +10,32 @@ namespace Paxos.Protocol.Log;
 /// </remarks>
 internal sealed class LogClock(RetryDelays retry)
 {
+    /// <summary>The longest time between two batches while a user's deadline is pending. A failover loses at most this much time.</summary>
+    public const ulong MaxTickIntervalMs = 1500;
+
+    // A new leader begins with this interval and doubles it, so that the time also passes if no leader lasts for the longest interval.
+    private const ulong MinTickIntervalMs = 50;
+
     private bool isRunning;
     private bool isStopped;
     private ulong baseMs;
     private ulong startedMs;
     private ulong lastMs;
 
+    // The log's time when this leader began, and in its last batch.
+    private ulong firstMs;
+    private ulong stampedMs;
+
     private ulong dueMs = ulong.MaxValue;
 
-    /// <summary>A deadline has passed, so the leader must propose an entry, which carries the time.</summary>
+    /// <inheritdoc cref="ILogConsumer.HasUserDeadline"/>
+    public bool HasUserDeadline { get; private set; }
+
+    /// <summary>The leader must propose an entry, because only entries carry the time.</summary>
     public bool IsTickWanted { get; set; }
+
+    private ulong NextTickMs =>
+        HasUserDeadline ? Math.Min(dueMs, stampedMs + Math.Clamp(stampedMs - firstMs, MinTickIntervalMs, MaxTickIntervalMs)) : dueMs;
 
     /// <param name="logMs">The log's time after the last applied entry.</param>
     /// <param name="passes">False if the time must not pass yet.</param>
@@ -27,12 +43,13 @@ internal sealed class LogClock(RetryDelays retry)
     {
         isRunning = true;
         Continue(logMs, now);
+        firstMs = stampedMs = lastMs;
         if (!passes)
             Stop(now);
         AwaitDue(now, effects);
     }
 
-    public void End() => (isRunning, isStopped, baseMs, startedMs, lastMs) = (false, false, 0, 0, 0);
+    public void End() => (isRunning, isStopped, baseMs, startedMs, lastMs, firstMs, stampedMs) = (false, false, 0, 0, 0, 0, 0);
 
     /// <summary>Stops the time, or lets it pass again.</summary>
     public void Follow(bool passes, Now now, Effects effects)
@@ -54,12 +71,15 @@ internal sealed class LogClock(RetryDelays retry)
         return lastMs;
     }
 
-    public void OnDue(ulong timeMs, Now now, Effects effects)
+    /// <summary>Returns the log's time for a batch that the leader proposes now.</summary>
+    public ulong Stamp(Now now) => stampedMs = Time(now);
+
+    public void OnDue(Due due, Now now, Effects effects)
     {
         // If the last tick did not finish the work, the next one waits a little. Otherwise, a state machine whose deadline never moves
         // would fill the log.
-        var atLeast = timeMs == dueMs ? retry.Base / 10 : TimeSpan.Zero;
-        dueMs = timeMs;
+        var atLeast = due.TimeMs == dueMs ? retry.Base / 10 : TimeSpan.Zero;
+        (dueMs, HasUserDeadline) = (due.TimeMs, due.HasUserDeadline);
         AwaitDue(now, effects, atLeast);
     }
 
@@ -68,10 +88,14 @@ internal sealed class LogClock(RetryDelays retry)
     {
         if (!isRunning)
             return false;
+        // The learner reports the next deadline when it has applied this tick.
         if (Time(now) >= dueMs)
             return IsTickWanted = true;
+        var isTickDue = Time(now) >= NextTickMs;
+        if (isTickDue)
+            (IsTickWanted, stampedMs) = (true, Time(now));
         AwaitDue(now, effects);
-        return false;
+        return isTickDue;
     }
 
     private void Continue(ulong logMs, Now now) => (baseMs, startedMs, lastMs, isStopped) = (logMs, now.MonotonicMs, logMs, false);
@@ -89,8 +113,8 @@ internal sealed class LogClock(RetryDelays retry)
             effects.StopTimer(Timer.Tick);
             return;
         }
-        var time = Time(now);
-        var delay = TimeSpan.FromMilliseconds(dueMs > time ? Math.Min(dueMs - time, int.MaxValue) : 0);
+        var (time, next) = (Time(now), NextTickMs);
+        var delay = TimeSpan.FromMilliseconds(next > time ? Math.Min(next - time, int.MaxValue) : 0);
         if (delay < atLeast)
             delay = atLeast;
         effects.StartTimer(Timer.Tick, delay, delay);
@@ -105,6 +129,9 @@ internal sealed class LogClock(RetryDelays retry)
         writer.Number(baseMs);
         writer.Number(startedMs);
         writer.Number(lastMs);
+        writer.Number(firstMs);
+        writer.Number(stampedMs);
+        writer.Flag(HasUserDeadline);
     }
 
     public void Read(ref CanonicalReader reader)
@@ -116,5 +143,8 @@ internal sealed class LogClock(RetryDelays retry)
         baseMs = reader.Number();
         startedMs = reader.Number();
         lastMs = reader.Number();
+        firstMs = reader.Number();
+        stampedMs = reader.Number();
+        HasUserDeadline = reader.Flag();
     }
 }

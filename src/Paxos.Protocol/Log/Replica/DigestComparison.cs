@@ -2,8 +2,9 @@ using System.Collections.Immutable;
 
 namespace Paxos.Protocol.Log;
 
-/// <summary>A node tells all others the running digest of its replica after a slot.</summary>
-internal sealed record StateDigest(ulong Slot, ulong Digest) : Message
+/// <summary>A node tells another the running digest of its replica after a slot.</summary>
+/// <param name="WantsAnswer">True: the receiver answers with its own digest after this slot. Earlier versions do not.</param>
+internal sealed record StateDigest(ulong Slot, ulong Digest, bool WantsAnswer = false) : Message
 {
     public override string ToString() => $"StateDigest({Slot}, {Digest:x16})";
 }
@@ -12,22 +13,51 @@ internal sealed record StateDigest(ulong Slot, ulong Digest) : Message
 /// <param name="Others">The digests that the other nodes reported for this slot.</param>
 internal sealed record Diverged(ulong Slot, ulong Digest, EquatableArray<(NodeId Node, ulong Digest)> Others) : Effect.Told;
 
+/// <summary>The set of members whose replicas differ from this one has changed. It does not say which replica is right.</summary>
+/// <param name="Nodes">Each with a slot after which it differs. Empty: no member is known to differ any more.</param>
+internal sealed record Disagreement(EquatableArray<(NodeId Node, ulong Slot)> Nodes) : Effect.Told;
+
 /// <summary>
-/// Detects a state machine that is not deterministic. A replica has diverged if its digest differs from that of a majority of the voters,
-/// or if all voters have reported and no majority agrees. A single different digest proves nothing, because the other node may be wrong.
+/// Detects replicas that differ. A replica has diverged if its digest differs from that of a majority of the voters, or if all voters have
+/// reported and no majority agrees. A single different digest is only a <see cref="Disagreement"/>, because the other node may be wrong.
 /// </summary>
+/// <remarks>
+/// Each node sends its digest at every mark. A quiet group reaches no mark, so a node also asks the members about its last applied slot.
+/// It stops asking when they have answered, or after a few attempts.
+/// </remarks>
 internal sealed class DigestComparison(NodeId self)
 {
+    /// <summary>The number of times that a node asks about one slot. Earlier versions and diverged replicas never answer.</summary>
+    public const int MaxAttempts = 5;
+
     // Reported digests are kept for this many slots, because this node may not have applied the slots yet.
     private const int MaxSlots = 16;
 
+    private static readonly TimeSpan AskWithin = TimeSpan.FromSeconds(2);
+
     private readonly SortedDictionary<ulong, SortedDictionary<NodeId, ulong>> heard = [];
+
+    // The last question of each node about a slot that this node has not applied yet.
+    private readonly SortedDictionary<NodeId, StateDigest> early = [];
+
+    // The highest slot at which each member was compared with this node.
+    private readonly SortedDictionary<NodeId, (ulong Slot, bool Differs)> compared = [];
+
+    private Connectivity view = Connectivity.Nobody;
+    private uint epoch;
     private ulong said;
+    private ulong askedAbout;
+    private int attempts;
+    private bool isWaiting;
     private bool hasDiverged;
 
-    /// <summary>Sends the newest digest of the replica to the other nodes, and compares the digests.</summary>
+    /// <summary>Sends the newest mark of the replica to the other nodes, and compares the digests of the slots that it has reached.</summary>
     public void OnApplied(Replica replica, Configuration configuration, Effects effects)
     {
+        if (configuration.Epoch != epoch)
+            OnMembers(configuration, effects);
+        if (early.Count > 0)
+            AnswerEarly(replica, configuration, effects);
         if (replica.NewestMark is not var (newest, digest) || newest <= said)
             return;
         said = newest;
@@ -42,6 +72,13 @@ internal sealed class DigestComparison(NodeId self)
 
     public void On(NodeId from, StateDigest message, Replica replica, Configuration configuration, Effects effects)
     {
+        if (message.WantsAnswer && message.Slot > replica.AppliedSlot)
+        {
+            early[from] = message;
+            return;
+        }
+        if (message.WantsAnswer && replica.RecentDigestAt(message.Slot) is { } own)
+            effects.SendNow(from, new StateDigest(message.Slot, own));
         if (!heard.TryGetValue(message.Slot, out var digests))
         {
             heard.Add(message.Slot, digests = []);
@@ -52,10 +89,61 @@ internal sealed class DigestComparison(NodeId self)
         Judge(message.Slot, replica, configuration, effects);
     }
 
+    public void On(Connectivity next)
+    {
+        // The questions to a node that was away may be lost.
+        if (next.Heard.Any(node => !view.Heard.TryGetValue(node.Key, out var before) || before.Boot != node.Value.Boot))
+            attempts = 0;
+        view = next;
+    }
+
+    /// <summary>Returns the time within which the host must call <see cref="OnTimer"/>, or null. The host calls this after each step.</summary>
+    public TimeSpan? BeginWait(Replica replica, Configuration configuration)
+    {
+        if (isWaiting || hasDiverged || (replica.AppliedSlot == askedAbout && attempts == MaxAttempts))
+            return null;
+        foreach (var node in configuration.Everyone.AsSpan())
+            isWaiting |= IsToBeAsked(node, replica.AppliedSlot);
+        return isWaiting ? AskWithin : null;
+    }
+
+    public void OnTimer(Replica replica, Configuration configuration, Effects effects)
+    {
+        isWaiting = false;
+        (askedAbout, attempts) = (replica.AppliedSlot, replica.AppliedSlot == askedAbout ? attempts + 1 : 1);
+        foreach (var node in configuration.Everyone.AsSpan())
+        {
+            if (IsToBeAsked(node, askedAbout))
+                effects.SendNow(node, new StateDigest(askedAbout, replica.Digest, WantsAnswer: true));
+        }
+    }
+
+    private bool IsToBeAsked(NodeId node, ulong slot) => node != self && view.Hears(node) && compared.GetValueOrDefault(node).Slot < slot;
+
+    private void AnswerEarly(Replica replica, Configuration configuration, Effects effects)
+    {
+        foreach (var (node, question) in early.Where(each => each.Value.Slot <= replica.AppliedSlot).ToList())
+        {
+            early.Remove(node);
+            On(node, question, replica, configuration, effects);
+        }
+    }
+
+    private void OnMembers(Configuration configuration, Effects effects)
+    {
+        epoch = configuration.Epoch;
+        var hasChanged = false;
+        foreach (var gone in compared.Keys.Except(configuration.Everyone).ToList())
+            hasChanged |= compared.Remove(gone, out var last) && last.Differs;
+        if (hasChanged)
+            TellDisagreement(effects);
+    }
+
     private void Judge(ulong slot, Replica replica, Configuration configuration, Effects effects)
     {
-        if (hasDiverged || replica.DigestAt(slot) is not { } own || !heard.TryGetValue(slot, out var digests))
+        if (hasDiverged || replica.RecentDigestAt(slot) is not { } own || !heard.TryGetValue(slot, out var digests))
             return;
+        Compare(slot, own, digests, configuration, effects);
         var spoke = 0;
         var agree = 0;
         var votes = new SortedDictionary<ulong, int>();
@@ -75,4 +163,23 @@ internal sealed class DigestComparison(NodeId self)
         hasDiverged = true;
         effects.Tell(new Diverged(slot, own, digests.Select(said => (said.Key, said.Value)).ToImmutableArray()));
     }
+
+    // A digest covers all earlier slots, so a member that agrees after a later slot was repaired.
+    private void Compare(ulong slot, ulong own, SortedDictionary<NodeId, ulong> digests, Configuration configuration, Effects effects)
+    {
+        var hasChanged = false;
+        foreach (var (node, digest) in digests)
+        {
+            var last = compared.GetValueOrDefault(node);
+            if (slot < last.Slot || !configuration.Everyone.Contains(node))
+                continue;
+            compared[node] = (slot, digest != own);
+            hasChanged |= last.Differs != (digest != own);
+        }
+        if (hasChanged)
+            TellDisagreement(effects);
+    }
+
+    private void TellDisagreement(Effects effects) => effects.Tell(
+        new Disagreement(compared.Where(each => each.Value.Differs).Select(each => (each.Key, each.Value.Slot)).ToImmutableArray()));
 }

@@ -49,6 +49,7 @@ internal class Learner(
     private ulong? awaited;
 
     private ulong dueTold = ulong.MaxValue;
+    private bool userDeadlineTold;
 
     /// <summary>The nodes that this node hears.</summary>
     public Connectivity Connectivity { private get; set; } = Connectivity.Nobody;
@@ -184,11 +185,8 @@ internal class Learner(
         AppliedBytes += entry.Size;
         TellApplied(effects);
         // One slot does only some of the work that is due. The proposer must be told of the rest.
-        if (keepsLog && (consumer.DueMs != dueTold || consumer.DueMs <= consumer.TimeMs))
-        {
-            dueTold = consumer.DueMs;
-            effects.SendNow(self, new Due(dueTold));
-        }
+        if (keepsLog && (consumer.DueMs != dueTold || dueTold <= consumer.TimeMs || consumer.HasUserDeadline != userDeadlineTold))
+            TellDue(effects);
         if (AppliedThrough - snapshotAt is var slots && IsSnapshotDue(slots))
         {
             bytesASlot = Math.Max(1, bytesSinceSnapshot / (long)slots);
@@ -226,9 +224,14 @@ internal class Learner(
     // Other messages report only changes, and they are lost if one of the two roles restarts.
     private void TellProposer(Effects effects)
     {
-        dueTold = consumer.DueMs;
         effects.SendNow(self, new InForce(configuration, configurationSlot));
-        effects.SendNow(self, new Due(dueTold));
+        TellDue(effects);
+    }
+
+    private void TellDue(Effects effects)
+    {
+        (dueTold, userDeadlineTold) = (consumer.DueMs, consumer.HasUserDeadline);
+        effects.SendNow(self, new Due(dueTold) { HasUserDeadline = userDeadlineTold });
     }
 
     /// <summary>
@@ -453,6 +456,7 @@ internal class Learner(
         writer.Number((ulong)snapshotBytes);
         writer.Number(awaited is { } slot ? slot + 1 : 0);
         writer.Number(dueTold);
+        writer.Flag(userDeadlineTold);
     }
 
     public void Read(ref CanonicalReader reader)
@@ -478,5 +482,6 @@ internal class Learner(
         snapshotBytes = (long)reader.Number();
         awaited = reader.Number() is > 0 and var slot ? slot - 1 : null;
         dueTold = reader.Number();
+        userDeadlineTold = reader.Flag();
     }
 }

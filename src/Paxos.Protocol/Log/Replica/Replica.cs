@@ -57,6 +57,9 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
 
     public ulong DueMs => Math.Min(Math.Min(sessions.DueMs, keys.DueMs), hasFailedOnTime ? ulong.MaxValue : machine.DueMs);
 
+    // A state machine that counts in signed numbers, such as ZooKeeper's tree, reports long.MaxValue if it has no deadline.
+    public bool HasUserDeadline => sessions.HasSessionOfApp || (!hasFailedOnTime && machine.DueMs < long.MaxValue);
+
     public ulong Rules { get; private set; }
 
     public ulong Digest => digest.Digest;
@@ -88,6 +91,9 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
     /// <summary>Returns the <see cref="Digest"/> after this slot, or null if it was not kept.</summary>
     public ulong? DigestAt(ulong slot) => digest.At(slot);
 
+    /// <summary>Like <see cref="DigestAt"/>, but also knows the most recent slots, whatever their numbers.</summary>
+    public ulong? RecentDigestAt(ulong slot) => slot == AppliedSlot ? Digest : digest.Recent(slot) ?? digest.At(slot);
+
     public (ulong Slot, ulong Digest)? NewestMark => digest.Newest;
 
     public Value Query(Value question) => machine.Query(question);
@@ -116,6 +122,8 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
                     configurations.RemoveAt(0);
                 break;
         }
+        if (Rules >= LogRules.DigestCoversEntries)
+            digest.Mix(entry);
         digest.Mark(slot);
     }
 
@@ -329,7 +337,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
     {
         var hasTimeout = command.TimeoutMs > 0 && Rules >= LogRules.SessionsHaveTimeouts;
         var timeoutMs = hasTimeout ? Math.Min(command.TimeoutMs, Sessions.MaxTimeoutMs) : settings.SessionTimeoutMs;
-        var session = sessions.Open(command.Token, commands, TimeMs, timeoutMs);
+        var session = sessions.Open(command.Token, commands, TimeMs, timeoutMs, isOfApp: hasTimeout);
         if (hasTimeout && session == commands)
         {
             Call(effects, NextContext(wallMs, session, sequence: 0), (machine, context, output) =>

@@ -189,6 +189,9 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
         }
         if (rules >= LogRules.SessionsHaveTimeouts)
             writer.Number(session.TimeoutMs);
+        // Last in the frame, because earlier versions ignore trailing bytes.
+        if (session.IsMarkedAsApp)
+            writer.Flag(true);
     }
 
     private static SessionState ReadSession(byte[] frame, ulong rules)
@@ -198,7 +201,10 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
         var results = new (ulong, Result)[reader.Count(leastBytes: 3)];
         for (var i = 0; i < results.Length; i++)
             results[i] = (reader.Number(), ReadResult(ref reader));
-        return new SessionState(number, token, deadline, acknowledged, results, rules < LogRules.SessionsHaveTimeouts ? 0 : reader.Number());
+        return new SessionState(number, token, deadline, acknowledged, results, rules < LogRules.SessionsHaveTimeouts ? 0 : reader.Number())
+        {
+            IsMarkedAsApp = reader.Remaining > 0 && reader.Flag(),
+        };
     }
 
     private static KeptResult ReadKey(byte[] frame, ulong rules)

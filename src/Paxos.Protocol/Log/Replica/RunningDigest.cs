@@ -7,15 +7,23 @@ using System.Runtime.InteropServices;
 namespace Paxos.Protocol.Log;
 
 /// <summary>
-/// A hash of everything that a replica has done. If two nodes differ after the same slot, their state machine is not deterministic, or
-/// their settings differ.
+/// A hash of everything that a replica has done. If two nodes differ after the same slot, they have applied different entries, their
+/// state machine is not deterministic, or their settings differ.
 /// </summary>
 internal sealed class RunningDigest(int interval)
 {
     // For comparison with nodes that are ahead or behind.
     private const int KeptMarks = 8;
 
+    // For comparison between two marks. Snapshots do not contain these digests.
+    private const int KeptRecent = 1024;
+
     private readonly Queue<(ulong Slot, ulong Digest)> marks = new();
+
+    // A ring with the digests of the slots up to recentThrough, which began with recentFrom. It grows with use, because most groups are idle.
+    private readonly List<ulong> recent = [];
+    private ulong recentFrom;
+    private ulong recentThrough;
 
     public ulong Digest { get; private set; }
 
@@ -33,6 +41,15 @@ internal sealed class RunningDigest(int interval)
         return null;
     }
 
+    /// <summary>Returns the digest after one of the last slots that this object has seen, or null.</summary>
+    public ulong? Recent(ulong slot) => slot <= recentThrough && recentThrough - slot < (ulong)recent.Count ? recent[IndexOf(slot)] : null;
+
+    public void Mix(Entry entry)
+    {
+        Mix((ulong)entry.Kind);
+        Mix(entry.Value.Bytes.Span);
+    }
+
     public void Mix(ulong number)
     {
         Span<byte> bytes = stackalloc byte[8];
@@ -44,9 +61,10 @@ internal sealed class RunningDigest(int interval)
 
     public void Mix(ReadOnlySpan<byte> bytes) => Digest = XxHash3.HashToUInt64(bytes, unchecked((long)Digest));
 
-    /// <summary>The slot is complete. Its digest is kept if the slot is a multiple of the interval.</summary>
+    /// <summary>The slot is complete. Its digest becomes a mark if the slot is a multiple of the interval.</summary>
     public void Mark(ulong slot)
     {
+        KeepRecent(slot);
         if (slot % (ulong)interval != 0)
             return;
         Newest = (slot, Digest);
@@ -58,9 +76,23 @@ internal sealed class RunningDigest(int interval)
     public void Restore(ulong digest, IEnumerable<(ulong Slot, ulong Digest)> kept)
     {
         Digest = digest;
+        recent.Clear();
         marks.Clear();
         foreach (var mark in kept)
             marks.Enqueue(mark);
         Newest = marks.Count > 0 ? marks.Last() : null;
     }
+
+    private void KeepRecent(ulong slot)
+    {
+        if (recent.Count == 0)
+            recentFrom = slot;
+        recentThrough = slot;
+        if (recent.Count < KeptRecent)
+            recent.Add(Digest);
+        else
+            recent[IndexOf(slot)] = Digest;
+    }
+
+    private int IndexOf(ulong slot) => (int)((slot - recentFrom) % KeptRecent);
 }

@@ -2,7 +2,11 @@ namespace Paxos.Protocol.Log;
 
 /// <param name="TimeoutMs">0 in snapshots of old versions, which means the log's default timeout.</param>
 internal sealed record SessionState(
-    ulong Number, UInt128 Token, ulong DeadlineMs, ulong AcknowledgedThrough, (ulong Sequence, Result Result)[] Results, ulong TimeoutMs);
+    ulong Number, UInt128 Token, ulong DeadlineMs, ulong AcknowledgedThrough, (ulong Sequence, Result Result)[] Results, ulong TimeoutMs)
+{
+    /// <summary>True if an app has asked for the log's default timeout. Any other timeout shows by itself that the session is an app's.</summary>
+    public bool IsMarkedAsApp { get; init; }
+}
 
 /// <summary>
 /// The sessions of a log's clients. A session keeps results until its client acknowledges them, so a command that arrives twice is applied
@@ -25,7 +29,12 @@ internal sealed class Sessions(LogSettings settings)
     // The size of the results that are not small.
     private long resultBytes;
 
+    private int sessionsOfApps;
+
     public int Count => byNumber.Count;
+
+    /// <summary>True if a session has a timeout that its client has asked for. No result depends on this.</summary>
+    public bool HasSessionOfApp => sessionsOfApps > 0;
 
     /// <summary>The log time at which the next session ends, or <see cref="ulong.MaxValue"/>.</summary>
     public ulong DueMs => Next?.DeadlineMs ?? ulong.MaxValue;
@@ -47,14 +56,14 @@ internal sealed class Sessions(LogSettings settings)
     public bool HasOpened(UInt128 token) => byToken.ContainsKey(token);
 
     /// <summary>Returns the number of the session that the token opens, or has opened before.</summary>
-    public ulong Open(UInt128 token, ulong number, ulong timeMs, ulong timeoutMs)
+    public ulong Open(UInt128 token, ulong number, ulong timeMs, ulong timeoutMs, bool isOfApp = false)
     {
         if (byToken.TryGetValue(token, out var open))
         {
             Touch(open, timeMs);
             return open.Value.Number;
         }
-        Add(new Session(number, token, timeoutMs) { DeadlineMs = timeMs + timeoutMs });
+        Add(new Session(number, token, timeoutMs) { DeadlineMs = timeMs + timeoutMs, IsOfApp = isOfApp });
         return number;
     }
 
@@ -72,6 +81,7 @@ internal sealed class Sessions(LogSettings settings)
         if (!byNumber.Remove(number, out var session))
             return false;
         byToken.Remove(session.Value.Token);
+        sessionsOfApps -= session.Value.IsOfApp ? 1 : 0;
         resultBytes -= session.Value.Results.Values.Sum(SizeOf);
         var others = session.List!;
         others.Remove(session);
@@ -133,7 +143,10 @@ internal sealed class Sessions(LogSettings settings)
                 for (var j = 0; j < results.Length; j++)
                     results[j] = (sequences[j], session.Results[sequences[j]]);
                 states[next++] = new SessionState(
-                    session.Number, session.Token, session.DeadlineMs, session.AcknowledgedThrough, results, session.TimeoutMs);
+                    session.Number, session.Token, session.DeadlineMs, session.AcknowledgedThrough, results, session.TimeoutMs)
+                {
+                    IsMarkedAsApp = session.IsOfApp && session.TimeoutMs == settings.SessionTimeoutMs,
+                };
             }
         }
         return states;
@@ -145,6 +158,7 @@ internal sealed class Sessions(LogSettings settings)
         byToken.Clear();
         byTimeout.Clear();
         resultBytes = 0;
+        sessionsOfApps = 0;
     }
 
     public void Restore(SessionState state)
@@ -153,6 +167,7 @@ internal sealed class Sessions(LogSettings settings)
         {
             DeadlineMs = state.DeadlineMs,
             AcknowledgedThrough = state.AcknowledgedThrough,
+            IsOfApp = state.IsMarkedAsApp || (state.TimeoutMs != 0 && state.TimeoutMs != settings.SessionTimeoutMs),
         };
         foreach (var (sequence, result) in state.Results)
             session.Results.Add(sequence, result);
@@ -192,6 +207,7 @@ internal sealed class Sessions(LogSettings settings)
         var node = others.AddLast(session);
         byNumber.Add(session.Number, node);
         byToken.Add(session.Token, node);
+        sessionsOfApps += session.IsOfApp ? 1 : 0;
         resultBytes += session.Results.Values.Sum(SizeOf);
     }
 
@@ -210,6 +226,8 @@ internal sealed class Sessions(LogSettings settings)
         public UInt128 Token { get; } = token;
 
         public ulong TimeoutMs { get; } = timeoutMs;
+
+        public bool IsOfApp { get; init; }
 
         public ulong DeadlineMs { get; set; }
 

@@ -22,6 +22,8 @@ internal sealed class ScenarioReplica(Action<ulong, Entry, Replica> applying) : 
 
     public ulong DueMs => replica.DueMs;
 
+    public bool HasUserDeadline => replica.HasUserDeadline;
+
     public IEnumerable<RegisterRow> All => Ask(new RegisterQuery.Range("", null, RegisterQuery.MaxLimit));
 
     public RegisterRow? Find(string key) => Ask(new RegisterQuery.Get(key)) is [var row] ? row : null;

@@ -36,6 +36,8 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
 
     public ulong DueMs => replica.DueMs;
 
+    public bool HasUserDeadline => replica.HasUserDeadline;
+
     public ulong Rules => replica.Rules;
 
     public InForce? InForce => replica.InForce;

@@ -105,7 +105,7 @@ internal sealed class Keeper : ILeadingRole
                 effects.SendNow(from, new Refused(m.Id, Refusal.Conflict, Leader));
                 break;
             case Due m:
-                context.Clock.OnDue(m.TimeMs, now, effects);
+                context.Clock.OnDue(m, now, effects);
                 break;
             case Applied m when IsStanding && m.Slot >= barrier:
                 service = new LeaderService(context, new ProgressTracker(), m.Rules);
