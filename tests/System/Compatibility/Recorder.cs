@@ -1,4 +1,5 @@
-// record.sh compiles this program with an earlier release. SERVICES is defined if the release has backups, leases, users and ZooKeeper.
+// record.sh compiles this program with an earlier release. SERVICES is defined if the release has backups, leases, users and ZooKeeper,
+// and TRANSACTIONS if it has log rules 6.
 using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
@@ -11,6 +12,9 @@ ISampleData[] kinds =
     new SampleRegisters(), new SampleDecisions(), new SampleMachine(),
 #if SERVICES
     new SampleLeases(), new SampleUsers(), new SampleTree(),
+#endif
+#if TRANSACTIONS
+    new SampleTransactions(),
 #endif
 ];
 
@@ -76,7 +80,9 @@ static IEnumerable<string> Paths()
     var metadata = program.GetMetadataReader();
     for (var text = MetadataTokens.UserStringHandle(1); !text.IsNil; text = metadata.GetNextHandle(text))
     {
-        if (Regex.Match(metadata.GetUserString(text), @"^(/[a-z0-9/-]*)(\{[^}]+\})?$") is { Success: true } match && match.Groups[1].Value is var path)
+        // After two slashes, a URL has a host.
+        var match = Regex.Match(metadata.GetUserString(text), @"^(?!//)(/[a-z0-9/-]*|/openapi\.json)(\{[^}]+\})?$");
+        if (match.Success && match.Groups[1].Value is var path)
             yield return path.Length > 1 && path.EndsWith('/') ? path + names.GetValueOrDefault(path, "sample") : path;
     }
 }

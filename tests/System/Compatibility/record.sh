@@ -12,10 +12,15 @@ tests=$PWD/tests/System/Paxos.Node.Tests
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
-sources="$PWD/tests/System/Compatibility/Recorder.cs;$PWD/tests/Support/Ports/*.cs;$tests/Processes/NodeProcess.cs;$tests/Processes/Eventually.cs"
-shared=(ProgramSurface NodeSurface SampleApp SampleData) protocols=(paxos) symbols=
+support=$PWD/tests/Support
+sources="$PWD/tests/System/Compatibility/Recorder.cs;$support/Ports/*.cs;$support/Paths/HoconPath.cs"
+sources+=";$tests/Processes/NodeProcess.cs;$tests/Processes/Eventually.cs"
+shared=(ProgramSurface NodeSurface SampleApp SampleData) protocols=(paxos) journals=(journal sqlite-journal) symbols=
 if [ -d "$release/src/Paxos.ZooKeeper" ]; then
   shared+=(AppSurface SampleServices SampleTree) protocols+=(raft) symbols=SERVICES
+fi
+if grep -q segment-journal "$release/src/Paxos.Actors/reference.conf"; then
+  shared+=(SampleTransactions) journals+=(segment-journal) symbols+=';TRANSACTIONS'
 fi
 for name in "${shared[@]}"; do sources+=";$tests/Compatibility/$name.cs"; done
 
@@ -33,8 +38,9 @@ cat >"$release/recorder/recorder.csproj" <<PROJECT
   </PropertyGroup>
   <ItemGroup>
     <ProjectReference Include="../src/Paxos.Node/Paxos.Node.csproj" />
+    <ProjectReference Include="../src/Paxos.TestKit/Paxos.TestKit.csproj" />
     <PackageReference Include="xunit" />
-    <Using Include="Xunit;Paxos.Ports" />
+    <Using Include="Xunit;Paxos.Paths;Paxos.Ports" />
     <Compile Include="$sources" />
   </ItemGroup>
 </Project>
@@ -46,8 +52,10 @@ recorded=$scratch/recorded
 mkdir "$recorded" "$scratch/surface"
 record surface "$scratch/surface" "$recorded"
 for protocol in "${protocols[@]}"; do
-  for journal in journal sqlite-journal; do
+  for journal in "${journals[@]}"; do
     settings="paxos { protocol = $protocol, journal-plugin = \"paxos.$journal\" }"
+    # One fixture has many small segments, and the other one has segments of the default size.
+    [ "$protocol.$journal" != raft.segment-journal ] || settings+=$'\npaxos.segment-journal.segment-bytes = 4096'
     record snapshot "$scratch/data" "$settings"
     record journal "$scratch/data" "$settings" "$recorded/$protocol.$journal"
     tar -C "$scratch" --sort=name --owner=0 --group=0 --numeric-owner -czf "$recorded/$protocol.$journal.tar.gz" data

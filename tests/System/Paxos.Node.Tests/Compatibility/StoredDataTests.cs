@@ -39,6 +39,7 @@ public sealed class StoredDataTests : IDisposable
     [InlineData("aca5d01/paxos.journal.tar.gz", "segments")]
     [InlineData("16777b7/raft.sqlite-journal.tar.gz", "segments")]
     [InlineData("16777b7/paxos.journal.tar.gz", "segments sqlite")]
+    [InlineData("aab5db6/raft.segment-journal.tar.gz", "sqlite segments")]
     public async Task A_data_directory_of_a_release_is_whole_after_its_logs_have_moved(string fixture, string targets)
     {
         await ExtractAsync(fixture);
@@ -88,6 +89,7 @@ public sealed class StoredDataTests : IDisposable
         var settings = $"paxos.protocol = {name[0]}\npaxos.journal-plugin = \"paxos.{name[1]}\"";
         var expected = await File.ReadAllLinesAsync(Path.Combine(Releases.Folder, Path.GetDirectoryName(fixture)!, $"{name[0]}.{name[1]}.txt"));
         var hasLeases = expected.Any(line => line.StartsWith("lease ", StringComparison.Ordinal));
+        var hasTransactions = expected.Any(line => line.StartsWith("transaction ", StringComparison.Ordinal));
 
         List<string> later;
         await using (var app = await SampleApp.StartAsync(Data, settings, AllKinds()))
@@ -105,6 +107,8 @@ public sealed class StoredDataTests : IDisposable
         await using var restarted = await SampleApp.StartAsync(Data, settings, AllKinds());
         Assert.Equal([.. expected, .. later], await restarted.ReadAsync([.. Stages, Later]));
         await RegistersExpireOnTimeAsync(restarted);
+        if (hasTransactions)
+            await SessionsEndOnTimeAsync(restarted);
         if (hasLeases)
             await LeasesPassOnAsync(restarted);
 
@@ -112,6 +116,7 @@ public sealed class StoredDataTests : IDisposable
         [
             new SampleRegisters(), new SampleDecisions(), new SampleMachine(),
             .. hasLeases ? (ISampleData[])[new SampleLeases(), new SampleUsers(), new SampleTree()] : [],
+            .. hasTransactions ? (ISampleData[])[new SampleTransactions()] : [],
         ];
     }
 
@@ -147,6 +152,21 @@ public sealed class StoredDataTests : IDisposable
             await registers.WriteAsync("time", Array.Empty<byte>());
             RegisterItem?[] found = await Task.WhenAll(Stages.Select(stage => registers.ReadAsync($"{stage}/expiring")));
             return found.Count(item => item is not null);
+        }
+    }
+
+    // The registers' time to live has passed before, and is shorter than the sessions' timeout.
+    private static async Task SessionsEndOnTimeAsync(SampleApp app)
+    {
+        Assert.Equal(2 * Stages.Length, await OwnedAsync());
+        app.Clock.Advance(SampleTransactions.SessionTimeout - SampleRegisters.Ttl);
+        await Eventually.HoldsAsync(async () => await OwnedAsync() == 0, () => "A register has lost its session.");
+
+        async Task<int> OwnedAsync()
+        {
+            await app.Paxos.Registers.WriteAsync("time", Array.Empty<byte>());
+            var pages = await Task.WhenAll(Stages.Select(stage => app.Paxos.Registers.RangeAsync(SampleTransactions.Owned(stage))));
+            return pages.Sum(page => page.Items.Count);
         }
     }
 
