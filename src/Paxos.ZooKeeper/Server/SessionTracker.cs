@@ -61,9 +61,14 @@ internal sealed class SessionTracker(
                 return;
             // If the node has a new copy of the tree, the server uses it from now on.
             await machine.QueryAsync((ReplicatedTree tree) => tree.Serve(local), Consistency.Local).ConfigureAwait(false);
-            // A node that was away must catch up before it serves clients.
             if (next == ServingMode.Full && Mode != ServingMode.Full)
+            {
+                // A node that was away must catch up before it serves clients.
                 await server.SyncAsync().ConfigureAwait(false);
+                // Otherwise the first clients would find no members in /zookeeper/config, and their watches would then report a change.
+                if (leading.IsCompleted)
+                    await LeadAsync().ConfigureAwait(false);
+            }
             Enter(next);
             CloseSilent(now);
             if (next != ServingMode.Full)

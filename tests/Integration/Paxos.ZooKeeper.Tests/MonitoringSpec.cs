@@ -46,8 +46,7 @@ public sealed class MonitoringSpec : IAsyncLifetime
     [Fact]
     public async Task The_hash_changes_with_the_znodes_and_not_with_a_failed_write()
     {
-        // The server itself writes /zookeeper/config soon after its start.
-        await cluster.UntilAsync(() => Ask("voting_view")["current_config"]!.AsArray().Count > 0, "the members are in the tree");
+        Assert.NotEmpty(Ask("voting_view")["current_config"]!.AsArray());
         var empty = Digest();
         await client.SendAsync(1, RequestType.Create, new CreateRequest("/n", [1], AccessRules.OpenToAll, 0));
         Assert.Equal((1, ErrorCode.Ok), await client.ReceiveAsync());

@@ -22,6 +22,7 @@ public sealed class NewCopyTests
     private readonly ZooKeeperServer server;
     private long nowMs = 1_000_000;
     private bool hearsOthers = true;
+    private string leader = "b";
 
     public NewCopyTests() => server = new ZooKeeperServer(
         machine,
@@ -94,6 +95,20 @@ public sealed class NewCopyTests
         Assert.Equal(ServingMode.None, server.Mode);
     }
 
+    // Otherwise a recursive watch on the root would get an event for /zookeeper/config, although no member has changed.
+    [Fact]
+    public async Task The_server_of_the_leader_writes_the_members_before_it_serves_its_first_client()
+    {
+        List<(CommandKind, ServingMode)> applied = [];
+        leader = "a";
+        machine.BeforeApply = kind => applied.Add((kind, server.Mode));
+
+        await server.RoundAsync();
+
+        Assert.Equal([(CommandKind.TouchSessions, ServingMode.None), (CommandKind.SetMembers, ServingMode.None)], applied);
+        Assert.Equal(ServingMode.Full, server.Mode);
+    }
+
     // If too many bytes wait for the log, it refuses more, and the server closes the connections.
     [Fact]
     public void One_client_does_not_fill_the_log_with_its_writes()
@@ -117,7 +132,8 @@ public sealed class NewCopyTests
 
     private NodeStatus Status()
     {
-        var group = new GroupStatus(ZooKeeperSetup.Name, hearsOthers, [], []) { Leader = hearsOthers ? new NodeId("b") : null };
+        var self = new MemberStatus(new NodeId("a"), default, "a:4053", null);
+        var group = new GroupStatus(ZooKeeperSetup.Name, hearsOthers, [self], []) { Leader = hearsOthers ? new NodeId(leader) : null };
         return new NodeStatus("", new NodeId("a"), null, NodeState.Running, null, [group], []);
     }
 
@@ -155,7 +171,10 @@ public sealed class NewCopyTests
     {
         public LoggedTree Tree { get; set; } = new();
 
-        /// <summary>The size of all commands. None of them ends.</summary>
+        /// <summary>Null: no command ends.</summary>
+        public Action<CommandKind>? BeforeApply { get; set; }
+
+        /// <summary>The size of the commands that have not ended.</summary>
         public int WaitingBytes { get; private set; }
 
         public string Name => ZooKeeperSetup.Name;
@@ -166,6 +185,11 @@ public sealed class NewCopyTests
 
         public Task<ReadOnlyMemory<byte>> ApplyAsync(ReadOnlyMemory<byte> command, string? idempotencyKey, CancellationToken ct)
         {
+            if (BeforeApply is { } observer)
+            {
+                observer((CommandKind)command.Span[0]);
+                return Task.FromResult(Tree.Apply(command));
+            }
             WaitingBytes += command.Length;
             return new TaskCompletionSource<ReadOnlyMemory<byte>>().Task;
         }
