@@ -1,6 +1,7 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Paxos.Actors.Members;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
@@ -53,7 +54,25 @@ internal static class NewCluster
             """).WithFallback(settings);
         var setup = new PaxosSetup(new Loopback()) { Succession = succession };
         var system = platform.CreateSystem("paxos-restore", settings, setup);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var failure = new TaskCompletionSource<IOException>(TaskCreationOptions.RunContinuationsAsynchronously);
         try
+        {
+            var watch = system.ActorOf(Props.Create(() => new FailureWatch(failure)));
+            system.EventStream.Subscribe(watch, typeof(JournalFailed));
+            system.EventStream.Subscribe(watch, typeof(Error));
+            var forming = RunAsync(ending.Token);
+            if (await Task.WhenAny(forming, failure.Task).ConfigureAwait(false) != forming)
+                throw await failure.Task.ConfigureAwait(false);
+            await forming.ConfigureAwait(false);
+        }
+        finally
+        {
+            await ending.CancelAsync().ConfigureAwait(false);
+            await system.Terminate().ConfigureAwait(false);
+        }
+
+        async Task RunAsync(CancellationToken ct)
         {
             var paxos = PaxosExtension.For(system);
             await paxos.ReadyAsync(ct).ConfigureAwait(false);
@@ -66,9 +85,17 @@ internal static class NewCluster
                 await Task.WhenAll(chunk.Select(decision => paxos.DecideAsync(decision.Name, decision.Value, ct))).ConfigureAwait(false);
             }
         }
-        finally
+    }
+
+    /// <summary>A node retries for ever after a failure of its disk, but a command must end and name the cause.</summary>
+    private sealed class FailureWatch(TaskCompletionSource<IOException> failure) : UntypedActor
+    {
+        protected override void OnReceive(object message)
         {
-            await system.Terminate().ConfigureAwait(false);
+            if (message is JournalFailed failed)
+                failure.TrySetResult(new IOException(failed.Message, failed.Cause));
+            else if (message is Error error)
+                failure.TrySetResult(new IOException(error.Cause?.GetBaseException().Message ?? $"{error.Message}", error.Cause));
         }
     }
 

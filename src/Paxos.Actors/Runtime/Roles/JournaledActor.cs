@@ -129,6 +129,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         else
         {
             Log.Warning("{0} could not be read from the journal; it is tried again. {1}", PersistenceId, reason.Message);
+            Context.System.EventStream.Publish(new JournalFailed(JournalName, reason));
         }
         Context.Stop(Self);
     }
@@ -139,6 +140,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         Log.Warning(
             "{0} could not write record {1} to the journal {2}; it starts again from what is there. {3}",
             PersistenceId, sequenceNr, JournalName, StorageFault.IsDiskFull(cause) ? "The disk is full. Free some space." : cause.Message);
+        Context.System.EventStream.Publish(new JournalFailed(JournalName, cause));
     }
 
     // Akka would let the actor go on, with a state that contains the rejected event.
