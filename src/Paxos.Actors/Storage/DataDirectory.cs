@@ -165,6 +165,7 @@ internal sealed class DataDirectory : IDisposable
             BeBorn(cluster, node, registerGroups);
         else
             throw NoIdentity(node);
+        held.Own(LinkedPart.In(path));
     }
 
     private void Read(string cluster, NodeId node, KeyLayout registerGroups)

@@ -12,9 +12,11 @@ internal sealed class DirectoryLock : IDisposable
     public const string Name = "lock";
     public const string PidName = "pid";
 
-    private readonly FileStream file;
+    private readonly string directory;
+    private readonly List<FileStream?> links = [];
+    private FileStream? file;
 
-    private DirectoryLock(FileStream file) => this.file = file;
+    private DirectoryLock(string directory, FileStream? file) => (this.directory, this.file) = (directory, file);
 
     public static DirectoryLock Take(string directory)
     {
@@ -31,9 +33,11 @@ internal sealed class DirectoryLock : IDisposable
                     $"The data directory {directory} cannot be locked. Its file system has no file locks, or they are switched off "
                     + "(DOTNET_SYSTEM_IO_DISABLEFILELOCKING). Put it on a local disk. Two processes in one directory would destroy it.");
             }
+            if (SharedFiles.IsShared(pidPath))
+                File.Delete(pidPath);
             using (var pid = new StreamWriter(PrivateFiles.Open(pidPath, FileMode.Create)))
                 pid.Write(Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
-            return new DirectoryLock(file);
+            return new DirectoryLock(directory, file);
         }
         catch
         {
@@ -43,18 +47,63 @@ internal sealed class DirectoryLock : IDisposable
     }
 
     /// <summary>
-    /// Keeps all nodes from using the directory, without a change to any file. Returns null if the file for the lock is missing, because no
-    /// node uses the directory then.
+    /// Keeps all nodes from using the directory, without a change to any file. If the file for the lock is missing, no node uses it.
     /// </summary>
-    public static DirectoryLock? Hold(string directory)
+    public static DirectoryLock Hold(string directory)
     {
         var path = Path.Combine(directory, Name);
-        return File.Exists(path)
-            ? new DirectoryLock(Open(path, FileMode.Open, FileAccess.Read) ?? throw InUse(directory, Path.Combine(directory, PidName)))
-            : null;
+        return new DirectoryLock(directory, File.Exists(path)
+            ? Open(path, FileMode.Open, FileAccess.Read) ?? throw InUse(directory, Path.Combine(directory, PidName))
+            : null);
     }
 
-    public void Dispose() => file.Dispose();
+    /// <summary>Extends the lock to the target of a link, for reading. Returns the <see cref="LinkedPart.Conflict"/>.</summary>
+    /// <exception cref="PaxosConfigurationException">The target is in use.</exception>
+    public string? HoldLinked(LinkedPart part)
+    {
+        links.Add(part.Hold());
+        return part.Conflict(links[^1]);
+    }
+
+    /// <summary>Makes sure that no write to this directory changes the files of another one. Call it before the journal is opened.</summary>
+    /// <param name="parts">The links through which the caller writes.</param>
+    /// <param name="writesSegments">False: the caller only reads or deletes segments.</param>
+    /// <exception cref="PaxosConfigurationException">A link leads to the data of another directory.</exception>
+    public void Own(IReadOnlyList<LinkedPart> parts, bool writesSegments = true)
+    {
+        // All are checked first, so that a copy that is refused takes none from the original.
+        foreach (var part in parts)
+        {
+            using var held = part.Hold();
+            part.Refuse(held);
+        }
+        foreach (var part in parts)
+            links.Add(part.Take());
+        SharedFiles.SeparateSqlite(Path.Combine(directory, DataDirectory.JournalName));
+        SharedFiles.SeparateEnds(directory);
+        if (writesSegments)
+            SharedFiles.SeparateSegments(Path.Combine(directory, DataDirectory.Segments));
+        SeparateLock();
+    }
+
+    public void Dispose()
+    {
+        links.ForEach(link => link?.Dispose());
+        file?.Dispose();
+    }
+
+    // A copy with hard links has the same lock. Windows cannot replace an open file, so there the two directories run only in turns.
+    private void SeparateLock()
+    {
+        var path = Path.Combine(directory, Name);
+        if (OperatingSystem.IsWindows() || FileNode.Of(path)?.Names is not > 1)
+            return;
+        File.Delete($"{path}.new");
+        using var shared = file;
+        file = PrivateFiles.Open($"{path}.new", FileMode.CreateNew, FileShare.None, replaces: path);
+        File.Move(file.Name, path, overwrite: true);
+        new DurableFile().SyncDirectory(directory);
+    }
 
     private static FileStream? Open(string path, FileMode mode = FileMode.OpenOrCreate, FileAccess access = FileAccess.ReadWrite)
     {

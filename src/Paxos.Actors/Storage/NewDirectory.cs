@@ -66,11 +66,17 @@ internal static class NewDirectory
                 files.CreateDirectory(target);
             await FillMarkedAsync(target, files, fill).ConfigureAwait(false);
         }
-        catch when (isNew)
+        catch (Exception e)
         {
-            if (Directory.Exists(target) && !Directory.EnumerateFileSystemEntries(target).Any())
-                Directory.Delete(target);
-            throw;
+            // This fails unless the directory is empty.
+            if (isNew)
+                CleanUp.Try(() => Directory.Delete(target));
+            if (e is IOException or UnauthorizedAccessException or InvalidDataException or PaxosConfigurationException
+                or OperationCanceledException)
+            {
+                throw;
+            }
+            throw new IOException($"{target} could not be filled: {e.Message}", e);
         }
     }
 
@@ -109,8 +115,13 @@ internal static class NewDirectory
         }
         catch
         {
-            Empty(target);
-            Remove(held);
+            // If a step fails, the marker stays, and the next attempt deletes the rest.
+            CleanUp.Try(() =>
+            {
+                using var again = File.Exists(marker) ? null : Hold(marker, exists: false);
+                Empty(target);
+                Remove(again ?? held);
+            });
             throw;
         }
     }
@@ -156,7 +167,7 @@ internal static class NewDirectory
     {
         try
         {
-            DirectoryLock.Hold(target)?.Dispose();
+            DirectoryLock.Hold(target).Dispose();
             return false;
         }
         catch (PaxosConfigurationException)

@@ -10,7 +10,8 @@ namespace Paxos.Actors.Offline;
 /// <summary>Moves the records of a stopped node's logs from its SQLite file to segments, or back.</summary>
 /// <remarks>
 /// Invariant: one SQLite transaction changes both the rows and the mark that says where the logs are. So after a crash, the logs are whole
-/// in one place, and the node ignores the other. The node's <see cref="JournalNumber"/> never falls.
+/// in one place, and the node ignores the other (<see cref="SpareSegments"/>). The node's <see cref="JournalNumber"/> never falls. A move
+/// that fails gives its space back, because the node cannot work on a full disk.
 /// </remarks>
 internal static class JournalMove
 {
@@ -28,6 +29,7 @@ internal static class JournalMove
         if (!File.Exists(file))
             throw new PaxosConfigurationException($"There is no file {file}. Only a node whose journal is in its data directory can use segments.");
         using var held = DirectoryLock.Take(directory);
+        Own(held, directory, toSegments);
         SqliteFiles.Prepare(file, mayCreate: false);
         try
         {
@@ -44,13 +46,25 @@ internal static class JournalMove
             if (toSegments)
                 SqliteFiles.Shrink(table.Connection);
             else
-                Delete(folder);
+                Delete(table, folder, keepsFolder: false);
             return moved;
         }
         catch (Exception e) when (e is not PaxosConfigurationException && (e is SqliteException || StorageFault.IsDamage(e)))
         {
             throw SqliteFiles.Explain(file, e);
         }
+    }
+
+    // A move to SQLite only reads segments behind a link, so it also works in a copy of the directory.
+    private static void Own(DirectoryLock held, string directory, bool toSegments)
+    {
+        var written = LinkedPart.In(directory);
+        if (!toSegments && written.Find(part => part.Name == DataDirectory.Segments) is { } segments)
+        {
+            held.HoldLinked(segments);
+            written.Remove(segments);
+        }
+        held.Own(written, writesSegments: false);
     }
 
     private static Incarnation OwnerOf(string directory)
@@ -65,6 +79,36 @@ internal static class JournalMove
 
     private static long ToSegments(JournalTable table, string folder, Incarnation owner, Random random)
     {
+        var existed = Path.Exists(folder);
+        SpareSegments.Mark(table.Connection, areSpare: true);
+        var isCommitting = false;
+        try
+        {
+            // Later transactions can then reuse the space of the write-ahead log.
+            SqliteFiles.SyncLog(table.Connection);
+            var moved = Fill(table, folder, owner, random);
+            isCommitting = true;
+            Commit(table, hasSegments: true);
+            return moved;
+        }
+        catch
+        {
+            CleanUp.Try(() => SqliteFiles.Ask(table.Connection, "ROLLBACK"));
+            CleanUp.Try(() =>
+            {
+                // A commit that has failed may still be on the disk, until another one has overwritten it.
+                if (isCommitting)
+                    SpareSegments.Mark(table.Connection, areSpare: true);
+                if (!SqliteFiles.HasSegments(table.Connection))
+                    Delete(table, folder, keepsFolder: existed);
+            });
+            throw;
+        }
+    }
+
+    // Leaves open the transaction that deletes the rows.
+    private static long Fill(JournalTable table, string folder, Incarnation owner, Random random)
+    {
         var ids = table.PersistenceIds().Where(id => PersistenceId.Parse(id) is { IsOfLog: true }).ToList();
         var before = SqliteFiles.HighestOrdering(table.Connection);
         SegmentStore.Create(folder, owner, random);
@@ -78,7 +122,6 @@ internal static class JournalMove
         }
         // The rows go only if their copies can be read.
         SegmentSetup.Read(folder, owner).Dispose();
-        Commit(table, hasSegments: true);
         return moved;
     }
 
@@ -126,31 +169,58 @@ internal static class JournalMove
                 table.InsertDeleted(id, segments.HighestSequenceNumber(id));
         }
         table.CountAtLeast(total);
+        Reserve(table.Connection);
         Commit(table, hasSegments: false);
         return moved;
+    }
+
+    // A commit needs space only in the write-ahead log. But a node does not start until that log fits into the file too.
+    private static void Reserve(SqliteConnection connection)
+    {
+        var needed = (long)SqliteFiles.Ask(connection, "PRAGMA page_count")! * (long)SqliteFiles.Ask(connection, "PRAGMA page_size")!;
+        var path = connection.DataSource;
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        var (length, zeros) = (RandomAccess.GetLength(file), new byte[SqliteFiles.PageBytes]);
+        try
+        {
+            for (var at = length; at < needed; at += zeros.Length)
+            {
+                IVirtualDisk.Find?.Invoke(path)?.BeforeWrite(file, path, at, zeros.Length);
+                RandomAccess.Write(file, zeros, at);
+            }
+        }
+        catch
+        {
+            CleanUp.Try(() => RandomAccess.SetLength(file, length));
+            throw;
+        }
     }
 
     private static void Commit(JournalTable table, bool hasSegments)
     {
         SqliteFiles.MarkSegments(table.Connection, hasSegments);
+        SpareSegments.Mark(table.Connection, areSpare: !hasSegments);
         SqliteFiles.Ask(table.Connection, "COMMIT");
     }
 
-    private static void Delete(string folder)
+    /// <param name="keepsFolder">True: only the files go, which this command has written.</param>
+    private static void Delete(JournalTable table, string folder, bool keepsFolder)
     {
+        var durable = new DurableFile();
+        var isLink = new DirectoryInfo(folder).LinkTarget is not null;
         // If this data directory is a copy, a link still leads to the segments of the original. So only the link is deleted.
-        if (new DirectoryInfo(folder).LinkTarget is null)
+        if ((keepsFolder || !isLink) && Directory.Exists(folder))
         {
             using var files = new SegmentFiles(folder);
             files.Numbers().ForEach(files.Delete);
+            Array.ForEach(Directory.GetFiles(folder, $"*{SegmentFiles.Extension}.new"), File.Delete);
+            durable.SyncDirectory(folder);
         }
-        try
-        {
-            Directory.Delete(folder);
-        }
-        catch (IOException)
-        {
-            // The directory is gone already, is a mount point, or has files of the user.
-        }
+        // The directory may be gone already, be a mount point, or have files of the user.
+        if (!keepsFolder && !CleanUp.Try(() => Directory.Delete(folder)) && isLink)
+            return;
+        durable.SyncDirectory(Path.GetDirectoryName(folder)!);
+        if (SpareSegments.AreMarked(table.Connection))
+            SpareSegments.Mark(table.Connection, areSpare: false);
     }
 }

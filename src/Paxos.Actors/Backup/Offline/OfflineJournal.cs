@@ -22,6 +22,8 @@ internal sealed class OfflineJournal(IJournalReader reader) : IDisposable
     public static OfflineJournal Open(string file, string scratch)
     {
         var copy = Path.Combine(scratch, Path.GetFileName(file));
+        // SQLite keeps the write-ahead log next to the target of a link.
+        file = NewDirectory.RealPath(file);
         File.Copy(file, copy);
         // After a crash, the last records are only in the write-ahead log.
         if (File.Exists($"{file}-wal"))
@@ -29,7 +31,7 @@ internal sealed class OfflineJournal(IJournalReader reader) : IDisposable
         return new OfflineJournal(JournalTable.Open(SqliteFiles.ConnectionString(copy), mayInitialize: false));
     }
 
-    public bool IsBehind(string segmentDirectory) => SegmentReader.IsAhead(segmentDirectory, reader);
+    public bool IsBehind(string segmentDirectory) => SpareSegments.AreAhead(segmentDirectory, reader);
 
     public IReadOnlyList<string> PersistenceIds() => reader.PersistenceIds();
 

@@ -86,6 +86,11 @@ internal sealed class OfflineNode : IDisposable
         if (!File.Exists(identityFile) && !File.Exists(journalFile))
             throw new PaxosConfigurationException($"The directory {directory} is not the data directory of a node: it has neither an identity nor a journal.");
         held = DirectoryLock.Hold(directory);
+        foreach (var part in LinkedPart.In(directory))
+        {
+            if (held.HoldLinked(part) is { } conflict)
+                Add(conflict, part.WayOut);
+        }
         var folder = Path.Combine(directory, DataDirectory.Segments);
         JournalBytes = new[] { journalFile, $"{journalFile}-wal" }.Where(File.Exists).Sum(file => new FileInfo(file).Length) + SegmentFiles.BytesIn(folder);
         using var journal = OpenJournal(journalFile);

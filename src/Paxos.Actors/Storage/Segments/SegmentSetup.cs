@@ -75,7 +75,7 @@ internal static class SegmentSetup
     /// <exception cref="PaxosConfigurationException">The segments have newer records.</exception>
     public static void RefuseNewerSegments(string file, string folder, IJournalReader table)
     {
-        if (SegmentReader.IsAhead(folder, table))
+        if (SpareSegments.AreAhead(folder, table))
             throw new PaxosConfigurationException($"{OlderThanSegments(file, folder)} {StorageFault.WayBack("that file")}");
     }
 

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Paxos.Actors.Exceptions;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
@@ -31,7 +30,8 @@ internal static class JournalCommand
             {
                 moved = JournalMove.Run(path, toSegments, Platform.Real);
             }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException or PaxosConfigurationException)
+            // .NET reports some errors of a disk with other types, for example a file that is too large as ArgumentOutOfRangeException.
+            catch (Exception e)
             {
                 await console.Error.WriteLineAsync(Printable.Line($"paxos journal move: {e.Message} This command has lost no record."));
                 return ExitCode.Refused;

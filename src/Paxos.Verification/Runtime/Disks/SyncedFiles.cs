@@ -83,6 +83,7 @@ internal sealed class SyncedFiles(string root)
     // The other files are locked while their process runs, and mean nothing after it.
     private static IEnumerable<string> Tracked(string directory, SearchOption depth) => Directory.EnumerateFiles(directory, "*", depth)
         .Where(path => Path.GetFileName(path) is not (DirectoryLock.Name or DirectoryLock.PidName or NewDirectory.Marker)
+            && !path.EndsWith(LinkedPart.OwnerExtension, StringComparison.Ordinal)
             && !path.EndsWith("-shm", StringComparison.Ordinal));
 
     private static bool IsOfJournal(string path) =>

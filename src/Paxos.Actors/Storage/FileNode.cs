@@ -1,0 +1,63 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using Microsoft.Win32.SafeHandles;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>The inode behind a path, which .NET does not report.</summary>
+/// <param name="Names">The number of hard links.</param>
+internal readonly record struct FileNode(ulong Device, ulong Number, uint Names)
+{
+    private const int CurrentDirectory = -100;
+    private const uint NamesAndNumber = 0x104;
+
+    // FILE_FLAG_BACKUP_SEMANTICS, without which Windows opens no directory.
+    private const FileOptions AlsoDirectories = (FileOptions)0x02000000;
+
+    /// <summary>Follows symbolic links. Returns null if there is no such file, or if the operating system does not tell.</summary>
+    public static FileNode? Of(string path)
+    {
+        var facts = new byte[256];
+        try
+        {
+            if (OperatingSystem.IsWindows())
+            {
+                // BY_HANDLE_FILE_INFORMATION
+                using var file = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete, options: AlsoDirectories);
+                return GetFileInformationByHandle(file, facts) != 0 ? new(At<uint>(28), At<ulong>(44), At<uint>(40)) : null;
+            }
+            var name = Encoding.UTF8.GetBytes(path + '\0');
+            if (OperatingSystem.IsMacOS())
+            {
+                var error = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? StatOnIntel(name, facts) : Stat(name, facts);
+                return error == 0 ? new(At<uint>(0), At<ulong>(8), At<ushort>(6)) : null;
+            }
+            // Unlike struct stat, struct statx has the same layout on all processors.
+            return Statx(CurrentDirectory, name, 0, NamesAndNumber, facts) == 0 ? new(At<ulong>(136), At<ulong>(32), At<uint>(16)) : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or EntryPointNotFoundException)
+        {
+            return null;
+        }
+
+        T At<T>(int offset)
+            where T : struct => MemoryMarshal.Read<T>(facts.AsSpan(offset));
+    }
+
+    /// <summary>Returns true if both paths lead to one file or directory, also through links or a bind mount.</summary>
+    public static bool AreSame(string one, string other) => (Of(one), Of(other)) is ({ } first, { } second)
+        ? (first.Device, first.Number) == (second.Device, second.Number)
+        : NewDirectory.RealPath(one) == NewDirectory.RealPath(other);
+
+    [DllImport("libc", EntryPoint = "statx")]
+    private static extern int Statx(int directory, byte[] path, int flags, uint mask, [Out] byte[] facts);
+
+    [DllImport("libc", EntryPoint = "stat")]
+    private static extern int Stat(byte[] path, [Out] byte[] facts);
+
+    [DllImport("libc", EntryPoint = "stat$INODE64")]
+    private static extern int StatOnIntel(byte[] path, [Out] byte[] facts);
+
+    [DllImport("kernel32")]
+    private static extern int GetFileInformationByHandle(SafeFileHandle file, [Out] byte[] facts);
+}
