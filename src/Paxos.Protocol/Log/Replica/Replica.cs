@@ -17,6 +17,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
     private readonly LogSettings settings;
     private readonly Sessions sessions;
     private readonly IdempotencyKeys keys;
+    private readonly Generations generations = new();
     private readonly RunningDigest digest;
     private readonly Output output;
     private readonly List<InForce> configurations = [];
@@ -134,6 +135,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
             Succession = succession,
             Forgotten = keys.Forgotten,
             Roster = Roster,
+            RevokedThrough = generations.RevokedThrough,
         },
         sessions.Freeze(),
         keys.Freeze(),
@@ -149,6 +151,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         var state = ReplicaSnapshot.Read(snapshot, sessions, keys);
         (AppliedSlot, Rules, Ballot, TimeMs, commands, Index, _, _, _) = state;
         (succession, Roster) = (state.Succession, state.Roster);
+        generations.RevokedThrough = state.RevokedThrough;
         TimeOrigin = (AppliedSlot, 0);
         configurations.Clear();
         configurations.AddRange(state.Configurations);
@@ -212,6 +215,15 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
                 if (Rules >= LogRules.GroupsHaveRoster && InForce is { } inForce)
                     Roster = Roster.After(m.Groups, inForce.Configuration);
                 return true;
+            case Command.Revoke m:
+                // Versions without these rules ignore the command, so it must not change the digest before.
+                if (Rules >= LogRules.CommandsCanBeRevoked)
+                {
+                    generations.Revoke(m.Generation);
+                    digest.Mix(generations.RevokedThrough);
+                }
+                effects.Tell(new Completed(CommandId.Of(m), new Result(ResultKind.Done, generations.Encoded)));
+                return true;
             default:
                 return false;
         }
@@ -272,7 +284,8 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
             case Command.Apply m:
                 if (sessions.Answer(m, TimeMs) is { } answer)
                     return answer;
-                var result = IsOverQuota(m.Payload) ? OverQuota : Call(m.Payload, NextContext(wallMs, m.Session, m.Sequence), effects);
+                var result = generations.Refuse(m.Generation)
+                    ?? (IsOverQuota(m.Payload) ? OverQuota : Call(m.Payload, NextContext(wallMs, m.Session, m.Sequence), effects));
                 sessions.Keep(m, result, resultBytes);
                 return result;
             case Command.Keyed m:
@@ -291,6 +304,8 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
                 if (Refuse(m, payload) is { } refusal)
                     return refusal;
                 var first = Call(m.Payload, NextContext(wallMs, session: 0, sequence: 0), effects);
+                if (Rules >= LogRules.RefusalsLeaveKeysFree && first.Kind == ResultKind.Done && machine.AsksForRetry(first.Value))
+                    return KeepRefusal(m, payload, ResultKind.Busy);
                 keys.Keep(new KeptResult(m.Key, payload, TimeMs, first, AppliedSlot));
                 return first;
             default:
@@ -305,17 +320,19 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
             return null;
         if (keys.MayHaveForgotten(command, TimeMs))
             return new Result(ResultKind.Forgotten, default);
-        // A refusal holds for all copies of this call, but the caller may use the key again when there is room.
-        var isOver = IsOverQuota(command.Payload);
-        if (!isOver && !keys.HasRefusals)
-            return null;
-        var call = IdempotencyKeys.OfCall(command);
-        if (keys.Answer(call, payload) is { } earlier)
+        if (keys.HasRefusals && keys.Answer(IdempotencyKeys.OfCall(command), payload) is { } earlier)
             return earlier;
-        if (!isOver)
-            return null;
-        keys.Keep(new KeptResult(call, payload, TimeMs, OverQuota, AppliedSlot));
-        return OverQuota;
+        if (generations.Refuse(command.Generation) is { } revoked)
+            return revoked;
+        return IsOverQuota(command.Payload) ? KeepRefusal(command, payload, ResultKind.OverQuota) : null;
+    }
+
+    // A refusal holds for all copies of this call, but the caller may use the key again when there is room.
+    private Result KeepRefusal(Command.Keyed command, UInt128 payload, ResultKind kind)
+    {
+        var refusal = new Result(kind, default);
+        keys.Keep(new KeptResult(IdempotencyKeys.OfCall(command), payload, TimeMs, refusal, AppliedSlot));
+        return refusal;
     }
 
     private static Result OverQuota => new(ResultKind.OverQuota, default);

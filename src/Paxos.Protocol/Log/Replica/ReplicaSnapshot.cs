@@ -19,6 +19,8 @@ internal sealed record ReplicaState(
     public ForgottenKey Forgotten { get; init; }
 
     public GroupRoster Roster { get; init; } = GroupRoster.Empty;
+
+    public ulong RevokedThrough { get; init; }
 }
 
 /// <summary>The complete state of a replica at one moment. Equal replicas write equal bytes.</summary>
@@ -138,6 +140,8 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
             writer.Number(state.Forgotten.TimeMs);
             state.Roster.Write(writer);
         }
+        if (state.Rules >= LogRules.CommandsCanBeRevoked)
+            writer.Number(state.RevokedThrough);
         SnapshotFrames.Write(snapshot, writer);
     }
 
@@ -170,6 +174,8 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
                 Roster = GroupRoster.Read(ref reader),
             };
         }
+        if (rules >= LogRules.CommandsCanBeRevoked)
+            state = state with { RevokedThrough = reader.Number() };
         return (state, sessions, keys);
     }
 
