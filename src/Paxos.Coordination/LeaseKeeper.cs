@@ -333,7 +333,8 @@ internal sealed class LeaseKeeper
         {
             var sentMs = clock.NowMs;
             var command = new LeaseCommand.Renew([.. some.Select(lease => lease.Ticket)]);
-            var states = TicketState.Decode(await calls.ApplyAsync(command.Encode(), null, ct).ConfigureAwait(false));
+            var renewal = calls.ApplyAsync(command.Encode(), null, ct, new CallOptions { IsRenewal = true });
+            var states = TicketState.Decode(await renewal.ConfigureAwait(false));
             foreach (var (lease, state) in some.Zip(states))
             {
                 if (state.IsValid)

@@ -1,4 +1,5 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -21,8 +22,10 @@ internal static class CallFailure
         Message = failure.Message,
         HasSessions = true,
         ExceptionType = (failure as CommandFailedException)?.ExceptionType ?? "",
+        RevokedThrough = (failure as RevokedException)?.Through ?? 0,
         Failure = failure switch
         {
+            RevokedException => NotApplied + (uint)NotAppliedReason.Overloaded,
             NotAppliedException e => NotApplied + (uint)e.Reason,
             SessionExpiredException => SessionExpired,
             KeyConflictException => KeyConflict,
@@ -35,6 +38,7 @@ internal static class CallFailure
 
     public static Exception FromProto(Proto.CallFailed failed) => failed.Failure switch
     {
+        _ when failed.RevokedThrough > 0 => new RevokedException(failed.RevokedThrough),
         Invalid => new ArgumentException(failed.Message),
         SessionExpired => new SessionExpiredException(failed.Message),
         KeyConflict => new KeyConflictException(failed.Message),

@@ -6,6 +6,7 @@ using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -63,10 +64,11 @@ internal sealed class ClientCalls
     }
 
     /// <summary>Sends a command to a member, and returns the machine's result.</summary>
-    public async Task<Value> ApplyAsync(Proto.Call command, string? idempotencyKey, CancellationToken ct)
+    public async Task<Value> ApplyAsync(Proto.Call command, string? idempotencyKey, ulong generation, CancellationToken ct)
     {
         LogCalls.CheckKey(idempotencyKey);
         command.IdempotencyKey = idempotencyKey ?? "";
+        command.Generation = generation;
         var mayRepeat = idempotencyKey is not null;
         var reply = Spans.AreWanted ? TraceAsync(Spans.Apply, command, mayRepeat, ct) : CallAsync(command, mayRepeat, ct);
         return ResultOf(await reply.ConfigureAwait(false));
@@ -74,8 +76,17 @@ internal sealed class ClientCalls
 
     /// <summary>Sends a command of a session to a member, and returns its result.</summary>
     /// <param name="isLimited">False: the limits of calls in progress do not apply.</param>
-    public async Task<Value> SendAsync(Proto.Call command, bool isLimited, CancellationToken ct) =>
-        ResultOf(await CallAsync(command, mayRepeat: true, ct, isLimited).ConfigureAwait(false));
+    /// <param name="isRenewal">As in <see cref="CallOptions.IsRenewal"/>.</param>
+    public async Task<Value> SendAsync(Proto.Call command, bool isLimited, bool isRenewal, CancellationToken ct) =>
+        ResultOf(await CallAsync(command, mayRepeat: true, ct, isLimited, isRenewal).ConfigureAwait(false));
+
+    /// <param name="machine">Empty: the registers.</param>
+    /// <inheritdoc cref="IRevocable.RevokeAsync"/>
+    public async Task<ulong> RevokeAsync(string machine, ulong generation, CancellationToken ct)
+    {
+        var call = new Proto.Call { Revoke = new Proto.Revocation { Machine = machine, Generation = generation } };
+        return Generations.Decode(ResultOf(await CallAsync(call, mayRepeat: true, ct).ConfigureAwait(false)));
+    }
 
     /// <summary>Sends a question to a member, and returns the machine's answer.</summary>
     public async Task<Value> QueryAsync(Proto.Call question, CancellationToken ct) => ResultOf(await ReadAsync(question, ct).ConfigureAwait(false));
@@ -101,10 +112,11 @@ internal sealed class ClientCalls
     }
 
     /// <param name="mayRepeat">True if the call may run twice, so that it can be sent to another member.</param>
-    public async Task<Proto.Reply> CallAsync(Proto.Call call, bool mayRepeat, CancellationToken ct, bool isLimited = true)
+    public async Task<Proto.Reply> CallAsync(
+        Proto.Call call, bool mayRepeat, CancellationToken ct, bool isLimited = true, bool isRenewal = false)
     {
         ct.ThrowIfCancellationRequested();
-        var pending = new PendingCall(call, mayRepeat, isLimited);
+        var pending = new PendingCall(call, mayRepeat, isLimited) { IsRenewal = isRenewal };
         actor.Tell(pending, ActorRefs.NoSender);
         await using var whenCanceled = ct.UnsafeRegister(static (pending, ct) => ((PendingCall)pending!).Cancel(ct), pending).ConfigureAwait(false);
         await using var whenEnded = ended.UnsafeRegister(

@@ -26,6 +26,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
 
     private readonly Dictionary<ulong, PendingCall> pending = [];
     private readonly Queue<PendingCall> waiting = new();
+    private readonly PendingRenewals renewals = new(settings.PingInterval);
 
     // All calls have the same timeout, so the oldest call has the earliest deadline.
     private readonly Queue<(TimeSpan Deadline, ulong Call)> deadlines = new();
@@ -110,6 +111,8 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         pending.Add(lastCall, call);
         pendingBytes += call.Bytes;
         deadlines.Enqueue((Monotonic + settings.OperationTimeout, lastCall));
+        if (call.IsRenewal)
+            renewals.Add(call, Monotonic);
         Enqueue(call);
     }
 
@@ -155,12 +158,30 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
                 continue;
             message.Number = ++lastMessage;
             message.WantsReceipt = lastMessage - current.Taken == MaxUntaken;
-            var place = PlaceOf(current.Address);
-            ICanTell receptionist = place == current.Receptionist.Path.Address
-                ? current.Receptionist
-                : Context.ActorSelection($"{place}/user/{ReceptionistActor.Name}");
-            receptionist.Tell(new Calls(message), Self);
+            Send(message, current.Address, current.Receptionist);
         }
+    }
+
+    private void SendOverdueRenewals(Address member, IActorRef receptionist)
+    {
+        foreach (var call in renewals.TakeFor(member, Monotonic))
+        {
+            call.WasRepeated = true;
+            call.SentTo ??= member;
+            var message = New();
+            (message.Certificate, message.Token) = (certificate, settings.Token);
+            message.Items.Add(call.Call);
+            Send(message, member, receptionist);
+        }
+    }
+
+    private void Send(Proto.Calls message, Address member, IActorRef receptionist)
+    {
+        var place = PlaceOf(member);
+        ICanTell target = place == receptionist.Path.Address
+            ? receptionist
+            : Context.ActorSelection($"{place}/user/{ReceptionistActor.Name}");
+        target.Tell(new Calls(message), Self);
     }
 
     // The log may have applied a repeated call within this time, and forgotten its idempotency key since. The time covers this client's
@@ -185,7 +206,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         }
         foreach (var reply in replies.Items)
         {
-            if (Take(reply.Id) is { } call)
+            if ((reply.Failed is null || !renewals.IsCopyAt(address, reply.Id)) && Take(reply.Id) is { } call)
                 End(call, reply);
         }
         if (!replies.IsServing)
@@ -196,6 +217,8 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         }
         var isPong = replies.Items.Count == 0;
         var named = isPong ? AkkaTransport.AddressIn(Context.System, replies.Leader) : null;
+        if (named is not null && current is not null)
+            SendOverdueRenewals(address, receptionist);
         // A member that knows no leader may be cut off from the others. A member that knows the leader is then the better choice.
         var isBetter = current is null || (current.Address != address && (address == leader || (leader is null && named is not null)));
         // Only a pong has the member's clock, without which the member could not recognize a late message.
@@ -267,7 +290,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
                 Enqueue(call);
             Seek();
         }
-        else if (leader is null)
+        else if (leader is null || renewals.IsAnyOverdue(Monotonic))
         {
             PingContacts();
         }
@@ -338,6 +361,8 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         if (!pending.Remove(id, out var call))
             return null;
         pendingBytes -= call.Bytes;
+        if (call.IsRenewal)
+            renewals.Remove(id);
         return call;
     }
 

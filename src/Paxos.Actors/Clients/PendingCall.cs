@@ -17,6 +17,9 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
 
     public bool IsLimited => isLimited;
 
+    /// <inheritdoc cref="Log.CallOptions.IsRenewal"/>
+    public bool IsRenewal { get; init; }
+
     public int Bytes { get; } = call.CalculateSize();
 
     public Task<Proto.Reply> Done => done.Task;

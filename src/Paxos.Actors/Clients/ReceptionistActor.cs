@@ -266,6 +266,14 @@ internal sealed class ReceptionistActor(
                     LeaseAccess.DemandWatch(user, next.Key, next.IsPrefix);
                 Watch(call, next, box, after => watched.WatchAsync(next.Key, next.IsPrefix, after, CancellationToken.None).ConvertAsync(WatchFormat.ToProto));
                 break;
+            case Proto.Call.CallOneofCase.Revoke:
+                var log = LogToRevoke(call.Revoke.Machine, user);
+                _ = AnswerAsync(call.Id, box, async () =>
+                {
+                    var through = await log.RevokeAsync(call.Revoke.Generation, CancellationToken.None).ConfigureAwait(false);
+                    return new Proto.Reply { Result = UnsafeByteOperations.UnsafeWrap(Generations.Encode(through).Bytes) };
+                });
+                break;
             default:
                 throw new FormatException("This node does not know this kind of call, because the app runs a later version.");
         }
@@ -323,7 +331,17 @@ internal sealed class ReceptionistActor(
         if (key is not null && user is not null)
             key = user.OwnKey(key);
         var span = call.TraceParent is "" ? null : Spans.Begin(Spans.Apply, call.TraceParent, node.Settings, group.Group);
-        return new LogCommand(command, key, new CommandCall(call.Id, box) { Span = span }, rules) { RepeatedWithinMs = call.RepeatedWithinMs };
+        return new LogCommand(command, key, new CommandCall(call.Id, box) { Span = span }, rules)
+        {
+            RepeatedWithinMs = call.RepeatedWithinMs,
+            Generation = call.Generation,
+        };
+    }
+
+    private IRevocable LogToRevoke(string machine, User? user)
+    {
+        RegisterAccess.DemandAnyWrite(user);
+        return machine is "" ? ((ReplicatedRegisters)store).Calls : new LogCalls(Find(machine, user).Group, node.Settings);
     }
 
     /// <remarks>The caller checks the permissions for leases.</remarks>

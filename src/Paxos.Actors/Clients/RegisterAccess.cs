@@ -35,4 +35,11 @@ internal static class RegisterAccess
         }
         return usesSession ? command with { User = user.May(Access.Admin, "") ? "" : user.Name } : command;
     }
+
+    /// <exception cref="NotAppliedException">The user may write no key.</exception>
+    public static void DemandAnyWrite(User? user)
+    {
+        if (user is { Write.Count: 0, Admin.Count: 0 })
+            CallerCheck.Demand(user, Access.Write, "");
+    }
 }

@@ -18,14 +18,16 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
 
     public SessionContext Context => client.Sessions;
 
-    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct)
+    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
     {
         var call = new Proto.Call { Command = UnsafeByteOperations.UnsafeWrap(command.Encode().Bytes) };
         // These commands are safe to retry at another member.
         return command.IsUrgent
-            ? client.SendAsync(call, isLimited: false, ct)
-            : client.ApplyAsync(call, idempotencyKey, ct);
+            ? client.SendAsync(call, isLimited: false, isRenewal: command is RegisterCommand.RenewSession, ct)
+            : client.ApplyAsync(call, idempotencyKey, options.Generation, ct);
     }
+
+    public Task<ulong> RevokeAsync(ulong generation, CancellationToken ct) => client.RevokeAsync(machine: "", generation, ct);
 
     public async Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct)
     {
@@ -42,8 +44,15 @@ internal sealed class RemoteMachine(ClientCalls client, string name) : IMachineC
 {
     private readonly RemoteWatches watches = new(client);
 
-    public Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct) =>
-        client.ApplyAsync(new Proto.Call { MachineCommand = ToProto(command) }, idempotencyKey, ct);
+    public Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
+    {
+        var call = new Proto.Call { MachineCommand = ToProto(command) };
+        return options.IsRenewal
+            ? client.SendAsync(call, isLimited: false, isRenewal: true, ct)
+            : client.ApplyAsync(call, idempotencyKey, options.Generation, ct);
+    }
+
+    public Task<ulong> RevokeAsync(ulong generation, CancellationToken ct) => client.RevokeAsync(name, generation, ct);
 
     public Task<Value> QueryAsync(Value question, bool isLocal, CancellationToken ct) =>
         client.QueryAsync(new Proto.Call { MachineQuery = ToProto(question), IsLocal = isLocal }, ct);
@@ -54,8 +63,11 @@ internal sealed class RemoteMachine(ClientCalls client, string name) : IMachineC
 
     public SessionContext Sessions => client.Sessions;
 
-    public Task<Value> SendAsync(Command command, CancellationToken ct) =>
-        client.SendAsync(new Proto.Call { SessionCommand = ToProto(command.Encode()) }, isLimited: command is Command.Apply, ct);
+    public Task<Value> SendAsync(Command command, CancellationToken ct) => client.SendAsync(
+        new Proto.Call { SessionCommand = ToProto(command.Encode()) },
+        isLimited: command is Command.Apply,
+        isRenewal: command is Command.KeepAlive,
+        ct);
 
     private Proto.OfMachine ToProto(Value content) => new() { Machine = name, Content = UnsafeByteOperations.UnsafeWrap(content.Bytes) };
 }

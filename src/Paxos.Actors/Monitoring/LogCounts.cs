@@ -57,6 +57,12 @@ internal sealed class LogCounts
             case CallCompleted { Result.Kind: ResultKind.SessionExpired }:
                 Commands[2].Count.Add();
                 break;
+            case CallCompleted { Result.Kind: ResultKind.Busy }:
+                Commands[4].Count.Add();
+                break;
+            // The caller sends the command again.
+            case CallCompleted { Result.Kind: ResultKind.Revoked }:
+                break;
             case CallCompleted:
                 Commands[3].Count.Add();
                 break;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Paxos.Actors.Log;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Transport;
 
@@ -83,7 +84,10 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
     /// <summary>True if the user was neither removed nor changed.</summary>
     public bool Holds(User user) => ReferenceEquals(user, User.BuiltIn) || users.GetValueOrDefault(user.Name) == user;
 
-    public Task<bool> ChangeAsync(UserChange change, CancellationToken ct) => machine!.ApplyAsync(change, ct: ct);
+    public Task<bool> ChangeAsync(UserChange change, CancellationToken ct, string? idempotencyKey = null, CallOptions options = default) =>
+        machine is StateMachineClient<UserChange, bool> client
+            ? client.With(options).ApplyAsync(change, idempotencyKey, ct)
+            : machine!.ApplyAsync(change, idempotencyKey, ct);
 
     private bool IsCurrent(bool mayBeRemoved)
     {

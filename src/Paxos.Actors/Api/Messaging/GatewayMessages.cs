@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
+using Paxos.Actors.Registers;
 
 namespace Paxos.Actors.Messaging;
 
@@ -13,7 +15,18 @@ public abstract record GatewayCall(object? Request) : GatewayRequest(Request)
 {
     internal virtual bool IsRead => false;
 
-    internal abstract Task<GatewayReply> RunAsync(IPaxos paxos);
+    internal virtual bool IsLocal => false;
+
+    /// <summary>Empty: the command is for the registers.</summary>
+    internal virtual string MachineName => "";
+
+    /// <summary>Returns the log of the command. Null: the app has passed an implementation of its own.</summary>
+    internal virtual IRevocable? LogOf(IPaxos paxos) => (paxos.Registers as ReplicatedRegisters)?.Calls;
+
+    internal abstract Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options);
+
+    private protected static IRegisterStore RegistersOf(IPaxos paxos, CallOptions options) =>
+        (paxos.Registers as ReplicatedRegisters)?.With(options) ?? paxos.Registers;
 }
 
 /// <summary>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
 
@@ -10,8 +11,17 @@ public sealed record Apply<TCommand, TResult>(string Machine, TCommand Command, 
 {
     public string? IdempotencyKey { get; init; }
 
-    internal override async Task<GatewayReply> RunAsync(IPaxos paxos) =>
-        new MachineResult<TResult>(Machine, await paxos.StateMachine<TCommand, TResult>(Machine).ApplyAsync(Command, IdempotencyKey).ConfigureAwait(false));
+    internal override string MachineName => Machine;
+
+    internal override IRevocable? LogOf(IPaxos paxos) =>
+        (paxos.StateMachine<TCommand, TResult>(Machine) as StateMachineClient<TCommand, TResult>)?.Log;
+
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options)
+    {
+        var machine = paxos.StateMachine<TCommand, TResult>(Machine);
+        machine = (machine as StateMachineClient<TCommand, TResult>)?.With(options) ?? machine;
+        return new MachineResult<TResult>(Machine, await machine.ApplyAsync(Command, IdempotencyKey).ConfigureAwait(false));
+    }
 }
 
 /// <summary>Queries a state machine. The reply is <see cref="MachineResult{TResult}"/>.</summary>
@@ -21,7 +31,9 @@ public sealed record Query<TCommand, TResult>(string Machine, TCommand Question,
 
     internal override bool IsRead => true;
 
-    internal override async Task<GatewayReply> RunAsync(IPaxos paxos) =>
+    internal override bool IsLocal => Consistency == Consistency.Local;
+
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options) =>
         new MachineResult<TResult>(Machine, await paxos.StateMachine<TCommand, TResult>(Machine).QueryAsync(Question, Consistency).ConfigureAwait(false));
 }
 

@@ -21,6 +21,8 @@ internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor
     // The queued calls of each sender. Only the first one runs, because the log may reorder calls that are in flight together.
     private readonly Dictionary<IActorRef, Queue<GatewayCall>> calls = [];
 
+    private readonly OrderedCalls ordered = new(paxos);
+
     // The open watches of each subscriber.
     private readonly Dictionary<IActorRef, List<Watch>> watches = [];
 
@@ -61,6 +63,7 @@ internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor
 
     protected override void PostStop()
     {
+        ordered.Stop();
         var stopped = new NotAppliedException(NotAppliedReason.NoQuorum, "The gateway has stopped.");
         foreach (var (sender, queue) in calls)
         {
@@ -114,7 +117,7 @@ internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor
         GatewayReply reply;
         try
         {
-            reply = await call.RunAsync(paxos).ConfigureAwait(false);
+            reply = await ordered.RunAsync(call, sender).ConfigureAwait(false);
         }
         catch (Exception e)
         {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 
 namespace Paxos.Actors.Messaging;
@@ -11,10 +12,12 @@ public sealed record Get<T>(string Key, object? Request = null) : GatewayCall(Re
 
     internal override bool IsRead => true;
 
+    internal override bool IsLocal => Consistency == Consistency.Local;
+
     /// <summary>Null: the default codec of the type.</summary>
     public ICodec<T>? Codec { get; init; }
 
-    internal override async Task<GatewayReply> RunAsync(IPaxos paxos) =>
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options) =>
         await paxos.Registers.ReadAsync(Key, Consistency).ConfigureAwait(false) is { } item
             ? new GetSuccess<T>(Key, (Codec ?? Codecs.For<T>()).Decode(item.Value), item.Version)
             : new NotFound(Key);
@@ -30,10 +33,10 @@ public record Put<T>(string Key, T Value, object? Request = null) : GatewayCall(
 
     private protected virtual Condition Condition => Options.Condition;
 
-    internal override async Task<GatewayReply> RunAsync(IPaxos paxos)
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options)
     {
         var bytes = (Codec ?? Codecs.For<T>()).Encode(Value);
-        var written = await paxos.Registers.PutAsync(Key, bytes, Options with { Condition = Condition }).ConfigureAwait(false);
+        var written = await RegistersOf(paxos, options).PutAsync(Key, bytes, Options with { Condition = Condition }).ConfigureAwait(false);
         return written.Happened ? new PutSuccess(Key, written.Version) : new VersionMismatch(Key, written.Version);
     }
 }
@@ -49,8 +52,8 @@ public sealed record Delete(string Key, object? Request = null) : GatewayCall(Re
 {
     public RegisterOptions Options { get; init; }
 
-    internal override async Task<GatewayReply> RunAsync(IPaxos paxos) =>
-        await paxos.Registers.RemoveAsync(Key, Options).ConfigureAwait(false) switch
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options) =>
+        await RegistersOf(paxos, options).RemoveAsync(Key, Options).ConfigureAwait(false) switch
         {
             { Happened: true } => new DeleteSuccess(Key, Count: 1),
             { Version: 0 } => new NotFound(Key),
@@ -63,8 +66,8 @@ public sealed record DeletePrefix(string Prefix, object? Request = null) : Gatew
 {
     public string? IdempotencyKey { get; init; }
 
-    internal override async Task<GatewayReply> RunAsync(IPaxos paxos) =>
-        new DeleteSuccess(Prefix, await paxos.Registers.DeletePrefixAsync(Prefix, IdempotencyKey).ConfigureAwait(false));
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options) =>
+        new DeleteSuccess(Prefix, await RegistersOf(paxos, options).DeletePrefixAsync(Prefix, IdempotencyKey).ConfigureAwait(false));
 }
 
 /// <summary>Runs a transaction. The reply is <see cref="Transacted"/>, whichever branch ran.</summary>
@@ -72,8 +75,8 @@ public sealed record Transact(RegisterTransaction Transaction, object? Request =
 {
     public string? IdempotencyKey { get; init; }
 
-    internal override async Task<GatewayReply> RunAsync(IPaxos paxos) =>
-        new Transacted(await paxos.Registers.TransactAsync(Transaction, IdempotencyKey).ConfigureAwait(false));
+    internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options) =>
+        new Transacted(await RegistersOf(paxos, options).TransactAsync(Transaction, IdempotencyKey).ConfigureAwait(false));
 }
 
 /// <summary>Subscribes to <see cref="Changed{T}"/>. A value that the codec refuses ends the subscription.</summary>

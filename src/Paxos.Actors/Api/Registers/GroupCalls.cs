@@ -12,9 +12,12 @@ internal sealed class GroupCalls(LogGroup group, PaxosSettings settings) : IRegi
 
     public SessionContext Context => calls.Sessions;
 
-    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) => command.IsUrgent && idempotencyKey is null
-        ? calls.ApplyUrgentAsync(command.Encode(), command.Rules, ct)
-        : calls.ApplyAsync(command.Encode(), command.OnlyReads ? null : idempotencyKey, command.Rules, ct);
+    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default) =>
+        command.IsUrgent && idempotencyKey is null
+            ? calls.ApplyUrgentAsync(command.Encode(), command.Rules, ct)
+            : calls.ApplyAsync(command.Encode(), command.OnlyReads ? null : idempotencyKey, command.Rules, options, ct);
+
+    public Task<ulong> RevokeAsync(ulong generation, CancellationToken ct) => calls.RevokeAsync(generation, ct);
 
     public Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct) =>
         calls.AskAsync(machine => ((RegisterMachine)machine).Answer(query, group.Board.Time?.NowMs), isLocal: consistency == Consistency.Local, ct);

@@ -4,11 +4,11 @@ using Paxos.Protocol.Registers;
 
 namespace Paxos.Actors.Registers;
 
-internal interface IRegisterCalls
+internal interface IRegisterCalls : IRevocable
 {
     SessionContext Context { get; }
 
-    Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct);
+    Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default);
 
     Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct);
 

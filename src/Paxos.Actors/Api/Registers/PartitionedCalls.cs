@@ -10,9 +10,14 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
 {
     public SessionContext Context => groups[0].Context;
 
-    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) => layout.GroupOf(command) is { } only
-        ? groups[only].ApplyAsync(command, idempotencyKey, ct)
-        : CombineAsync(command, [.. groups.Select(group => group.ApplyAsync(command, idempotencyKey, ct))]);
+    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default) =>
+        layout.GroupOf(command) is { } only
+            ? groups[only].ApplyAsync(command, idempotencyKey, ct, options)
+            : CombineAsync(command, [.. groups.Select(group => group.ApplyAsync(command, idempotencyKey, ct, options))]);
+
+    // All groups keep the same generation, because an app elsewhere does not know the group of a key.
+    public async Task<ulong> RevokeAsync(ulong generation, CancellationToken ct) =>
+        (await Task.WhenAll(groups.Select(group => group.RevokeAsync(generation, ct))).ConfigureAwait(false)).Min();
 
     public Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct) =>
         query is not RegisterQuery.Range range ? groups[layout.GroupOf(((RegisterQuery.Get)query).Key)].QueryAsync(query, consistency, ct)

@@ -20,6 +20,11 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
 
     public IRegisterCalls Calls => calls;
 
+    private CallOptions CallOptions { get; init; }
+
+    /// <summary>Returns registers whose commands have these options.</summary>
+    public ReplicatedRegisters With(CallOptions options) => options == CallOptions ? this : new(calls, authorize) { CallOptions = options };
+
     public async Task<RegisterItem?> ReadAsync(string key, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
     {
         CheckKey(key);
@@ -117,7 +122,7 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     // Puts and deletes call it directly, which saves a task.
     private Task<Value> SendAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) => command.Problem is { } problem
         ? throw new ArgumentException(problem)
-        : calls.ApplyAsync(authorize?.Invoke(command) ?? command, idempotencyKey, ct);
+        : calls.ApplyAsync(authorize?.Invoke(command) ?? command, idempotencyKey, ct, CallOptions);
 
     private static Value Unrefused(Value result) => RegisterRefusal.In(result) is { } refusal ? throw ToException(refusal) : result;
 

@@ -19,8 +19,16 @@ internal class StateMachineClient<TCommand, TResult>(
 
     public string Name => name;
 
+    public IRevocable Log => calls;
+
+    private CallOptions Options { get; init; }
+
+    /// <summary>Returns a client whose commands outside sessions have these options.</summary>
+    public StateMachineClient<TCommand, TResult> With(CallOptions options) =>
+        new(name, calls, commands, results, refuse) { Options = options };
+
     public async Task<TResult> ApplyAsync(TCommand command, string? idempotencyKey = null, CancellationToken ct = default) =>
-        Decode(await calls.ApplyAsync(Encode(command), idempotencyKey, ct).ConfigureAwait(false));
+        Decode(await calls.ApplyAsync(Encode(command), idempotencyKey, ct, Options).ConfigureAwait(false));
 
     public async Task<TResult> QueryAsync(TCommand question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
         Decode(await calls.QueryAsync(Encode(question), isLocal: consistency == Consistency.Local, ct).ConfigureAwait(false));

@@ -6,10 +6,10 @@ using Paxos.Protocol.Log;
 namespace Paxos.Actors.Log;
 
 /// <summary>Calls for one state machine, on this node or in a cluster of other nodes.</summary>
-internal interface IMachineCalls : ISessionCalls
+internal interface IMachineCalls : ISessionCalls, IRevocable
 {
     /// <param name="idempotencyKey">1 to 128 bytes as UTF-8, or null.</param>
-    Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct);
+    Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct, CallOptions options = default);
 
     /// <param name="isLocal">True if the answer may be stale.</param>
     Task<Value> QueryAsync(Value question, bool isLocal, CancellationToken ct);

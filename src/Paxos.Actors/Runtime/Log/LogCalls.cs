@@ -5,6 +5,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
+using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -27,17 +28,24 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     /// </summary>
     public LogCalls WithInlineContinuations() => new(group, settings, clock) { ContinuesInline = true };
 
-    public Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct) => ApplyAsync(command, idempotencyKey, rules: 0, ct);
+    public Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct, CallOptions options = default) =>
+        ApplyAsync(command, idempotencyKey, rules: 0, options, ct);
 
     /// <param name="rules">The command is refused until the log uses these <see cref="LogRules"/>.</param>
-    public async Task<Value> ApplyAsync(Value command, string? idempotencyKey, ulong rules, CancellationToken ct)
+    public async Task<Value> ApplyAsync(Value command, string? idempotencyKey, ulong rules, CallOptions options, CancellationToken ct)
     {
         CheckKey(idempotencyKey);
         ct.ThrowIfCancellationRequested();
         var client = await group.Client.WaitAsync(ct).ConfigureAwait(false);
         return await (Spans.AreWanted
-            ? TraceAsync(client, command, idempotencyKey, rules, ct)
-            : AskAsync(done => client.Tell(new LogCommand(command, idempotencyKey, done, rules)), null, ct)).ConfigureAwait(false);
+            ? TraceAsync(client, command, idempotencyKey, rules, options, ct)
+            : AskAsync(done => client.Tell(NewCommand(command, idempotencyKey, rules, options, done)), null, ct)).ConfigureAwait(false);
+    }
+
+    public async Task<ulong> RevokeAsync(ulong generation, CancellationToken ct)
+    {
+        var revoke = new Command.Revoke(generation, Incarnations.Draw(settings.Platform).Number);
+        return Generations.Decode(await SendAsync(revoke, ct).ConfigureAwait(false));
     }
 
     /// <summary>Applies a command with <see cref="LogCommand.IsUrgent"/>.</summary>
@@ -118,9 +126,17 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
             .ConfigureAwait(false);
     }
 
+    // The log looks back from the moment when it applies the command, which may take until the deadline.
+    private LogCommand NewCommand(Value command, string? key, ulong rules, CallOptions options, Completion done) =>
+        new(command, key, done, rules)
+        {
+            Generation = options.Generation,
+            RepeatedWithinMs = options.RepeatedWithinMs is > 0 and var ms ? ms + (ulong)settings.OperationTimeout.TotalMilliseconds : 0,
+        };
+
     // These are separate methods, so that calls without a trace allocate no closures.
-    private Task<Value> TraceAsync(IActorRef client, Value command, string? idempotencyKey, ulong rules, CancellationToken ct) =>
-        TraceAsync(Spans.Apply, span => AskAsync(done => client.Tell(new LogCommand(command, idempotencyKey, done, rules)), span, ct));
+    private Task<Value> TraceAsync(IActorRef client, Value command, string? key, ulong rules, CallOptions options, CancellationToken ct) =>
+        TraceAsync(Spans.Apply, span => AskAsync(done => client.Tell(NewCommand(command, key, rules, options, done)), span, ct));
 
     private Task<TAnswer> TraceAsync<TAnswer>(Func<IStateMachine, TAnswer> question, CancellationToken ct) =>
         TraceAsync(Spans.Read, _ => AnswerAsync(question, isLocal: false, ct));

@@ -114,11 +114,11 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         if (!(command.IsUrgent || HasRoom(command.Done, command.Payload)) || !TryBegin(command.Done, command.Rules, "This needs"))
             return;
         if (command.Key is { } key)
-            client.SubmitKeyed(lastCall, key, command.Payload, now, effects, command.RepeatedWithinMs);
+            client.SubmitKeyed(lastCall, key, command.Payload, now, effects, command.RepeatedWithinMs, command.Generation);
         else if (command.IsUrgent)
             client.SubmitUrgent(lastCall, command.Payload, now, effects);
         else
-            client.Submit(lastCall, command.Payload, now, effects);
+            client.Submit(lastCall, command.Payload, now, effects, command.Generation);
     }
 
     private void OnCommand(SessionCommand command)
@@ -317,6 +317,9 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
                 break;
             case ResultKind.OverQuota:
                 command.Fail(new NotAppliedException(NotAppliedReason.QuotaExceeded, node.Board.Quota.Refusal));
+                break;
+            case ResultKind.Revoked:
+                command.Fail(new RevokedException(Generations.Decode(result.Value)));
                 break;
             // Not a result, because an app that has also sent the call to another member must treat the outcome as unknown.
             case ResultKind.Busy:

@@ -12,6 +12,9 @@ internal sealed record LogCommand(Value Payload, string? Key, Completion Done, u
     /// <summary>The app may have sent the same call through another node within this time. 0: it has not.</summary>
     public ulong RepeatedWithinMs { get; init; }
 
+    /// <inheritdoc cref="CallOptions.Generation"/>
+    public ulong Generation { get; init; }
+
     /// <summary>The command renews or closes a session, so other calls must not crowd it out.</summary>
     public bool IsUrgent { get; init; }
 }

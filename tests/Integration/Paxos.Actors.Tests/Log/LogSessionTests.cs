@@ -157,7 +157,10 @@ public sealed class LogSessionTests
             return await done.Task.WaitAsync(ct);
         }
 
-        public Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct) => throw new NotSupportedException();
+        public Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct, CallOptions options) =>
+            throw new NotSupportedException();
+
+        public Task<ulong> RevokeAsync(ulong generation, CancellationToken ct) => throw new NotSupportedException();
 
         public Task<Value> QueryAsync(Value question, bool isLocal, CancellationToken ct) => throw new NotSupportedException();
 

@@ -1,0 +1,30 @@
+using Paxos.Protocol.Log;
+
+namespace Paxos.Actors.Log;
+
+/// <summary>What a caller knows about the copies of its command.</summary>
+internal readonly record struct CallOptions
+{
+    /// <summary>The caller may have sent the same call through another node within this time before now. 0: it has not.</summary>
+    public ulong RepeatedWithinMs { get; init; }
+
+    /// <summary>See <see cref="Command.Revoke"/>. 0: the command cannot be revoked.</summary>
+    public ulong Generation { get; init; }
+
+    /// <summary>The command only extends a deadline. It may be applied more than once, and must not wait for a single member.</summary>
+    public bool IsRenewal { get; init; }
+}
+
+/// <summary>The log of a state machine, or all logs of the registers.</summary>
+internal interface IRevocable
+{
+    /// <summary>Applies a <see cref="Command.Revoke"/>, and returns its result.</summary>
+    /// <exception cref="ArgumentException">The member has an earlier version, or does not host the state machine.</exception>
+    Task<ulong> RevokeAsync(ulong generation, CancellationToken ct);
+}
+
+/// <summary>The command was not applied, and never will be, because its <see cref="CallOptions.Generation"/> is revoked.</summary>
+internal sealed class RevokedException(ulong through) : Exception($"The commands of the generations up to {through} are revoked.")
+{
+    public ulong Through => through;
+}
