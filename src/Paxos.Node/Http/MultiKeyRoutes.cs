@@ -49,7 +49,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
 
     private static ulong SessionOf(HttpContext context) => RegisterInputs.Number("session", RequestTarget.Rest(context));
 
-    private ReplicatedRegisters StoreOf(HttpContext context) => Caller.Restrict(context, registers);
+    private ReplicatedRegisters StoreOf(HttpContext context) => Caller.Restrict(context, registers).With(RepeatHeaders.OptionsOf(context));
 
     private async Task<Problem?> TransactAsync(HttpContext context)
     {

@@ -84,7 +84,9 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
         };
         if (await RequestBody.ReadAsync(context, IRegisterStore.MaxValueBytes) is not { } value)
             return Problem.TooLarge("register", IRegisterStore.MaxValueBytes);
-        var store = registers is ReplicatedRegisters replicated ? Caller.Restrict(context, replicated) : registers;
+        var store = registers is ReplicatedRegisters replicated
+            ? Caller.Restrict(context, replicated).With(RepeatHeaders.OptionsOf(context))
+            : registers;
         var written = await store.PutAsync(key, value, options, context.RequestAborted);
         if (!written.Happened)
             return Problem.OtherVersion(key, written.Version);
@@ -97,7 +99,8 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     {
         var key = RequestTarget.Name(context);
         var conditions = Preconditions.Of(context);
-        var deleted = await registers.RemoveAsync(key, OptionsOf(context, conditions.ForDelete()), context.RequestAborted);
+        var store = (registers as ReplicatedRegisters)?.With(RepeatHeaders.OptionsOf(context)) ?? registers;
+        var deleted = await store.RemoveAsync(key, OptionsOf(context, conditions.ForDelete()), context.RequestAborted);
         if (!deleted.Happened)
             return deleted.Version == 0 && conditions.Match is null ? Problem.NoRegister(key) : Problem.OtherVersion(key, deleted.Version);
         context.Response.StatusCode = StatusCodes.Status204NoContent;

@@ -13,7 +13,7 @@ internal sealed class StatusRoutes(IDecisions decisions, ZooKeeperAdmin? zooKeep
     public void Map(IEndpointRouteBuilder app)
     {
         Resource.Map(app, Status, Rule.User).GetAndHead(ReadAsync);
-        Resource.Map(app, Live, Rule.Open).GetAndHead(context => WriteAsync(context, "live\n"));
+        Resource.Map(app, Live, Rule.Open).GetAndHead(SayLiveAsync);
         Resource.Map(app, Ready, Rule.Open).GetAndHead(async context => NotReady(decisions.Status) ?? await WriteAsync(context, "ready\n"));
     }
 
@@ -22,6 +22,12 @@ internal sealed class StatusRoutes(IDecisions decisions, ZooKeeperAdmin? zooKeep
         var document = StatusDocument.From(decisions.Status, zooKeeper?.Status);
         await context.Response.WriteAsJsonAsync(document, Json.Http.StatusDocument, cancellationToken: context.RequestAborted);
         return null;
+    }
+
+    private static Task<Problem?> SayLiveAsync(HttpContext context)
+    {
+        context.Response.Headers[RepeatHeaders.Clock] = RepeatHeaders.ReadClock();
+        return WriteAsync(context, "live\n");
     }
 
     private static async Task<Problem?> WriteAsync(HttpContext context, string text)

@@ -14,10 +14,12 @@ internal sealed class UserRoutes(UserDirectory users, AuditLog audit)
     public const string Prefix = All + "/";
     private const int MaxBytes = 64 * 1024;
 
+    private static readonly RequestInputs Keyed = new([], [RegisterRoutes.IdempotencyKey]);
+
     public void Map(IEndpointRouteBuilder app)
     {
         Resource.Map(app, All, Rule.SomeAdmin).GetAndHead(ListAsync);
-        Resource.Map(app, Prefix, Rule.SomeAdmin, hasName: true).Put(AddAsync).Delete(RemoveAsync);
+        Resource.Map(app, Prefix, Rule.SomeAdmin, hasName: true).Put(AddAsync, Keyed).Delete(RemoveAsync, Keyed);
     }
 
     /// <summary>Maps the paths on a node that has no users, to say why they do not exist.</summary>
@@ -62,7 +64,7 @@ internal sealed class UserRoutes(UserDirectory users, AuditLog audit)
 
     private async Task<Problem?> ChangeAsync(HttpContext context, UserChange change, string what, string conflict)
     {
-        var changing = users.ChangeAsync(change, context.RequestAborted);
+        var changing = users.ChangeAsync(change, context.RequestAborted, RegisterInputs.IdempotencyKey(context), RepeatHeaders.OptionsOf(context));
         if (!await audit.RecordAsync(context, $"{what} user {change.Name}", changing, hasChanged => hasChanged))
             return Problem.UserConflict($"User {change.Name} {conflict}");
         context.Response.StatusCode = StatusCodes.Status204NoContent;

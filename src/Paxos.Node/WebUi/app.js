@@ -68,25 +68,39 @@ export class App {
     const mayRepeat = method === 'GET' || new Headers(options.headers).has('Idempotency-Key');
     /** @type {Response | undefined} */
     let refusal;
+    /** @type {number | undefined} When the first copy of a change was sent that got no answer. */
+    let lostAt;
     for (const node of [...this.#addresses]) {
+      const [sentAt, headers] = [performance.now(), new Headers(options.headers)];
+      // The node then does not apply the change if it may have forgotten the key.
+      if (lostAt !== undefined)
+        headers.set('Paxos-Repeated-Within', `${Math.ceil(sentAt - lostAt)}`);
       try {
-        const response = await this.ask(node, path, options);
+        const response = await this.ask(node, path, { ...options, headers });
         // The node does not serve now, but another one may.
         if (response.status === 503) {
           refusal ??= response;
           continue;
         }
         this.goOnWith(node);
+        // These refusals say nothing about the first copy.
+        if (lostAt !== undefined && [429, 507].includes(response.status))
+          break;
         if (!response.ok)
           throw await ApiError.from(response);
         return response;
       } catch (error) {
         if (error instanceof ApiError || options.signal?.aborted)
           throw error;
+        // A scenario changes nothing.
+        if (method !== 'GET' && !path.startsWith('/v1/scenarios'))
+          lostAt ??= sentAt;
         if (!mayRepeat)
-          throw new ApiError(0, 'lost', 'The connection broke before the node answered. The change may have happened. Look before you try again.');
+          break;
       }
     }
+    if (lostAt !== undefined)
+      throw new ApiError(0, 'lost', 'The connection broke before the node answered. The change may have happened. Look before you try again.');
     throw refusal ? await ApiError.from(refusal) : new ApiError(0, 'unreachable', 'No node answers. The page tries again.');
   }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
@@ -14,6 +15,7 @@ internal sealed class NodeClient : IDisposable
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(4);
 
     private readonly HttpClient http;
+    private readonly RepeatGuard repeats = new();
 
     /// <param name="tls">The files for HTTPS. Null: none.</param>
     /// <param name="token">The token of the user. Null: none.</param>
@@ -65,6 +67,7 @@ internal sealed class NodeClient : IDisposable
         try
         {
             using var response = await http.GetAsync(new Uri(endpoint, StatusRoutes.Live), ct);
+            repeats.OnProbed(endpoint, response);
             return null;
         }
         catch (Exception e) when (Failed(e, ct) is { } failed)
@@ -80,16 +83,23 @@ internal sealed class NodeClient : IDisposable
     public async Task<Answer> SendAsync(
         Func<HttpRequestMessage> make, Func<HttpResponseMessage, CancellationToken, Task<Answer?>> read, bool isWrite, CancellationToken ct)
     {
+        var sentAt = Stopwatch.GetTimestamp();
+        string? key = null;
+        Answer answer;
         try
         {
             using var request = make();
+            key = repeats.Prepare(request);
             using var response = await http.SendAsync(request, ct);
-            return await read(response, ct) ?? await ReadProblemAsync(response, isWrite, ct);
+            answer = await read(response, ct) ?? await ReadProblemAsync(response, isWrite, ct);
         }
         catch (Exception e) when (Failed(e, ct) is { } failed)
         {
-            return failed;
+            answer = failed;
         }
+        if (key is not null && answer is Answer.Unknown)
+            repeats.OnUnknown(key, sentAt);
+        return answer;
     }
 
     /// <returns>An endless stream, which the caller must dispose of, or the answer that the node gave instead.</returns>
@@ -167,7 +177,12 @@ internal sealed class NodeClient : IDisposable
     private static async Task<Answer> ReadProblemAsync(HttpResponseMessage response, bool isWrite, CancellationToken ct)
     {
         if (await ProblemAsync(response, ct) is not { } problem)
-            return new Answer.Unreachable(NotANode(response));
+        {
+            // A proxy answers so if it has passed the request on, and the node's answer is missing.
+            return isWrite && (int)response.StatusCode is >= 502 and <= 504
+                ? new Answer.Unknown($"a proxy got no answer from the node (HTTP {(int)response.StatusCode})")
+                : new Answer.Unreachable(NotANode(response));
+        }
         return (int)response.StatusCode switch
         {
             503 when problem.Type == Problem.NoLeader && !isWrite => new Answer.Unknown(problem.Detail),

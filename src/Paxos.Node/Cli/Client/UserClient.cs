@@ -4,9 +4,12 @@ using Paxos.Node.Http;
 
 namespace Paxos.Node.Client;
 
-/// <summary>Manages the users. Each request can be repeated at another node.</summary>
+/// <summary>Lists the users, or makes one change. Each request can be repeated at another node.</summary>
 internal sealed class UserClient(NodeClient node)
 {
+    private readonly string idempotencyKey = RegisterClient.NewIdempotencyKey();
+    private bool isUnknown;
+
     public Task<Answer> AddAsync(Uri endpoint, User user, CancellationToken ct) => ChangeAsync(
         () => new HttpRequestMessage(HttpMethod.Put, PathOf(endpoint, user.Name)) { Content = JsonContent.Create(user, Json.Http.User) },
         ct);
@@ -23,8 +26,21 @@ internal sealed class UserClient(NodeClient node)
         isWrite: false,
         ct);
 
-    private Task<Answer> ChangeAsync(Func<HttpRequestMessage> make, CancellationToken ct) => node.SendAsync(
-        make,
+    private async Task<Answer> ChangeAsync(Func<HttpRequestMessage> make, CancellationToken ct)
+    {
+        var answer = await SendAsync(make, ct);
+        isUnknown |= answer is Answer.Unknown;
+        // The earlier copy may have removed the user.
+        return isUnknown && answer is Answer.NotChanged refusal ? new Answer.Unknown(refusal.Detail) : answer;
+    }
+
+    private Task<Answer> SendAsync(Func<HttpRequestMessage> make, CancellationToken ct) => node.SendAsync(
+        () =>
+        {
+            var request = make();
+            request.Headers.Add(RegisterRoutes.IdempotencyKey, idempotencyKey);
+            return request;
+        },
         async (response, token) => response.StatusCode switch
         {
             HttpStatusCode.NoContent => new Answer.Written(null),

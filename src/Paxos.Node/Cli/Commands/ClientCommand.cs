@@ -55,6 +55,14 @@ internal sealed record ClientRun(
     {
         using var node = Connect();
         var outcome = await EndpointRound.RunAsync(node, Endpoints, (endpoint, token) => node.SendAsync(endpoint, request, token), ct);
+        return await ReportAsync(request, outcome, lines);
+    }
+
+    /// <summary>Prints the answer or the failure.</summary>
+    /// <inheritdoc cref="AskAsync"/>
+    public async Task<(int Code, T? Answer)> ReportAsync<T>(JsonRequest<T> request, Outcome outcome, Func<T, IEnumerable<string>> lines)
+        where T : class
+    {
         if (outcome.Answer is not Answer.Document<T> { Content: var answer })
         {
             return request.Method == HttpMethod.Get

@@ -44,23 +44,38 @@ internal static class SessionCommands
             async (parsed, run, ct) =>
             {
                 var request = new JsonRequest<SessionDocument>(HttpMethod.Put, PathOf(parsed.GetRequiredValue(id)), Json.Http.SessionDocument);
-                var (code, _) = await run.AskAsync(request, _ => [], ct);
-                return code == ExitCode.Done && parsed.GetValue(every) is { } interval ? await KeepAsync(run, request, interval, ct) : code;
+                using var node = run.Connect();
+                var renewal = new SessionRenewal(node, run.Endpoints, request, parsed.GetValue(every));
+                var (code, _) = await run.ReportAsync(request, await renewal.RunAsync(ct), _ => []);
+                return code == ExitCode.Done && parsed.GetValue(every) is { } interval ? await KeepAsync(run, renewal, interval, ct) : code;
             },
             Name);
     }
 
     // An outage does not end the loop, because the log's time stands still without a leader.
-    private static async Task<int> KeepAsync(ClientRun run, JsonRequest<SessionDocument> renewal, TimeSpan interval, CancellationToken ct)
+    private static async Task<int> KeepAsync(ClientRun run, SessionRenewal renewal, TimeSpan interval, CancellationToken ct)
     {
-        using var node = run.Connect();
         using var timer = new PeriodicTimer(interval);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        // The oldest comes first. A renewal without an answer must not delay the next one.
+        var running = new List<Task<Outcome>>();
+        var tick = timer.WaitForNextTickAsync(ct).AsTask();
         try
         {
-            for (var wasRenewed = true; await timer.WaitForNextTickAsync(ct);)
+            for (var wasRenewed = true; ;)
             {
-                var outcome = await EndpointRound.RunAsync(node, run.Endpoints, (endpoint, token) => node.SendAsync(endpoint, renewal, token), ct);
-                ct.ThrowIfCancellationRequested();
+                if (await Task.WhenAny([tick, .. running]) is not Task<Outcome> ended)
+                {
+                    await tick;
+                    tick = timer.WaitForNextTickAsync(ct).AsTask();
+                    running.Add(renewal.RunAsync(ending.Token));
+                    continue;
+                }
+                var outcome = await ended;
+                // After a success, the failure of an older renewal means nothing.
+                if (outcome.Answer is not null)
+                    running.RemoveRange(0, running.IndexOf(ended));
+                running.Remove(ended);
                 if (outcome is { Answer: null, Endpoint: not null })
                     return await run.FailAsync(outcome, "the renewal got no answer:", "the session was not renewed:");
                 if (wasRenewed && outcome.Answer is null)
@@ -73,6 +88,10 @@ internal static class SessionCommands
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
             // Ctrl-C is the normal end.
+        }
+        finally
+        {
+            await ending.CancelAsync();
         }
         return ExitCode.Done;
     }

@@ -1,0 +1,63 @@
+using Paxos.Node.Http;
+
+namespace Paxos.Node.Client;
+
+/// <summary>
+/// Renews one session. A node that is cut off may take longer to say so than the session lasts. So the next node gets the renewal too if an
+/// answer is not prompt.
+/// </summary>
+internal sealed class SessionRenewal(NodeClient node, IReadOnlyList<Uri> endpoints, JsonRequest<SessionDocument> request, TimeSpan? interval)
+{
+    // A session lasts for at least a second.
+    private static readonly TimeSpan MaxPatience = TimeSpan.FromMilliseconds(200);
+
+    private readonly TimeSpan patience = interval / endpoints.Count is { } share && share < MaxPatience ? share : MaxPatience;
+
+    // The node that has renewed the session last.
+    private volatile Uri? preferred;
+
+    /// <summary>Returns the first success or final refusal, or what all nodes have said. Several calls may run at once.</summary>
+    public async Task<Outcome> RunAsync(CancellationToken ct)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var first = preferred;
+        var untried = new Queue<Uri>(endpoints.OrderBy(endpoint => endpoint != first));
+        var (running, failures) = (new List<Task<Outcome>>(), new List<Outcome>());
+        try
+        {
+            while (untried.Count + running.Count > 0)
+            {
+                if (untried.TryDequeue(out var next))
+                    running.Add(EndpointRound.RunAsync(node, [next], (at, token) => node.SendAsync(at, request, token), ending.Token));
+                var overdue = Task.Delay(untried.Count > 0 ? patience : Timeout.InfiniteTimeSpan, ending.Token);
+                var ended = await Task.WhenAny([.. running, overdue]);
+                ct.ThrowIfCancellationRequested();
+                if (ended is not Task<Outcome> answered)
+                    continue;
+                running.Remove(answered);
+                var outcome = await answered;
+                if (outcome is { Endpoint: not null, ExitCode: ExitCode.Done or ExitCode.Refused })
+                {
+                    preferred = outcome.Endpoint;
+                    return outcome;
+                }
+                failures.Add(outcome);
+            }
+        }
+        finally
+        {
+            await ending.CancelAsync();
+        }
+        return Combine(failures);
+    }
+
+    private static Outcome Combine(List<Outcome> failures)
+    {
+        var code = failures.Exists(failure => failure.ExitCode == ExitCode.Unknown) ? ExitCode.Unknown
+            : failures.Exists(failure => failure.ExitCode == ExitCode.Refused) ? ExitCode.Refused
+            : ExitCode.Usage;
+        // A node of an earlier version calls the request invalid, while the others may serve again later.
+        return (code == ExitCode.Usage ? failures.Find(failure => failure.Endpoint is not null) : null)
+            ?? new Outcome(code, null, null, [.. failures.SelectMany(failure => failure.Said)]);
+    }
+}

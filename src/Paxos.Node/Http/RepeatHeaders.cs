@@ -1,0 +1,44 @@
+using System.Globalization;
+using Paxos.Actors.Log;
+
+namespace Paxos.Node.Http;
+
+/// <summary>
+/// The headers with which a client says that another node may have a copy of its request. The log then does not apply the request if it may
+/// have forgotten the idempotency key.
+/// </summary>
+/// <remarks>Earlier versions must ignore them without a warning, so their names have no part that <see cref="RequestInputs"/> knows.</remarks>
+internal static class RepeatHeaders
+{
+    /// <summary>The milliseconds since the client sent the first copy.</summary>
+    public const string RepeatedWithin = "Paxos-Repeated-Within";
+
+    /// <summary>A reading of this node's clock, which the client sends back. It shows if a first copy arrives after its repetition.</summary>
+    public const string Clock = "Paxos-Clock";
+
+    // As paxos.client.silent-after. An older request may have been given up.
+    private const long FreshMs = 2000;
+
+    // Behind a load balancer or after a restart, a request may have the reading of another clock.
+    private static readonly string Process = $"{Guid.NewGuid():N}.";
+
+    public static string ReadClock() => Process + Environment.TickCount64.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Must be called after the body has arrived.</summary>
+    /// <exception cref="ArgumentException">A header is malformed.</exception>
+    public static CallOptions OptionsOf(HttpContext context)
+    {
+        var (repeated, ageMs) = (context.Request.Headers[RepeatedWithin], AgeMsOf(context.Request.Headers[Clock]));
+        if (repeated.Count == 0)
+            return ageMs > FreshMs ? new CallOptions { RepeatedWithinMs = (ulong)ageMs } : default;
+        return uint.TryParse($"{repeated}".Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var withinMs)
+            ? new CallOptions { RepeatedWithinMs = Math.Max(1, withinMs + (ulong)ageMs) }
+            : throw new ArgumentException($"{RepeatedWithin}: give it once, with a whole number of milliseconds.");
+    }
+
+    private static long AgeMsOf(string? reading) =>
+        reading?.StartsWith(Process, StringComparison.Ordinal) == true
+        && long.TryParse(reading.AsSpan(Process.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var thenMs)
+            ? Math.Max(0, Environment.TickCount64 - thenMs)
+            : 0;
+}
