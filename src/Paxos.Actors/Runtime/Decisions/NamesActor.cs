@@ -64,6 +64,9 @@ internal sealed class NamesReader(NodeContext node, string persistenceId, ReadNa
                 asker.Tell(new NamesRead(names, IsLast: last >= (ulong)success.HighestSequenceNr));
                 Context.Stop(Self);
                 break;
+            case ReplayMessagesFailure { Cause: var cause } when StorageFault.IsDamage(cause):
+                Fail((long)last + 1, cause.Message);
+                break;
             case ReplayMessagesFailure:
                 Context.Stop(Self);
                 break;
@@ -74,7 +77,7 @@ internal sealed class NamesReader(NodeContext node, string persistenceId, ReadNa
     {
         if (record.Payload is not StoredEvent stored || (ulong)record.SequenceNr != last + 1)
         {
-            Fail(record, $"record {last + 1} is missing before it");
+            Fail(record.SequenceNr, $"record {last + 1} is missing before it");
             return;
         }
         try
@@ -85,17 +88,17 @@ internal sealed class NamesReader(NodeContext node, string persistenceId, ReadNa
         }
         catch (DamagedRecordException e)
         {
-            Fail(record, e.Message);
+            Fail(record.SequenceNr, e.Message);
         }
     }
 
     // The first failure is not reported, because the page is asked for again.
-    private void Fail(IPersistentRepresentation record, string what)
+    private void Fail(long record, string what)
     {
-        if (node.Suspected.IsConfirmed(persistenceId, record.SequenceNr))
+        if (node.Suspected.IsConfirmed(persistenceId, record))
         {
             Context.Parent.Tell(new Damaged(
-                $"The journal {node.Journal.Name} is damaged at record {record.SequenceNr} of {persistenceId}: {what}. It was read twice. "
+                $"The journal {node.Journal.Name} is damaged at record {record} of {persistenceId}: {what}. It was read twice. "
                 + $"Without this record the node cannot say what it has decided. {StorageFault.WayBack("the journal")}"));
         }
         Context.Stop(Self);
