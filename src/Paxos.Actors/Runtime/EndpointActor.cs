@@ -55,6 +55,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     protected override void PreStart()
     {
         node.Transport.Start(node.Self.Id, Self);
+        // A journal plugin has no parent among the actors of the node.
+        Context.System.EventStream.Subscribe(Self, typeof(Damaged));
         decisions = Context.ActorOf(DecisionsActor.Props(node), "decisions");
         Context.ActorOf(QuarantineWatch.Props(node), "quarantine");
         if (node.Journal.Schema is { } schema)

@@ -15,6 +15,14 @@ internal interface IVirtualDisk
     /// <exception cref="IOException">The write must fail.</exception>
     void BeforeWrite(SafeFileHandle handle, string path, long at, int count);
 
+    /// <summary>Called before a record of a segment is read.</summary>
+    /// <exception cref="IOException">The read must fail.</exception>
+    void BeforeRead(string path);
+
+    /// <summary>Called before a segment is deleted.</summary>
+    /// <exception cref="IOException">The deletion must fail.</exception>
+    void BeforeDelete(string path);
+
     /// <summary>Stands in for fsync on a file or a directory, and returns its error number, or 0.</summary>
     int Sync(SafeFileHandle handle, string path);
 }

@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Text;
 
 namespace Paxos.Actors.Storage;
@@ -5,7 +6,8 @@ namespace Paxos.Actors.Storage;
 /// <summary>An entry of a frame.</summary>
 /// <param name="IsDeletion">True: the actor's records up to <paramref name="Number"/> are deleted. False: this is the record with that number.</param>
 /// <param name="At">The offset from the beginning of the bytes that hold the entry.</param>
-internal readonly record struct FrameEntry(string PersistenceId, long Number, bool IsDeletion, int At, int Length);
+/// <param name="Checksum">Of a record's bytes. It is not stored, and lets a reader check one record without its frame.</param>
+internal readonly record struct FrameEntry(string PersistenceId, long Number, bool IsDeletion, int At, int Length, ulong Checksum = 0);
 
 /// <summary>Collects the entries of one frame.</summary>
 internal sealed class FrameBuilder : IDisposable
@@ -41,7 +43,8 @@ internal sealed class FrameBuilder : IDisposable
         writer.Write7BitEncodedInt(row.Identifier ?? 0);
         writer.Write(row.Created);
         writer.Write(row.Writer ?? "");
-        entries.Add(new FrameEntry(row.PersistenceId, row.SequenceNumber, IsDeletion: false, at, Length - at));
+        var checksum = FrameEntries.Checksum(bytes.GetBuffer().AsSpan(at, Length - at));
+        entries.Add(new FrameEntry(row.PersistenceId, row.SequenceNumber, IsDeletion: false, at, Length - at, checksum));
     }
 
     public void AddDeletion(string persistenceId, long through)
@@ -88,11 +91,14 @@ internal static class FrameEntries
                 reader.BaseStream.Seek(reader.Read7BitEncodedInt(), SeekOrigin.Current);
                 ReadAfterMessage(reader);
             }
-            yield return new FrameEntry(persistenceId, number, isDeletion, at, (int)reader.BaseStream.Position - at);
+            var length = (int)reader.BaseStream.Position - at;
+            yield return new FrameEntry(persistenceId, number, isDeletion, at, length, Checksum(file.AsSpan(at, length)));
         }
     }
 
-    /// <summary>Returns null if the bytes are not a record. The actor checks the message, which has a checksum of its own.</summary>
+    public static ulong Checksum(ReadOnlySpan<byte> entry) => XxHash3.HashToUInt64(entry);
+
+    /// <summary>Returns null if the bytes are not a record.</summary>
     public static JournalRow? Row(byte[] entry)
     {
         using var reader = new BinaryReader(new MemoryStream(entry), Encoding.UTF8);

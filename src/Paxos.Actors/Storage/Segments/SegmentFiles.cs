@@ -27,18 +27,16 @@ internal sealed class SegmentFiles(string directory) : IDisposable
     public SafeFileHandle Open(long number, FileAccess access) =>
         File.OpenHandle(PathOf(number), FileMode.Open, access, FileShare.ReadWrite | FileShare.Delete);
 
-    /// <exception cref="DamagedRecordException">The record is not at its place.</exception>
+    /// <exception cref="DamagedRecordException">The record has changed, or its file is missing.</exception>
+    /// <exception cref="UnreadableRecordException">The disk or a permission denies the read.</exception>
     public JournalRow Read(string persistenceId, RecordPlace place)
     {
-        if (open?.Number != place.Segment)
-        {
-            Dispose();
-            open = (place.Segment, Open(place.Segment, FileAccess.Read));
-        }
         var entry = new byte[place.Length];
-        return TryFill(open.Value.Handle, entry, place.At) && FrameEntries.Row(entry) is { } row && row.PersistenceId == persistenceId && row.SequenceNumber == place.Number
-            ? row
-            : throw new DamagedRecordException($"the file {PathOf(place.Segment)} does not have record {place.Number} at byte {place.At}");
+        // Without the checksum, a compaction would copy damage into an intact frame.
+        if (TryRead(entry, place) && FrameEntries.Checksum(entry) == place.Checksum && FrameEntries.Row(entry) is { } row)
+            return row;
+        throw new DamagedRecordException(
+            $"the file {PathOf(place.Segment)} does not have record {place.Number} of {persistenceId} at byte {place.At}");
     }
 
     /// <summary>Returns false if the file ends before the buffer is full.</summary>
@@ -57,6 +55,7 @@ internal sealed class SegmentFiles(string directory) : IDisposable
         // An open file would keep its space.
         if (open?.Number == number)
             Dispose();
+        IVirtualDisk.Find?.Invoke(directory)?.BeforeDelete(PathOf(number));
         File.Delete(PathOf(number));
     }
 
@@ -64,6 +63,31 @@ internal sealed class SegmentFiles(string directory) : IDisposable
     {
         open?.Handle.Dispose();
         open = null;
+    }
+
+    private bool TryRead(byte[] entry, RecordPlace place)
+    {
+        try
+        {
+            if (open?.Number != place.Segment)
+            {
+                Dispose();
+                open = (place.Segment, Open(place.Segment, FileAccess.Read));
+            }
+            IVirtualDisk.Find?.Invoke(directory)?.BeforeRead(PathOf(place.Segment));
+            return TryFill(open.Value.Handle, entry, place.At);
+        }
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            throw new DamagedRecordException($"the file {PathOf(place.Segment)} is missing", e);
+        }
+        // Other failures of an open, such as too many open files, say nothing about the file.
+        catch (Exception e) when (e is UnauthorizedAccessException || (e is IOException && open is not null))
+        {
+            Dispose();
+            throw new UnreadableRecordException(
+                $"the file {PathOf(place.Segment)} cannot be read at byte {place.At} ({e.Message.TrimEnd('.')})", e);
+        }
     }
 
     private long NumberOf(string path) =>

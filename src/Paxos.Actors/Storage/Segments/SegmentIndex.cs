@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Paxos.Actors.Storage;
 
 /// <summary>The place of a record in the segments.</summary>
-internal readonly record struct RecordPlace(long Number, long Segment, int At, int Length);
+internal readonly record struct RecordPlace(long Number, long Segment, int At, int Length, ulong Checksum);
 
 /// <summary>Knows where the records are that are not deleted, and how many bytes they have in each segment.</summary>
 internal sealed class SegmentIndex
@@ -51,7 +51,7 @@ internal sealed class SegmentIndex
             places.RemoveRange(0, count);
             return;
         }
-        var place = new RecordPlace(entry.Number, segment, frameAt + entry.At, entry.Length);
+        var place = new RecordPlace(entry.Number, segment, frameAt + entry.At, entry.Length, entry.Checksum);
         Count(place, 1);
         if (places is not [.., var last] || last.Number < place.Number)
         {
@@ -70,7 +70,7 @@ internal sealed class SegmentIndex
         if (entry.IsDeletion)
             actor.OnDeletion(entry.Number, segment);
         else
-            actor.Places.Add(new RecordPlace(entry.Number, segment, entry.At, entry.Length));
+            actor.Places.Add(new RecordPlace(entry.Number, segment, entry.At, entry.Length, entry.Checksum));
     }
 
     /// <summary>Keeps the newest copy of each record, in the order of the numbers. A record that has moved lies behind later ones.</summary>
@@ -105,6 +105,7 @@ internal sealed class SegmentIndex
         public void OnDeletion(long through, long segment) => (DeletedThrough, DeletionSegment) = (through, segment);
 
         /// <summary>Returns the index of the first record with this number or a higher one.</summary>
-        public int IndexOf(long number) => Places.BinarySearch(new RecordPlace(number, 0, 0, 0), ByNumber) is var found && found < 0 ? ~found : found;
+        public int IndexOf(long number) =>
+            Places.BinarySearch(new RecordPlace(number, 0, 0, 0, 0), ByNumber) is var found && found < 0 ? ~found : found;
     }
 }

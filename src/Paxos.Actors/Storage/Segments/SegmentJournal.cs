@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using Paxos.Actors.Roles;
 
 namespace Paxos.Actors.Storage;
 
@@ -14,16 +15,22 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
     public const string DirectorySetting = "segments-of-node";
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RereadDelay = TimeSpan.FromSeconds(1);
 
     // After a power loss, the durable end lacks the commits of about this long.
     private static readonly TimeSpan EndSyncDelay = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter log = Context.GetLogger();
     private readonly IScheduler scheduler = Context.System.Scheduler;
+    private readonly EventStream events = Context.System.EventStream;
+    private readonly CompactionFailures failures = new();
     private readonly SegmentJournalSettings settings;
     private readonly string directory;
     private bool isCompacting;
     private bool hasWarned;
+
+    // The store's number of records at the last step of a compaction.
+    private ulong records;
 
     // Not null from the plan of a sync to its outcome.
     private ICancelable? endSync;
@@ -51,7 +58,7 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
 
     protected override void OnDeleted(SegmentStore store)
     {
-        if (isCompacting || !store.NeedsCompaction)
+        if (isCompacting || (!store.NeedsCompaction && store.DeletionFailure is null))
             return;
         isCompacting = true;
         BeginCompaction();
@@ -114,32 +121,55 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
     }
 
     // Any thread may call it.
-    private void BeginCompaction() => Later(
-        store =>
-        {
-            store.DeleteUnneeded();
-            Compact(store, before: store.Newest);
-        },
-        OnCompactionFailed);
+    private void BeginCompaction() => InCompaction(store =>
+    {
+        store.DeleteUnneeded();
+        Compact(store, before: store.Newest);
+    });
 
     // Writes have their turn between two slices. The copies are not compacted again, because that might never end.
     private void Compact(SegmentStore store, long before)
     {
-        if (store.Oldest >= before || !store.NeedsCompaction)
+        if (store.Oldest < before && store.NeedsCompaction)
         {
-            (isCompacting, hasWarned) = (false, false);
-            return;
+            store.Compact(settings.CompactionBytes);
+            failures.Clear();
+            InCompaction(open => Compact(open, before));
         }
-        store.Compact(settings.CompactionBytes);
-        Later(open => Compact(open, before), OnCompactionFailed);
+        else if (store.DeletionFailure is { } failure)
+        {
+            OnCompactionFailed(failure);
+        }
+        else
+        {
+            if (hasWarned)
+                log.Info("The old segments in {0} are deleted.", directory);
+            (isCompacting, hasWarned) = (false, false);
+        }
     }
+
+    private void InCompaction(Action<SegmentStore> work) => Later(
+        store =>
+        {
+            records = store.Records;
+            work(store);
+        },
+        OnCompactionFailed);
 
     // The retry cannot wait for the next deletion, because the snapshot before it may need this space.
     private void OnCompactionFailed(Exception failure)
     {
+        if (failures.IsFinal(failure, records))
+        {
+            // No compaction follows, so the damage stays in its place for the next start and for 'paxos doctor'.
+            events.Publish(new Damaged(
+                $"The journal {directory} is damaged: {failure.Message}. It was read several times. Without this record the node does not "
+                + $"know what it promised. {StorageFault.WayBack("that directory")}"));
+            return;
+        }
         if (!hasWarned)
             log.Warning("The oldest segment in {0} could not be deleted, so the journal grows until a retry succeeds. {1}", directory, failure.Message);
         hasWarned = true;
-        Context.System.Scheduler.Advanced.ScheduleOnce(RetryDelay, BeginCompaction);
+        scheduler.Advanced.ScheduleOnce(CompactionFailures.IsOfRecord(failure) ? RereadDelay : RetryDelay, BeginCompaction);
     }
 }

@@ -48,6 +48,9 @@ internal sealed class SegmentStore : IJournalStore
         sealedBytes.TryPeek(out var oldest)
         && (Index.LiveBytesIn(Oldest) <= oldest / SparseShare || sealedBytes.Sum(bytes => (long)bytes) > (2 * Index.LiveBytes) + segmentBytes);
 
+    /// <summary>Not null if a file before <see cref="Oldest"/> is left.</summary>
+    public Exception? DeletionFailure { get; private set; }
+
     private DurableEnd End => new(tail.Header, tail.End);
 
     private SegmentIndex Index => contents.Index;
@@ -155,8 +158,25 @@ internal sealed class SegmentStore : IJournalStore
         DeleteUnneeded();
     }
 
-    /// <summary>Deletes the files before <see cref="Oldest"/>, including those that a crash or a failed deletion has left.</summary>
-    public void DeleteUnneeded() => Files.Numbers().FindAll(number => number < Oldest).ForEach(Files.Delete);
+    /// <summary>
+    /// Deletes the files before <see cref="Oldest"/>, including those that a crash or a failed deletion has left. A file that cannot be
+    /// deleted holds back no other, and sets <see cref="DeletionFailure"/>.
+    /// </summary>
+    public void DeleteUnneeded()
+    {
+        DeletionFailure = null;
+        foreach (var number in Files.Numbers().FindAll(number => number < Oldest))
+        {
+            try
+            {
+                Files.Delete(number);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                DeletionFailure ??= e;
+            }
+        }
+    }
 
     public bool IsRefusal(Exception failure) => failure is ArgumentOutOfRangeException;
 

@@ -45,6 +45,12 @@ internal sealed class VirtualDisk : IVirtualDisk, IDisposable
     /// <summary>Returns true if the sync of this path is to fail. Null: none fails.</summary>
     public Func<string, bool>? FailsSync { get; set; }
 
+    /// <summary>Returns true if the read of a record from this segment is to fail. Null: none fails.</summary>
+    public Func<string, bool>? FailsRead { get; set; }
+
+    /// <summary>Returns true if the deletion of this segment is to fail. Null: none fails.</summary>
+    public Func<string, bool>? FailsDelete { get; set; }
+
     /// <summary>Called between the writes to a file and their sync. It may end the process.</summary>
     public Action? BeforeSync { get; set; }
 
@@ -73,7 +79,8 @@ internal sealed class VirtualDisk : IVirtualDisk, IDisposable
 
     public TimeSpan DrawLatency() => random.Between(Latency / 4, Latency);
 
-    public void Heal() => (Latency, SnapshotDelay, FailsSync, IsFull) = (NormalLatency, TimeSpan.Zero, null, false);
+    public void Heal() =>
+        (Latency, SnapshotDelay, FailsSync, FailsRead, FailsDelete, IsFull) = (NormalLatency, TimeSpan.Zero, null, null, null, false);
 
     public UnsyncedPages PagesOf(string path) => pages.TryGetValue(path, out var known) ? known : pages[path] = new UnsyncedPages();
 
@@ -101,6 +108,18 @@ internal sealed class VirtualDisk : IVirtualDisk, IDisposable
         if (at + count > file.Length && !TryGrow())
             throw new IOException($"{path} could not be written, because the disk is full.", NoSpace);
         file.BeforeWrite(at, count, (page, offset) => RandomAccess.Read(handle, page, offset));
+    }
+
+    void IVirtualDisk.BeforeRead(string path)
+    {
+        if (Fails(FailsRead?.Invoke(path) == true))
+            throw new IOException($"{path} could not be read.", InputOutputError);
+    }
+
+    void IVirtualDisk.BeforeDelete(string path)
+    {
+        if (Fails(FailsDelete?.Invoke(path) == true))
+            throw new IOException($"{path} could not be deleted.", InputOutputError);
     }
 
     int IVirtualDisk.Sync(SafeFileHandle handle, string path)
