@@ -42,6 +42,12 @@ internal interface ILogProtocol
 
     ulong? SlotOf(Event @event);
 
+    /// <summary>Returns the size of the entries that the message asks the <see cref="Storing"/> role to store.</summary>
+    long EntryBytesIn(Message message) => ProposalIn(message)?.Entry.Size ?? 0;
+
+    /// <summary>Returns the size of the entry that the event stores, or 0.</summary>
+    int EntryBytesOf(Event @event) => 0;
+
     /// <summary>
     /// Returns the slot up to which this event trims the log. The event replaces all earlier events, except those with entries of later
     /// slots.

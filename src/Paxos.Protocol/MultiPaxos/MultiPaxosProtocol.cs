@@ -63,6 +63,20 @@ internal sealed class MultiPaxosProtocol(int roundsBlock = 1) : ILogProtocol
         _ => null,
     };
 
+    public long EntryBytesIn(Message message) => message switch
+    {
+        Accept m => m.Entry.Size,
+        Entries m => m.Items.Sum(entry => (long)entry.Size),
+        _ => 0,
+    };
+
+    public int EntryBytesOf(Event @event) => @event switch
+    {
+        EntryAccepted e => e.Entry.Size,
+        EntryLearned e => e.Entry.Size,
+        _ => 0,
+    };
+
     public ulong? TrimmedThrough(Event @event) => @event is LogTrimmed trimmed ? trimmed.Through : null;
 
     public IEnumerable<Event> Begin(ulong slot, Ballot at, Configuration first, IEnumerable<StoredEntry> entries)

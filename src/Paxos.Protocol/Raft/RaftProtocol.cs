@@ -47,6 +47,16 @@ internal sealed class RaftProtocol(bool hasPreVotes = true) : ILogProtocol
 
     public ulong? SlotOf(Event @event) => @event is EntryWritten written ? written.Slot : null;
 
+    public long EntryBytesIn(Message message)
+    {
+        var bytes = 0L;
+        foreach (var written in message is AppendEntries append ? append.Entries.AsSpan() : [])
+            bytes += written.Entry.Size;
+        return bytes;
+    }
+
+    public int EntryBytesOf(Event @event) => @event is EntryWritten written ? written.Entry.Size : 0;
+
     public ulong? TrimmedThrough(Event @event) => @event is RaftTrimmed trimmed ? trimmed.Through : null;
 
     public IEnumerable<Event> Begin(ulong slot, Ballot at, Configuration first, IEnumerable<StoredEntry> entries)

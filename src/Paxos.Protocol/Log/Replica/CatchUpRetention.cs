@@ -19,6 +19,9 @@ internal sealed class CatchUpRetention(long maxBytes)
 
     public bool IsActive => nodes.Count > 0;
 
+    /// <summary>The size of the entries that stay, as of the last call of <see cref="KeepAfter"/>.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>The node has asked for a piece of the snapshot of this slot.</summary>
     public void OnServed(NodeId node, ulong slot, Now now) => nodes[node] = (slot, now.MonotonicMs);
 
@@ -35,13 +38,17 @@ internal sealed class CatchUpRetention(long maxBytes)
     public void OnSnapshot(ulong slot, long bytes) => marks.Add((slot, bytes));
 
     /// <summary>Returns the slot after which the log must stay, or <see cref="ulong.MaxValue"/>.</summary>
-    public ulong KeepAfter(ulong applied, long appliedBytes, Now now)
+    /// <param name="roomBytes">What the other groups of this node have left for such entries.</param>
+    public ulong KeepAfter(ulong applied, long appliedBytes, Now now, long roomBytes = long.MaxValue)
     {
+        Bytes = 0;
         foreach (var (node, (slot, atMs)) in nodes)
         {
             var lacking = appliedBytes - marks.FindLast(mark => mark.Slot <= slot).Bytes + ((long)(applied - Math.Min(slot, applied)) * SlotBytes);
-            if (lacking > maxBytes || now.MonotonicMs - atMs > PatienceMs)
+            if (lacking > Math.Min(maxBytes, roomBytes) || now.MonotonicMs - atMs > PatienceMs)
                 nodes.Remove(node);
+            else
+                Bytes = Math.Max(Bytes, lacking);
         }
         var keep = IsActive ? nodes.Values.Min(each => each.Slot) : ulong.MaxValue;
         // Nodes can still ask for the two newest snapshots.

@@ -62,6 +62,15 @@ internal class Learner(
     /// <summary>The log is not trimmed beyond this slot, see <see cref="CatchUpRetention"/>.</summary>
     public ulong KeepAfter { private get; set; } = ulong.MaxValue;
 
+    /// <summary>
+    /// Asked before each entry. If it returns false, the learner tells <see cref="Paused"/>, and the host delivers the same message again
+    /// later. Null: the learner never pauses.
+    /// </summary>
+    public Func<bool>? MayApply { private get; set; }
+
+    /// <summary>The log may be trimmed up to this slot without another snapshot.</summary>
+    public ulong TrimmableThrough => Math.Min(Math.Min(durableThrough, logThrough), KeepAfter);
+
     protected NodeId Self => self;
 
     // Nothing is missing on this node up to this slot.
@@ -142,10 +151,14 @@ internal class Learner(
                 AskOwnLog(effects);
             return;
         }
-        for (var i = 0; i < entries.Items.Count; i++)
+        while (AppliedThrough + 1 - entries.First is var next && next < (ulong)entries.Items.Count)
         {
-            if (entries.First + (ulong)i == AppliedThrough + 1)
-                Apply(entries.Items[i], effects);
+            if (MayApply?.Invoke() == false)
+            {
+                effects.Tell(new Paused());
+                return;
+            }
+            Apply(entries.Items[(int)next], effects);
         }
         // The acceptor sends fetched entries together with new ones, so not every message answers a request. The learner waits for Kept.
         // Otherwise, it would fetch the same slots many times.
@@ -187,13 +200,27 @@ internal class Learner(
         // One slot does only some of the work that is due. The proposer must be told of the rest.
         if (keepsLog && (consumer.DueMs != dueTold || dueTold <= consumer.TimeMs || consumer.HasUserDeadline != userDeadlineTold))
             TellDue(effects);
-        if (AppliedThrough - snapshotAt is var slots && IsSnapshotDue(slots))
-        {
-            bytesASlot = Math.Max(1, bytesSinceSnapshot / (long)slots);
-            snapshotAt = AppliedThrough;
-            bytesSinceSnapshot = 0;
-            effects.Tell(new SnapshotWanted(AppliedThrough));
-        }
+        if (IsSnapshotDue(AppliedThrough - snapshotAt))
+            WantSnapshot(effects);
+    }
+
+    /// <summary>Requests a snapshot, if there is an entry that no durable one has. The host calls this early if it lacks memory.</summary>
+    public void WantSnapshot(Effects effects)
+    {
+        if (AppliedThrough <= durableThrough)
+            return;
+        if (AppliedThrough > snapshotAt)
+            bytesASlot = Math.Max(1, bytesSinceSnapshot / (long)(AppliedThrough - snapshotAt));
+        snapshotAt = AppliedThrough;
+        bytesSinceSnapshot = 0;
+        effects.Tell(new SnapshotWanted(AppliedThrough));
+    }
+
+    /// <summary>Gives up entries that the log keeps for nodes that are a little behind. The host calls this if it lacks memory.</summary>
+    public void TrimEarly(ulong through, Effects effects)
+    {
+        Assertion.Holds(through <= TrimmableThrough, Assertion.ChosenStaysChosen, "The log would lose an entry that no snapshot has.");
+        effects.SendNow(self, new Trim(through));
     }
 
     private bool IsSnapshotDue(ulong slots) =>
@@ -485,3 +512,6 @@ internal class Learner(
         userDeadlineTold = reader.Flag();
     }
 }
+
+/// <summary>The learner has not applied all entries of a message, see <see cref="Learner.MayApply"/>.</summary>
+internal sealed record Paused : Effect.Told;

@@ -473,6 +473,33 @@ public sealed class LearnerTests
         Assert.Empty(On(learner, Three.A, Piece(5, 0, 12)));
     }
 
+    [Fact]
+    public void A_paused_learner_goes_on_within_the_same_message_and_only_then_asks_for_more()
+    {
+        var learner = New(votes: false);
+        On(learner, Three.A, new Chosen(OneA, 1, 5));
+        learner.MayApply = () => machine.Applied.Count < 2;
+        var effects = new Effects();
+        learner.On(Three.A, Told(1, 3), default, effects);
+        Assert.IsType<Paused>(Assert.Single(effects));
+        learner.MayApply = () => true;
+        Assert.Equal(["at once Fetch(4) to a", "retry in 100 to 150 ms"], On(learner, Three.A, Told(1, 3)));
+        Assert.Equal([1UL, 2UL, 3UL], machine.Applied);
+    }
+
+    [Fact]
+    public void An_early_trim_stays_within_the_durable_snapshot_and_the_entries_that_another_node_needs()
+    {
+        var learner = New();
+        On(learner, D, Told(1, 9));
+        Assert.Equal(0UL, learner.TrimmableThrough);
+        Three.Effects(effects => learner.OnSnapshotDurable(7, 1, effects));
+        Assert.Equal(7UL, learner.TrimmableThrough);
+        learner.KeepAfter = 4;
+        Assert.Equal(4UL, learner.TrimmableThrough);
+        Assert.NotNull(Record.Exception(() => learner.TrimEarly(5, new Effects())));
+    }
+
     private Learner New(LogOptions? options = null, bool votes = true) =>
         new MultiPaxosProtocol().CreateLearner(D, First, machine, options ?? LogOptions.Default, votes);
 
