@@ -81,11 +81,11 @@ public sealed record ZooKeeperOptions
     /// <summary>The maximum number of watches of one connection. 0: no limit.</summary>
     public int MaxWatchesPerConnection { get; init; } = 10_000_000;
 
-    /// <summary>The maximum size of the watches of all connections, in bytes. The default is at most 1/4 of the process's memory.</summary>
+    /// <summary>The maximum size of the watches of all connections, in bytes. The default yields to the node's memory budget.</summary>
     public int MaxWatchBytes { get; init; } = DefaultWatchBytes;
 
     /// <summary>
-    /// The maximum size of the requests, replies and events that wait in all connections, in bytes. At most 1/16 of the process's memory is
+    /// The maximum size of the requests, replies and events that wait in all connections, in bytes. At most 1/16 of the node's memory is
     /// used. From half of the limit, connections that are far behind must wait.
     /// At twice the limit, connections with more than 64 KiB are closed.
     /// </summary>

@@ -136,6 +136,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// <summary>The finished calls of this node.</summary>
     internal CallTimes Calls => node.Board.Calls;
 
+    internal GroupsMemory Memory => node.Board.Memory;
+
     /// <summary>What the limits of the ports have refused.</summary>
     internal PortCounts Ports { get; }
 

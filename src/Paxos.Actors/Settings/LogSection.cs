@@ -78,8 +78,6 @@ public sealed class LogSection
 
     internal LogLimits Limits { get; }
 
-    internal long CatchUpBytes => Limits.CatchUpBytesOfGroup;
-
     public int RetriesPerSecond { get; }
 
     public int MaxStanding { get; }

@@ -35,6 +35,7 @@ internal static class FormationFormat
             ReachedAt = heartbeat.ReachedAt,
             Protocols = { heartbeat.Protocols?.ToDictionary() ?? [] },
             QuotaBytes = heartbeat.QuotaBytes,
+            MemoryBytes = heartbeat.MemoryBytes,
             Current = hello.Current is { } current ? UnsafeByteOperations.UnsafeWrap(current.Encode().Bytes) : ByteString.Empty,
         };
     }
@@ -63,7 +64,8 @@ internal static class FormationFormat
         proto.QuotaBytes,
         proto.WantsAnswer,
         proto.IsProbe,
-        proto.IsLagging);
+        proto.IsLagging,
+        proto.MemoryBytes);
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {

@@ -12,6 +12,7 @@ namespace Paxos.Actors.Wire;
 /// <param name="WantsAnswer">True if the sender looks for its cluster. It gets an answer even from a node that otherwise ignores it.</param>
 /// <param name="IsProbe">True if the sender does not know which node has the address.</param>
 /// <param name="IsLagging">True if the sender is a learner that has not caught up in all groups.</param>
+/// <param name="MemoryBytes">The sender's memory budget. 0: the sender has an earlier version.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -25,4 +26,5 @@ internal sealed record Heartbeat(
     long QuotaBytes = 0,
     bool WantsAnswer = false,
     bool IsProbe = false,
-    bool IsLagging = false) : Message;
+    bool IsLagging = false,
+    long MemoryBytes = 0) : Message;

@@ -49,12 +49,12 @@ internal sealed class VirtualCluster : IRunPart
     /// <exception cref="Paxos.Actors.Exceptions.PaxosConfigurationException">The node cannot start. The machine stays down.</exception>
     public PaxosExtension StartNode(Machine machine, Config settings, PaxosSetup setup)
     {
-        // The default quota depends on the memory of the real machine.
+        // The default limits depend on the memory of the real machine.
         var own = ConfigurationFactory.ParseString($"""
             paxos.node = {JournalSetup.Quoted(machine.Name)}
             paxos.data-dir = {JournalSetup.Quoted(machine.Disk!.DataDirectory)}
             paxos.journal-plugin = "paxos.sqlite-journal"
-            paxos.quota-bytes = 1073741824
+            paxos.memory-bytes = 8589934592
             """);
         return machine.Node = Start(machine, "paxos", settings.WithFallback(own), setup, PaxosExtension.For);
     }

@@ -35,6 +35,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     // This group's part of the node's pending bytes.
     private long countedBytes;
+    private int countedCalls;
 
     public LogClientActor(NodeContext node, LogBoard board)
     {
@@ -85,6 +86,9 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
             case AppliedHere applied:
                 OnApplied(applied);
                 break;
+            case LearnerPace.Handled handled:
+                handled.Release();
+                break;
             case Protocol.Timer timer:
                 client.OnTimer(timer, now, effects);
                 break;
@@ -134,13 +138,21 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         if (client.PendingBytes != countedBytes)
             node.PendingBytes.Add(client.PendingBytes - countedBytes);
         countedBytes = client.PendingBytes;
+        if (client.Pending != countedCalls)
+            node.Board.Memory.Calls.Add(client.Pending - countedCalls);
+        countedCalls = client.Pending;
     }
+
+    // A group without calls always takes one, so busy groups do not stop the leases.
+    private bool HasTooManyCalls =>
+        client.Pending > 0 && node.Board.Memory.Calls.Value - countedCalls + client.Pending >= node.Settings.Log.Limits.CallsOfNode;
 
     // The client limits its own group. This refuses a command if the other groups have used the rest.
     private bool HasRoom(Completion done, Value payload)
     {
         var others = node.PendingBytes.Value - countedBytes;
-        if (others == 0 || others + client.PendingBytes + payload.Bytes.Length <= node.Settings.Log.Clients.MaxPendingBytes)
+        var fits = others == 0 || others + client.PendingBytes + payload.Bytes.Length <= node.Settings.Log.Clients.MaxPendingBytes;
+        if (fits && !HasTooManyCalls)
             return true;
         open?.Log.Board.Counts.Ended(new CallNotApplied(0, CallRejection.Overloaded));
         done.Fail(NotApplied(CallRejection.Overloaded));
@@ -178,6 +190,11 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         else if (read.IsLocal)
         {
             open!.Supervisor.Tell(new LocalQuery(read.Question, 0));
+        }
+        else if (HasTooManyCalls)
+        {
+            open!.Log.Board.Counts.Ended(new ReadFailed(0, CallRejection.Overloaded));
+            read.Question.Fail(NotApplied(CallRejection.Overloaded));
         }
         else
         {

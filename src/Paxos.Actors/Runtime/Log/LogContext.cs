@@ -33,6 +33,10 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
 
     public LogBoard Board => log.Board;
 
+    public LogMemory.Part Memory { get; } = group.Node.Board.Memory.LogOf(log.Group);
+
+    public EntryIntake Intake => field ??= new EntryIntake(this);
+
     public LogRouter Router { get; } = new();
 
     public StageTimes Times { get; } = new(group.Node.Meter, log.Group);
@@ -50,6 +54,17 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
     public LogOptions Options => log == Group.Node.Board.Logs.Membership
         ? Settings.Options
         : Settings.Options with { Promotes = false, FirstEpoch = start.FirstEpoch };
+
+    /// <summary>The limits that this node, as the leader, writes into the next batch.</summary>
+    public BatchLimits BatchLimits
+    {
+        get
+        {
+            var board = Group.Node.Board;
+            var (keyBytes, resultBytes) = board.Memory.OfBatches(log.Group, new MemoryBudget(board.MemoryOfVoters.Bytes));
+            return new BatchLimits(board.Quota.LimitOf(Board.StateBytes), keyBytes, resultBytes);
+        }
+    }
 
     public IStateMachine NewMachine() => log.NewMachine();
 

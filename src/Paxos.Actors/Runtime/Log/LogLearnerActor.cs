@@ -32,9 +32,14 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     private readonly RetryThrottle.Retrier retrier;
     private readonly SnapshotStore store;
     private readonly SnapshotKeeper snapshots;
-    private readonly CatchUpRetention retention;
+    private readonly LogCompaction compaction;
+    private readonly LearnerPace pace;
     private readonly LimitsReport limits;
     private readonly LogTimeEstimate time;
+
+    // The learner has paused within the first of these messages.
+    private readonly Queue<Delivery> deliveries = new();
+    private bool isPaused;
 
     public LogLearnerActor(LogContext log, IActorRef client, IActorRef watches)
     {
@@ -50,7 +55,11 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         learner = log.Protocol.CreateLearner(node.Self.Id, log.First, replica, log.Options, log.Votes);
         store = new SnapshotStore(log, Self, logger);
         snapshots = new SnapshotKeeper(learner, replica, store, Serve);
-        retention = new CatchUpRetention(log.Settings.CatchUpBytes);
+        var self = Self;
+        compaction = new LogCompaction(log, learner);
+        log.Memory.OnLong = () => self.Tell(Chore.Memory, ActorRefs.NoSender);
+        pace = new LearnerPace(node.Board.Memory.Output, effects, self);
+        learner.MayApply = pace.MayApply;
         limits = new LimitsReport(log, logger);
         log.Board.Time = time = new LogTimeEstimate(() => node.Now);
     }
@@ -74,7 +83,12 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         CarryOut(isRestored: slot > 0);
     }
 
-    protected override void PostStop() => retrier.End();
+    protected override void PostStop()
+    {
+        retrier.End();
+        compaction.Close();
+        pace.Close();
+    }
 
     private ConfigurationApplied Applied(Configuration configuration, ulong slot) =>
         new(log.Group.Group, configuration, slot, [.. replica.Configurations.Select(each => each.Configuration).Where(each => each.Epoch <= configuration.Epoch)]);
@@ -97,12 +111,22 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 digests.On(delivery.From, digest, replica, Voters, effects);
                 break;
             case Delivery delivery:
-                learner.On(delivery.From, delivery.Message, node.Now, effects);
-                break;
-            case PeerReached reached:
-                retention.OnReached(reached.Node, reached.Slot, learner.AppliedThrough, node.Now);
-                log.ServesSnapshot = retention.IsActive;
+                deliveries.Enqueue(delivery);
+                Learn();
                 return;
+            case LearnerPace.Resume:
+                isPaused = false;
+                Learn();
+                return;
+            case PeerReached reached:
+                compaction.OnReached(reached.Node, reached.Slot);
+                return;
+            case Chore.CheckRetention:
+                compaction.Check();
+                break;
+            // Each step checks the length of the log.
+            case Chore.CheckMemory:
+                break;
             case ConnectivityChanged changed:
                 learner.Connectivity = changed.View;
                 digests.On(changed.View);
@@ -140,6 +164,19 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         CarryOut();
     }
 
+    private void Learn()
+    {
+        while (!isPaused && deliveries.TryPeek(out var next))
+        {
+            learner.On(next.From, next.Message, node.Now, effects);
+            CarryOut();
+            if (isPaused)
+                pace.Wait();
+            else
+                deliveries.Dequeue();
+        }
+    }
+
     private void CarryOut(bool isRestored = false)
     {
         // Before the callers get their results, so that their next commands meet the quota with this size.
@@ -149,8 +186,12 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             Timers.StartSingleTimer(Chore.Digests, Chore.Digests, node.Draw(pause / 2, pause));
         if (ticks.BeginWait(replica, node.Now) is { } silence)
             Timers.StartSingleTimer(Chore.Tick, Chore.Tick, silence);
+        compaction.OnStep(effects);
+        pace.OnStepEnded();
         outbox.Add(effects, this);
         effects.Clear();
+        if (compaction.CheckAfter is { } delay && !Timers.IsTimerActive(Chore.Retention))
+            Timers.StartSingleTimer(Chore.Retention, Chore.Retention, delay);
         if (snapshots.HasArrived)
         {
             CarryOut(Install());
@@ -162,6 +203,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             watches.Tell(new Changes(notified.ToArray()));
         else if (isRestored)
             watches.Tell(new WatchesBegin(replica.Index));
+        pace.OnSent(client, watches);
         var applied = learner.AppliedThrough;
         for (var next = Math.Max(log.Board.Applied, applied - Math.Min(applied, MaxTimed)) + 1; next <= applied; next++)
             log.Times.Applied(next);
@@ -179,6 +221,9 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
 
     void IHost.Send(NodeId to, Message message)
     {
+        // At once, because the next step would otherwise compact the log again.
+        if (message is Trim trim)
+            log.Memory.Trim(trim.Through);
         if (to == node.Self.Id)
             Context.Parent.Tell(new Delivery(to, "", message));
         else
@@ -222,8 +267,11 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             case Disagreement m:
                 Report(m);
                 break;
+            case Paused:
+                isPaused = true;
+                break;
             case SnapshotWanted:
-                retention.OnSnapshot(learner.AppliedThrough, learner.AppliedBytes);
+                compaction.OnSnapshotWanted();
                 snapshots.On(told);
                 break;
             default:
@@ -249,19 +297,17 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
 
     private void Serve(NodeId to, SnapshotChunk chunk)
     {
-        retention.OnServed(to, chunk.Slot, node.Now);
-        log.ServesSnapshot = true;
+        compaction.OnServed(to, chunk.Slot);
         log.Group.Send(to, "", chunk);
     }
 
     private void OnWritten(SnapshotWritten written)
     {
+        compaction.OnSnapshotEnded(isDurable: written.Mistake is null);
         if (written.Mistake is null)
         {
             log.Board.Counts.Snapshots.Add();
             log.Board.Counts.SnapshotBytes.Add(written.Bytes);
-            learner.KeepAfter = retention.KeepAfter(learner.AppliedThrough, learner.AppliedBytes, node.Now);
-            log.ServesSnapshot = retention.IsActive;
             snapshots.OnWritten(written.Slot, written.Bytes, effects);
             return;
         }
@@ -284,10 +330,16 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     {
         public static readonly Chore Digests = new CompareDigests();
         public static readonly Chore Tick = new RequestTick();
+        public static readonly Chore Retention = new CheckRetention();
+        public static readonly Chore Memory = new CheckMemory();
 
         public sealed record CompareDigests : Chore;
 
         public sealed record RequestTick : Chore;
+
+        public sealed record CheckRetention : Chore;
+
+        public sealed record CheckMemory : Chore;
     }
 
     public static Props Props(LogContext log, IActorRef client, IActorRef watches) =>

@@ -22,6 +22,8 @@ internal sealed class LogRoleActor : RoleActor, IHost
     private readonly JournalTrimming trimming;
     private readonly RetryThrottle.Retrier retrier;
     private readonly AcceptSpans accepting = new();
+    private readonly SubmitGate gate;
+    private readonly EntryIntake? intake;
     private ProposalSpans? proposing;
     private ElectionPermit? permit;
     private string stage = "";
@@ -36,9 +38,13 @@ internal sealed class LogRoleActor : RoleActor, IHost
         leading = this.role as ILeadingRole;
         trimming = new JournalTrimming(log.Protocol, DeleteMessages);
         retrier = Node.Retries.NewRetrier();
+        gate = new SubmitGate(log);
+        intake = role == log.Protocol.Storing ? log.Intake : null;
     }
 
     private ElectionPermit Permit => permit ??= new ElectionPermit(Node.ElectionPermits, Self, Timers, log.Settings.Turn, log.IsPreferred);
+
+    private bool IsLeader => leading?.Leader == Node.Self.Id;
 
     protected override void PostStop()
     {
@@ -50,6 +56,9 @@ internal sealed class LogRoleActor : RoleActor, IHost
         retrier.End();
         accepting.Stop();
         proposing?.Stop();
+        gate.Close();
+        if (intake is not null)
+            log.Memory.Clear();
         if (leading is not null)
             Permit.End();
     }
@@ -57,6 +66,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
     protected override void Recover(Event @event)
     {
         role.Recover(@event);
+        intake?.OnRecovered(@event);
         trimming.Add((ulong)LastSequenceNr, @event);
         NoteEntry(@event);
     }
@@ -95,8 +105,14 @@ internal sealed class LogRoleActor : RoleActor, IHost
 
     protected override void Handle(object message)
     {
+        if (message is Delivery arrived)
+            intake?.OnDelivered(arrived);
         switch (message)
         {
+            case Delivery { Message: Submit submit } delivery when (IsLeader || !gate.IsEmpty) && !gate.Admits(delivery, submit, Effects):
+            case OpenGate:
+                PassWaitingCommands();
+                return;
             case TryToWrite:
                 if (log.Board.Trouble is not null)
                     Write(new JournalKept(KeptFrom));
@@ -130,11 +146,22 @@ internal sealed class LogRoleActor : RoleActor, IHost
             Permit.OnStep(leading);
     }
 
+    private void PassWaitingCommands()
+    {
+        while (gate.Next(IsLeader, Effects) is { } next)
+        {
+            Step(next);
+            Permit.OnStep(leading!);
+        }
+        CarryOut(this);
+        if (!gate.IsEmpty && !Timers.IsTimerActive(OpenGate.Instance))
+            Timers.StartSingleTimer(OpenGate.Instance, OpenGate.Instance, SubmitGate.Interval);
+    }
+
     private void Step(object message)
     {
         Activity? accept = null;
-        leading?.Limit(new BatchLimits(
-            Node.Board.Quota.LimitOf(log.Board.StateBytes), log.Settings.Sessions.IdempotencyMaxBytes, log.Settings.Sessions.SessionResultsBytes));
+        leading?.Limit(log.BatchLimits);
         switch (message)
         {
             case ConnectivityChanged changed:
@@ -184,6 +211,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
     private void Show(ILeadingRole leader)
     {
         log.Board.Counts.QueuedBytes = leader.QueuedBytes;
+        gate.OnQueued(leader.QueuedBytes);
         log.Board.Counts.Proposals.Add(log.Times.Progressed(leader.Ballot, leader.ProposedThrough, leader.ChosenThrough));
         if (leader.Stage == stage)
             return;
@@ -205,6 +233,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
             return;
         }
         accepting.Written();
+        intake?.OnWritten(@event);
         NoteEntry(@event);
         trimming.Add((ulong)LastSequenceNr, @event);
         if (log.Protocol.TrimmedThrough(@event) is not { } through)
@@ -226,6 +255,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
     void IHost.Persist(Event @event)
     {
         accepting.Write();
+        intake?.OnWriting(@event);
         Write(@event);
     }
 
@@ -256,6 +286,11 @@ internal sealed class LogRoleActor : RoleActor, IHost
     }
 
     void IHost.Tell(Effect.Told told) { }
+
+    private sealed record OpenGate : INoSerializationVerificationNeeded
+    {
+        public static readonly OpenGate Instance = new();
+    }
 
     private sealed record TryToWrite : INoSerializationVerificationNeeded
     {

@@ -33,7 +33,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         this.published = published;
         this.client = client;
         self = log.Group.Node.Self.Id;
-        watches = Context.ActorOf(WatchesActor.Props(log.Settings), "watches");
+        watches = Context.ActorOf(WatchesActor.Props(log.Settings, log.Group.Node.Board.Memory.HistoryBytes), "watches");
     }
 
     private IActorRef Learner => children[Role.Learner].Actor;

@@ -24,8 +24,12 @@ internal sealed record AskProgress : INoSerializationVerificationNeeded
 internal sealed record ProgressHere(ulong Index) : INoSerializationVerificationNeeded;
 
 /// <summary>Passes the learner's notifications to the watchers, and keeps the latest ones for new watches.</summary>
-internal sealed class WatchesActor(LogSection settings) : UntypedActor, IWithTimers
+/// <param name="maxBytes">This group's share of the memory for the history.</param>
+internal sealed class WatchesActor(LogSection settings, long maxBytes) : UntypedActor, IWithTimers
 {
+    // The objects of a notification in the history.
+    private const int ItemBytes = 128;
+
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(200);
 
     private readonly Watchers watchers = new();
@@ -56,6 +60,9 @@ internal sealed class WatchesActor(LogSection settings) : UntypedActor, IWithTim
                 break;
             case Changes changes:
                 OnChanges(changes.Items);
+                break;
+            case LearnerPace.Handled handled:
+                handled.Release();
                 break;
             case Watch watch:
                 OnWatch(watch.Watcher);
@@ -104,19 +111,22 @@ internal sealed class WatchesActor(LogSection settings) : UntypedActor, IWithTim
                 continue;
             through = item.Index;
             history.Enqueue(item);
-            historyBytes += Size(item);
+            historyBytes += SizeOf(item);
             if (watchers.Count > 0)
                 watchers.Offer(item);
         }
-        while (history.Count > settings.WatchHistoryEvents || historyBytes > settings.WatchHistoryBytes)
+        while (history.Count > settings.WatchHistoryEvents
+            || historyBytes > settings.WatchHistoryBytes
+            || historyBytes + ((long)history.Count * ItemBytes) > maxBytes)
         {
             var oldest = history.Dequeue();
-            historyBytes -= Size(oldest);
+            historyBytes -= SizeOf(oldest);
             wholeAfter = oldest.Index;
         }
     }
 
-    private static long Size(Notified notified) => notified.Set?.SizeBytes ?? (notified.Topic.Length * sizeof(char)) + notified.Notification.Bytes.Length;
+    public static long SizeOf(Notified notified) =>
+        notified.Set?.SizeBytes ?? (notified.Topic.Length * sizeof(char)) + notified.Notification.Bytes.Length;
 
     private void OnWatch(Watcher watcher)
     {
@@ -169,5 +179,6 @@ internal sealed class WatchesActor(LogSection settings) : UntypedActor, IWithTim
 
     private sealed record AskAgain(Watcher Watcher) : INoSerializationVerificationNeeded;
 
-    public static Props Props(LogSection settings) => Akka.Actor.Props.Create(() => new WatchesActor(settings));
+    public static Props Props(LogSection settings, long maxBytes = long.MaxValue) =>
+        Akka.Actor.Props.Create(() => new WatchesActor(settings, maxBytes));
 }

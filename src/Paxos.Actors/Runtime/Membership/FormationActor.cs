@@ -161,7 +161,8 @@ internal sealed class FormationActor : JournaledActor
         {
             Node.Board.Hear(from, heartbeat.Http, heartbeat.Address, heartbeat.OpenEpoch, heartbeat.IsLagging);
             whereabouts.HearOf(heartbeat.Addresses);
-            Node.Board.Quota.Hear(from, heartbeat.QuotaBytes);
+            Node.Board.Quota.OfVoters.Hear(from, heartbeat.QuotaBytes);
+            Node.Board.MemoryOfVoters.Hear(from, heartbeat.MemoryBytes);
             Node.Board.GroupsOfPeers[from] = heartbeat.Protocols?.Keys ?? [];
         }
         // The advice is about commands, which self-healing makes needless for nodes with auto-join.
@@ -237,7 +238,8 @@ internal sealed class FormationActor : JournaledActor
     {
         if (formation.Current is not { } current)
             return;
-        Node.Board.Quota.Follow(current, Node.Self);
+        Node.Board.Quota.OfVoters.Follow(current, Node.Self);
+        Node.Board.MemoryOfVoters.Follow(current, Node.Self);
         var listened = formation.Listened.ToList();
         var now = new Membership(current, formation.Newest!, [.. listened], [.. listened.Where(formation.TakesPartWith)]);
         if (membership is { } old
@@ -323,7 +325,8 @@ internal sealed class FormationActor : JournaledActor
         whereabouts.ReachedBy(peer),
         directory.Protocols,
         Node.Settings.QuotaBytes,
-        IsLagging: Node.Settings.Healing is not null && Node.Board.IsLaggingLearner(formation.Current));
+        IsLagging: Node.Settings.Healing is not null && Node.Board.IsLaggingLearner(formation.Current),
+        MemoryBytes: Node.Settings.Buffers.Budget.TotalBytes);
 
     private sealed record Beat : INoSerializationVerificationNeeded
     {

@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
 using System.Globalization;
-using Paxos.Protocol;
 
 namespace Paxos.Actors.State;
 
@@ -16,16 +14,15 @@ internal sealed class StateQuota(long ownBytes)
     // Lower than WarnAt, so that a state near that size does not flood the log.
     private const double QuietAt = 0.7;
 
-    private readonly ConcurrentDictionary<Member, long> peers = new();
-    private readonly long own = ownBytes;
     private long usedBytes;
-    private long bytes = ownBytes;
     private int isWarned;
 
     public long UsedBytes => Volatile.Read(ref usedBytes);
 
+    public LowestOfVoters OfVoters { get; } = new(ownBytes);
+
     /// <summary>The lowest quota among the voters that this process has heard.</summary>
-    public long Bytes => Volatile.Read(ref bytes);
+    public long Bytes => OfVoters.Bytes;
 
     /// <summary>For the caller of a command that was refused.</summary>
     public string Refusal => string.Create(
@@ -33,19 +30,6 @@ internal sealed class StateQuota(long ownBytes)
         $"The command would grow the state beyond the quota, and was not applied. The state has {UsedBytes} of {Bytes} bytes. {WayOut}");
 
     private static string WayOut => "Delete data, or give all voters more memory or a higher paxos.quota-bytes.";
-
-    /// <param name="quotaBytes">0: the node has an earlier version.</param>
-    public void Hear(Member peer, long quotaBytes)
-    {
-        if (quotaBytes > 0)
-            peers[peer] = quotaBytes;
-    }
-
-    public void Follow(Configuration configuration, Member self)
-    {
-        var quotas = configuration.Voters.Select(voter => voter == self ? own : peers.GetValueOrDefault(voter)).Where(quota => quota > 0);
-        Volatile.Write(ref bytes, quotas.DefaultIfEmpty(own).Min());
-    }
 
     /// <summary>Returns the size to which a group of this size may grow, 1 or more.</summary>
     public long LimitOf(long groupBytes) => Math.Max(1, Bytes - Math.Max(0, UsedBytes - groupBytes));

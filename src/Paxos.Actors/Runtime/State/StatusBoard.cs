@@ -28,6 +28,11 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     public StateQuota Quota { get; } = new(settings.QuotaBytes);
 
+    /// <summary>The memory of the voter that has the least. All replicas must be able to hold what a leader's limits allow.</summary>
+    public LowestOfVoters MemoryOfVoters { get; } = new(settings.Buffers.Budget.TotalBytes);
+
+    public GroupsMemory Memory { get; private set; } = new(settings.Log.Limits, []);
+
     /// <summary>The groups that each other member hosted when it was last heard.</summary>
     public ConcurrentDictionary<Member, IEnumerable<string>> GroupsOfPeers { get; } = new();
 
@@ -45,7 +50,11 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
     /// <summary>Returns the free space on the disk of the data directory, in bytes. Null: it is unknown.</summary>
     public Func<long?>? FreeBytes { get; init; }
 
-    public void Host(LogGroups groups) => logs = groups;
+    public void Host(LogGroups groups)
+    {
+        Memory = new GroupsMemory(settings.Log.Limits, [.. groups.All.Select(group => group.Group)]);
+        logs = groups;
+    }
 
     public LogGroups Logs => logs;
 

@@ -44,6 +44,23 @@ public sealed class ReceptionistBytesSpec
     }
 
     [Fact]
+    public async Task Large_results_of_commands_are_left_out_beyond_the_limit()
+    {
+        await using var member = new Party();
+        var part = new SharedBuffer(100_000).NewPart();
+        var box = new ReplyBox(member.Start("receptionist", _ => null), member.Start("caller", Collect), 7, part, new PortCounts());
+
+        foreach (var bytes in (int[])[60_000, 60_000, 60_000, 100])
+            box.AddResult(Result(bytes));
+        box.Send(isServing: true);
+
+        Assert.Equal(60_000, (await NextAsync()).Result.Length);
+        Assert.Equal(60_000, (await NextAsync()).Result.Length);
+        Assert.IsType<OutcomeUnknownException>(CallFailure.FromProto((await NextAsync()).Failed));
+        Assert.Equal(100, (await NextAsync()).Result.Length);
+    }
+
+    [Fact]
     public Task Calls_of_unknown_users_are_refused_while_too_many_bytes_wait() => VirtualTime.RunAsync(async () =>
     {
         var users = new UserDirectory(TimeSpan.FromHours(1), VirtualTime.Clock);

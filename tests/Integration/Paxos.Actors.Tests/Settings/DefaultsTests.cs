@@ -12,6 +12,7 @@ public sealed class DefaultsTests
     private static readonly LogSection Log = new PaxosSettings(ConfigurationFactory.ParseString("""
         node = a
         data-dir = unused
+        memory-bytes = 8GiB
         members.a.address = "127.0.0.1:4053"
         """).WithFallback(PaxosExtension.DefaultConfig().GetConfig("paxos"))).Log;
 

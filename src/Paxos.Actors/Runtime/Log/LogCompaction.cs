@@ -1,0 +1,83 @@
+using Paxos.Protocol;
+using Paxos.Protocol.Log;
+
+namespace Paxos.Actors.Log;
+
+/// <summary>
+/// Has a learner trim its log early if the logs of the node need too much memory, and keeps the entries for nodes that get a snapshot.
+/// </summary>
+internal sealed class LogCompaction(LogContext log, Learner learner)
+{
+    private const int MaxPauseSeconds = 16;
+
+    private readonly CatchUpRetention retention = new(log.Settings.Limits.CatchUpBytesOfGroup);
+    private ulong keepAfter = ulong.MaxValue;
+    private bool hasFailed;
+    private int failures;
+
+    /// <summary>When the host must call <see cref="Check"/>, because a snapshot has failed or a node may be gone. Null: never.</summary>
+    public TimeSpan? CheckAfter => hasFailed ? TimeSpan.FromSeconds(Math.Min(failures, MaxPauseSeconds))
+        : retention.IsActive ? TimeSpan.FromSeconds(MaxPauseSeconds)
+        : null;
+
+    private Now Now => log.Group.Node.Now;
+
+    /// <summary>Call this after each step of the learner.</summary>
+    public void OnStep(Effects effects)
+    {
+        if (!log.Memory.IsLong || log.Memory.IsCompacting || hasFailed)
+            return;
+        Retain();
+        if (!log.Memory.IsLong)
+            return;
+        if (log.Memory.CompactThrough(learner.TrimmableThrough) is > 0 and var through)
+            learner.TrimEarly(through, effects);
+        else if (log.Memory.CompactThrough(Math.Min(learner.AppliedThrough, keepAfter)) > 0)
+            learner.WantSnapshot(effects);
+    }
+
+    public void Check()
+    {
+        hasFailed = false;
+        Retain();
+    }
+
+    public void OnSnapshotWanted()
+    {
+        retention.OnSnapshot(learner.AppliedThrough, learner.AppliedBytes);
+        log.Memory.IsCompacting = true;
+    }
+
+    /// <summary>Call this before the learner hears of the snapshot.</summary>
+    public void OnSnapshotEnded(bool isDurable)
+    {
+        (log.Memory.IsCompacting, hasFailed, failures) = (false, !isDurable, isDurable ? 0 : failures + 1);
+        Retain();
+    }
+
+    public void OnServed(NodeId node, ulong slot)
+    {
+        retention.OnServed(node, slot, Now);
+        log.ServesSnapshot = true;
+    }
+
+    public void OnReached(NodeId node, ulong slot)
+    {
+        retention.OnReached(node, slot, learner.AppliedThrough, Now);
+        if (!retention.IsActive)
+            Retain();
+    }
+
+    public void Close()
+    {
+        (log.Memory.OnLong, log.Memory.IsCompacting) = (null, false);
+        log.Memory.Pin(0);
+    }
+
+    private void Retain()
+    {
+        learner.KeepAfter = keepAfter = retention.KeepAfter(learner.AppliedThrough, learner.AppliedBytes, Now, log.Memory.RoomToPin);
+        log.ServesSnapshot = retention.IsActive;
+        log.Memory.Pin(retention.Bytes);
+    }
+}

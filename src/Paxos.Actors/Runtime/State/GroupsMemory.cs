@@ -1,0 +1,48 @@
+using Paxos.Actors.Monitoring;
+using Paxos.Actors.Settings;
+using Paxos.Protocol;
+
+namespace Paxos.Actors.State;
+
+/// <summary>What the groups of a node share of its <see cref="MemoryBudget"/>. Any thread may use it.</summary>
+internal sealed class GroupsMemory
+{
+    // The groups of leases, users and ZooKeeper. They must not shorten the idempotency window of the registers.
+    private static readonly HashSet<string> Services = ["paxos-leases", "users", "zookeeper"];
+
+    private readonly LogLimits limits;
+    private readonly Dictionary<GroupId, LogMemory.Part> parts;
+    private readonly int services;
+
+    public GroupsMemory(LogLimits limits, IReadOnlyList<GroupId> groups)
+    {
+        this.limits = limits;
+        Logs = new LogMemory(limits.LogBytes(groups.Count), limits.CatchUpBytesOfNode);
+        Output = new OutputBacklog(limits.OutputBytes);
+        HistoryBytes = limits.HistoryBytes(Math.Max(1, groups.Count));
+        parts = groups.ToDictionary(group => group, _ => Logs.NewPart());
+        services = groups.Count(IsService);
+    }
+
+    public LogMemory Logs { get; }
+
+    public OutputBacklog Output { get; }
+
+    /// <inheritdoc cref="LogLimits.HistoryBytes"/>
+    public long HistoryBytes { get; }
+
+    /// <summary>The size of the commands that wait at the leaders on this node.</summary>
+    public Count QueuedBytes { get; } = new();
+
+    /// <summary>The number of commands and reads in progress on this node.</summary>
+    public Count Calls { get; } = new();
+
+    public LogMemory.Part LogOf(GroupId group) => parts[group];
+
+    /// <inheritdoc cref="LogLimits.OfBatches"/>
+    public (long KeyBytes, long ResultBytes) OfBatches(GroupId group, MemoryBudget smallest) => IsService(group)
+        ? limits.OfBatches(smallest, isService: true, services, parts.Count)
+        : limits.OfBatches(smallest, isService: false, parts.Count - services, parts.Count);
+
+    private static bool IsService(GroupId group) => Services.Contains(group.ToString());
+}
