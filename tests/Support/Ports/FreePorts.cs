@@ -10,31 +10,14 @@ namespace Paxos.Ports;
 public static class FreePorts
 {
     private const int First = 11_000;
-    private const int Count = 10_000;
+    private const int Blocks = 10_000 / PortBlocks.Size;
 
-    // Test processes that run at the same time begin at different ports.
-    private static int Last = Random.Shared.Next(Count);
+    // A random start avoids the ports of a process that has just ended, to which its nodes or clients may still connect.
+    private static readonly PortBlocks Reserved = new(First, Blocks, Random.Shared.Next(Blocks));
 
-    public static int[] Take(int count) => [.. Enumerable.Range(0, count).Select(_ => Next())];
+    public static int[] Take(int count) => [.. Enumerable.Range(0, count).Select(_ => Reserved.Next())];
 
     public static ListeningPort Listen() => new();
-
-    private static int Next()
-    {
-        while (true)
-        {
-            var port = First + (Interlocked.Increment(ref Last) % Count);
-            using var listener = new TcpListener(IPAddress.Loopback, port);
-            try
-            {
-                listener.Start();
-                return port;
-            }
-            catch (SocketException)
-            {
-            }
-        }
-    }
 
     public sealed class ListeningPort : IDisposable
     {
