@@ -47,11 +47,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await ReplaceAsync(earlier, "");
         await ReplaceAsync(NodeProcess.Built, "");
 
-        if (version.LogRules < PaxosExtension.DefaultConfig().GetInt("paxos.log.newest-rules"))
+        if (PaxosExtension.DefaultConfig().GetInt("paxos.log.newest-rules") is var newest && version.LogRules < newest)
         {
+            // With the number, because a node that replays its log also prints the rules of the earlier version.
+            var line = $"Group default uses log rules {newest} ";
             await Eventually.HoldsAsync(
-                () => Task.FromResult(cluster.Ids.Any(id => cluster[id].Printed.Contains("Group default uses log rules", StringComparison.Ordinal))),
+                () => Task.FromResult(cluster.Ids.Any(id => cluster[id].Printed.Contains(line, StringComparison.Ordinal))),
                 () => "the log does not use the new rules");
+            await counters.MoreAnswersAsync(50);
         }
         await counters.StopAsync();
         await counters.CheckAsync();
