@@ -39,6 +39,11 @@ jobs:
         with:
           go-version: stable
           cache: false
+      # With it, the scripts install the programs that Debian lacks: kube-apiserver, kubectl and actionlint.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          generate-run-shell: false
       - run: bash "$SCRIPT"
         env:
           SCRIPT: ${{ inputs.script }}

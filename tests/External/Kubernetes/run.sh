@@ -11,9 +11,7 @@ PATH=$PWD/out/kubernetes/bin:$PATH
 fail() { echo "$1"; echo "0 passed, 1 failed"; exit 1; }
 
 [[ $EUID == 0 ]] || fail "This test needs root, for namespaces and mounts."
-type kube-apiserver kubectl etcd >/dev/null 2>&1 \
-  || micromamba create --yes --quiet --prefix "$PWD/out/kubernetes" --channel conda-forge kubernetes-server kubernetes-client etcd \
-  || fail "Install kube-apiserver, kubectl and etcd, or micromamba."
+"$here/setup.sh" || fail "The programs of Kubernetes are missing."
 [[ -n ${NO_BUILD:-} ]] || dotnet build src/Paxos.Node --nologo -v q || fail "The build failed."
 work=$(mktemp -d) || exit 1
 trap 'rm -rf "$work"' EXIT
