@@ -30,6 +30,7 @@ count() { # OUTPUT STATUS
 }
 
 # Runs a command, prints its output, and records its result. Returns 1 if it has failed, hung, or run no test.
+# With 0 minutes, the command has no time limit, and must detect a hang itself.
 step() { # NAME MINUTES COMMAND...
   local name=$1 minutes=$2 began=$SECONDS output pid status passed failed why=''
   shift 2

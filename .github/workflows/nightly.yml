@@ -13,4 +13,4 @@ jobs:
     uses: ./.github/workflows/tier.yml
     with:
       script: .ci/nightly
-      minutes: 120
+      minutes: 360

@@ -1,18 +1,25 @@
 #!/usr/bin/env bash
-# Checks that a random campaign of whole nodes finds each seeded bug with the line "Campaign: whole nodes" within two minutes, and that it
-# names the invariant of the bug's file. The campaign is the same for all bugs.
-# usage: [SEED=1] [NO_BUILD=1] tests/Mutation/SeededBugs/campaign.sh [NAME...]
+# Checks that a random campaign of whole nodes finds each seeded bug with the line "Campaign: whole nodes", and that it names the invariant
+# of the bug's file. The campaign is the same for all bugs. Budgets are in runs, so the verdict does not depend on the machine's speed.
+# usage: [SEED=1] [MEASURE=N] [NO_BUILD=1] tests/Mutation/SeededBugs/campaign.sh [NAME...]
 #   NAME      the name of a bug or the start of it, such as 303. Default: all bugs for the campaign.
-#   SEED      the first seed
+#   SEED      the first seed of the search that follows if the seed in a bug's line "Seed" does not find it
+#   MEASURE   search until each bug is found N times. Then rewrite its lines "Seed" and "Found", and the table in README.md
 #   NO_BUILD  the solution is built already
 # The last line is "N passed, N failed". A bug has passed if the campaign has found it.
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_GCgen0size=0x4000000
-# In seconds, for each bug.
-patience=120
+# A search of 20 times the mean fails with a probability of e^-20. The minimum covers a mean that is outdated, or was measured by luck.
+means=20 min_budget=1000
+# A run takes about a second. Only a process that hangs reaches this timeout.
+runs_per_process=200 hang=2h
 
 fail() { echo "$1"; echo "0 passed, 1 failed"; exit 1; }
+
+first=${SEED:-1} measure=${MEASURE:-0}
+[[ $first =~ ^(0|[1-9][0-9]{0,8})$ ]] || fail "SEED must be a number of up to nine digits, not '$first'."
+[[ $measure =~ ^(0|[1-9][0-9]{0,3})$ ]] || fail "MEASURE must be the number of findings for each bug, not '$measure'."
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/paxos-campaign-bugs-XXXXXX")
 trap 'rm -rf "$work"' EXIT
@@ -22,12 +29,64 @@ PAXOS_ACTORS_BUGS=$work dotnet test tests/Unit/Paxos.Verification.Tests --no-bui
   || { cat "$work/log"; fail "The assemblies with the seeded bugs did not compile."; }
 cp -R src/Paxos.Node/bin/Debug/net10.0 "$work/paxos" || fail "The CLI is not built."
 
-# Prints the line with the violation, if there is one.
-campaign() { # BUG SECONDS OPTION...
+# Sets "violation" to the line of the lowest seed that fails, if there is one. Fails and sets "problem" if the campaign gives no verdict.
+campaign() { # BUG SEED RUNS
+  local status
   # The assemblies without a bug are optimized, and they remove the previous bug.
-  cp "$work"/right/Paxos.{Protocol,Actors,Coordination}.dll "$work/paxos/" && cp "$work/$1"/Paxos.*.dll "$work/paxos/" || return
-  timeout "$2" "$work/paxos/paxos" torture --whole-nodes "${@:3}" >"$work/log" 2>&1
-  grep -m 1 '^seed ' "$work/log"
+  { cp "$work"/right/Paxos.{Protocol,Actors,Coordination}.dll "$work/paxos/" && cp "$work/$1"/Paxos.*.dll "$work/paxos/" \
+    && timeout --foreground "$hang" "$work/paxos/paxos" torture --whole-nodes --seed "$2" --runs "$3"; } >"$work/log" 2>&1
+  status=$?
+  violation=$(grep -m 1 '^seed ' "$work/log")
+  [ "$status" -le 1 ] && grep -q ' runs, seeds ' "$work/log" && return
+  problem="The campaign from seed $2 hung or crashed, with exit code $status: $(tail -n 5 "$work/log")"
+  return 1
+}
+
+# Sets "finding" and "seed" for the lowest seed that breaks the bug's invariant. Fails if there is none, or if there is a "problem".
+search() { # BUG INVARIANT SEED RUNS
+  local next=$3 end=$(($3 + $4)) runs
+  while [ "$next" -lt "$end" ]; do
+    runs=$((end - next < runs_per_process ? end - next : runs_per_process))
+    campaign "$1" "$next" "$runs" || return
+    [ -n "$violation" ] || { next=$((next + runs)); continue; }
+    finding=$violation seed=$(cut -d' ' -f2 <<<"$violation")
+    campaign right "$seed" 1 || return
+    [ -z "$violation" ] || { problem="This run fails without a seeded bug too: $violation"; return 1; }
+    [[ $finding != *"$2 is broken"* ]] || return 0
+    # A bug may break another invariant first.
+    next=$((seed + 1))
+  done
+  return 1
+}
+
+# Succeeds if the campaign finds the bug, and says how.
+check() { # FILE BUG
+  local invariant recorded mean budget next=$first findings=0
+  invariant=$(sed -n 's/^Breaks: //p' "$1") recorded=$(sed -n 's/^Seed: \([0-9]*\)$/\1/p' "$1")
+  mean=$(sed -n 's/^Found: \([0-9]*\) run.*/\1/p' "$1")
+  budget=$((means * ${mean:-0} > min_budget ? means * ${mean:-0} : min_budget)) problem=''
+  if [ "$measure" -eq 0 ] && [ -n "$recorded" ] && search "$2" "$invariant" "$recorded" 1; then
+    echo "found: $2, with its recorded seed: ${finding:0:300}"
+    return
+  fi
+
+  while [ "$findings" -lt $((measure > 0 ? measure : 1)) ]; do
+    if [ -n "$problem" ] || ! search "$2" "$invariant" "$next" "$budget"; then
+      echo "NOT FOUND: $2: ${problem:-$budget runs from seed $next did not break $invariant.}"
+      return 1
+    fi
+    echo "found: $2, in $((seed - next + 1)) of $budget runs: ${finding:0:300}"
+    next=$((seed + 1)) findings=$((findings + 1))
+  done
+  [ "$measure" -eq 0 ] || record "$1" "$seed" $(((next - first + findings - 1) / findings))
+}
+
+# The lines follow the other headers, which end at the first empty line.
+record() { # FILE SEED MEAN
+  awk -v seed="$2" -v mean="$3" '
+    !done && /^(Seed|Found): / { next }
+    !done && $0 == "" { printf "Found: %d run%s\nSeed: %d\n", mean, (mean == 1 ? "" : "s"), seed; done = 1 }
+    { print }' "$1" >"$work/bug" && cp "$work/bug" "$1"
 }
 
 passed=0 failed=0
@@ -36,25 +95,12 @@ for file in tests/Mutation/SeededBugs/*.bug; do
   bug=$(basename "$file" .bug)
   for start in "${@:-}"; do
     [[ $bug == "$start"* ]] || continue
-    wanted="$(sed -n 's/^Breaks: //p' "$file") is broken" seed=$((${SEED:-1} - 1)) took=0 finding=
-    # A bug may break another invariant first. The campaign then goes on with the next seed.
-    while [[ $finding != *"$wanted"* ]] && [ "$took" -lt "$patience" ]; do
-      began=$SECONDS
-      finding=$(campaign "$bug" $((patience - took)) --seed $((seed + 1)) --minutes 2)
-      took=$((took + SECONDS - began)) seed=$(cut -d' ' -f2 <<<"$finding")
-      [ -n "$finding" ] || break
-      [ -z "$(campaign right "$patience" --seed "$seed" --runs 1)" ] || fail "This run fails without a seeded bug too: $finding"
-    done
-    if [[ $finding == *"$wanted"* ]]; then
-      echo "found: $bug, in $took s: ${finding:0:300}"
-      passed=$((passed + 1))
-    else
-      echo "NOT FOUND: $bug: ${finding:-$(tail -n 2 "$work/log")}"
-      failed=$((failed + 1))
-    fi
+    if check "$file" "$bug"; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
     break
   done
 done
 [ $((passed + failed)) -gt 0 ] || fail "No bug with this name is for the campaign."
+[ "$measure" -eq 0 ] || PAXOS_REWRITE=1 dotnet test tests/Unit/Paxos.Verification.Tests --no-build --filter SeededBugTable >"$work/log" 2>&1 \
+  || { cat "$work/log"; fail "The table in README.md was not rewritten."; }
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]
