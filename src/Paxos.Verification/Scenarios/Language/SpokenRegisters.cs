@@ -26,8 +26,9 @@ internal sealed partial class SpokenRegisters : IStateMachine
             { Value: "absent" } => 0,
             var version => ulong.Parse(version.Value, CultureInfo.InvariantCulture),
         };
+        ulong? ttlMs = match.Groups["ttl"] is { Success: true } ttl ? ulong.Parse(ttl.Value, CultureInfo.InvariantCulture) : null;
         return match.Groups["value"] is { Success: true } value
-            ? new RegisterCommand.Put(key, Protocol.Value.FromUtf8(value.Value), condition)
+            ? new RegisterCommand.Put(key, Protocol.Value.FromUtf8(value.Value), condition, ttlMs)
             : new RegisterCommand.Delete(key, condition);
     }
 
@@ -50,6 +51,6 @@ internal sealed partial class SpokenRegisters : IStateMachine
 
     public void Restore(Stream snapshot) => store.Restore(snapshot);
 
-    [GeneratedRegex(@"^(?:delete (?<key>[^\s=]+)|(?<key>[^\s=]+)=(?<value>\S+))(?: if (?<if>absent|[1-9]\d{0,8}))?$")]
+    [GeneratedRegex(@"^(?:delete (?<key>[^\s=]+)|(?<key>[^\s=]+)=(?<value>\S+)(?: for (?<ttl>[1-9]\d{0,8})ms)?)(?: if (?<if>absent|[1-9]\d{0,8}))?$")]
     private static partial Regex Pattern();
 }
