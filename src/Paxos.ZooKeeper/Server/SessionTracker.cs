@@ -30,7 +30,6 @@ internal sealed class SessionTracker(
     private double cutOffMs;
     private Task leading = Task.CompletedTask;
     private Task reporting = Task.CompletedTask;
-    private bool isLeading;
 
     public ServingMode Mode { get; private set; }
 
@@ -128,18 +127,14 @@ internal sealed class SessionTracker(
         }
     }
 
-    // The duties of the server on the leader's node.
+    // The duties of the server on the leader's node. Unlike Apache's, a new leader renews no sessions, because the log's time stands still
+    // during an election. A dead client's session would otherwise last for as long as the leaders change.
     private async Task LeadAsync()
     {
-        var wasLeading = isLeading;
-        isLeading = false;
         if (!ensemble.IsLeader)
             return;
         try
         {
-            if (!wasLeading)
-                await server.ApplyAsync(CommandKind.TouchSessions, new TouchSessions(true, null, null)).ConfigureAwait(false);
-            isLeading = true;
             var members = ensemble.Lines();
             bool isKnown;
             List<(string Path, string Usage, string Limits)> exceeded;

@@ -37,7 +37,7 @@ written = [0] * WRITERS
 
 
 class Leader:
-    """Watches who leads. A new leader gives every session its full timeout again."""
+    """Watches who leads. A failover delays the end of a session."""
 
     def __init__(self):
         self.number, self.since = None, time.monotonic()

@@ -90,7 +90,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void A_new_leader_gives_every_session_its_full_timeout_again()
+    public void A_new_leader_of_an_earlier_version_gives_every_session_its_full_timeout_again()
     {
         var sessions = new[] { tree.Open(timeoutMs: 4000), tree.Open(timeoutMs: 6000) };
         tree.Wait(4000);
