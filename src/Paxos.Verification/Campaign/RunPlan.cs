@@ -22,6 +22,17 @@ internal enum LateGroup
 /// <param name="ForgetsKeys">True: the log keeps so few idempotency keys that a client must not repeat a call itself.</param>
 internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups, LateGroup Late, Disaster Disaster, bool ForgetsKeys, string Settings)
 {
+    // The logs are then compacted early and get full, and the learners pause. The explicit sizes keep the results of commands as they are.
+    private const string LittleMemory = """
+        paxos.memory-bytes = 200000
+        paxos.quota-bytes = 1GiB
+        paxos.log.idempotency-max-bytes = 1MiB
+        paxos.log.session-results-bytes = 1MiB
+        paxos.log.catch-up-bytes = 1MiB
+        paxos.log.queue-bytes = 1MiB
+        paxos.decisions.max-in-flight-bytes = 1MiB
+        """;
+
     /// <summary>True: all nodes have the same settings, and only self-healing changes the members.</summary>
     public bool Heals { get; private init; }
 
@@ -56,7 +67,8 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
             paxos.segment-journal.segment-bytes = {random.Pick([5000, 20000])}
             paxos.segment-journal.compaction-bytes = {random.Pick([500, 1048576])}
             """;
-        return new RunPlan(protocol ?? drawn, founders, groups, late, disaster, forgetsKeys, $"{settings}\n{journal}");
+        var memory = groups > 1 && snapshotEvery >= 30 ? LittleMemory : "";
+        return new RunPlan(protocol ?? drawn, founders, groups, late, disaster, forgetsKeys, $"{settings}\n{journal}\n{memory}");
     }
 
     public override string ToString() =>
