@@ -32,6 +32,9 @@ internal sealed class JournalNumber(string name, ulong? start, PostgresSchema? s
     /// <summary>Null: the journal does not use the connection pool of SQLite.</summary>
     public PooledSqlite? Pool { get; init; }
 
+    /// <summary>Null: the journal is not in the data directory, or its plugin keeps the end itself.</summary>
+    public SqliteEnd? End { get; init; }
+
     public ulong Began => start ?? 0;
 
     public ulong Current => Interlocked.Read(ref written);
@@ -61,5 +64,6 @@ internal sealed class JournalNumber(string name, ulong? start, PostgresSchema? s
     {
         Schema?.Dispose();
         Pool?.Dispose();
+        End?.Dispose();
     }
 }

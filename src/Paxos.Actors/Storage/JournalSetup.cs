@@ -1,3 +1,4 @@
+using System.Globalization;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
@@ -56,10 +57,14 @@ internal static class JournalSetup
         // The plugin would look for the table at every start, and create indexes that nobody needs.
         if (isDefaultTable)
             SqliteFiles.MakeJournal(file);
+        if (isDefaultTable && directory.IsFormed)
+            SqliteEnd.Check(file, directory.Identity.Incarnation);
+        var owner = (ulong)directory.Identity.Incarnation.Number;
         var section = ConfigurationFactory.ParseString(
             $"""
             {path}.connection-string = {Quoted(SqliteFiles.ConnectionString(file))}
             {path}.auto-initialize = {(isDefaultTable ? "off" : "on")}
+            {path}.{SqliteEnd.OwnerSetting} = "{(isDefaultTable ? owner.ToString(CultureInfo.InvariantCulture) : "")}"
             """);
         system.Settings.InjectTopLevelFallback(section);
         // The app's own settings have the empty connection string, for example from DefaultConfig. SQLite would use a temporary file.
@@ -71,6 +76,7 @@ internal static class JournalSetup
             Plugin = path,
             OfLogs = inSegments is null ? null : (SegmentJournal.Section, directory.SegmentDirectory),
             Pool = isPooled ? new PooledSqlite(SqliteFiles.ConnectionString(file), file) : null,
+            End = isDefaultTable && !isOurPlugin ? SqliteFiles.With(file, connection => SqliteEnd.Begin(file, owner, connection)) : null,
         };
     }
 

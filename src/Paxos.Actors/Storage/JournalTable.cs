@@ -88,6 +88,9 @@ internal sealed class JournalTable : IJournalStore
     /// <summary>The most that one call of <see cref="DeleteSome"/> deletes.</summary>
     public (int Rows, int Bytes) DeleteLimit { get; set; } = (int.MaxValue, int.MaxValue);
 
+    /// <summary>Hears of each commit of new rows, and is disposed with the table.</summary>
+    public SqliteEnd? End { get; set; }
+
     /// <summary>For statements on the whole file.</summary>
     public SqliteConnection Connection => connection;
 
@@ -138,6 +141,9 @@ internal sealed class JournalTable : IJournalStore
         }
         if (!isOne)
             commit.ExecuteNonQuery();
+        // Without a new row, the last one may be of a transaction that was rolled back.
+        if (End is not null && writes.Exists(write => write.Rows.Count > 0))
+            End.Advance((ulong)raw.sqlite3_last_insert_rowid(connection.Handle));
     }
 
     public IReadOnlyList<string> PersistenceIds()
@@ -153,7 +159,7 @@ internal sealed class JournalTable : IJournalStore
     /// <summary>Checks all pages of the file. Returns the first mistake, or null.</summary>
     public string? Mistake()
     {
-        using var command = Prepare("PRAGMA quick_check(1)");
+        using var command = Prepare("PRAGMA integrity_check(1)");
         return command.ExecuteScalar() as string is not "ok" and var mistake ? mistake : null;
     }
 
@@ -231,6 +237,7 @@ internal sealed class JournalTable : IJournalStore
         foreach (var command in (ReadOnlySpan<SqliteCommand>)[begin, commit, rollback, insert, highest, read, slice, mark, delete])
             command.Dispose();
         connection.Dispose();
+        End?.Dispose();
     }
 
     /// <summary>Inserts a row in the current transaction.</summary>

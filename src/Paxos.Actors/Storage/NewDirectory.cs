@@ -22,7 +22,7 @@ internal static class NewDirectory
     [
         DataDirectory.IdentityName, DataDirectory.JournalName, $"{DataDirectory.JournalName}-wal", $"{DataDirectory.JournalName}-shm",
         $"{DataDirectory.JournalName}-journal", DataDirectory.Snapshots, DataDirectory.AddressesName, ProtocolsFile.Name, RegisterGroupsFile.Name,
-        Scratch,
+        Scratch, DataDirectory.JournalName + SqliteEnd.Suffix,
     ];
 
     /// <exception cref="IOException">The directory is not empty.</exception>

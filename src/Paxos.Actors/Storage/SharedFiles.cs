@@ -30,7 +30,11 @@ internal static class SharedFiles
     }
 
     /// <summary>Separates the files that say how far the journals are durable.</summary>
-    public static void SeparateEnds(string directory) => Separate(Path.Combine(directory, DurableEndFile.Name));
+    public static void SeparateEnds(string directory)
+    {
+        Separate(Path.Combine(directory, DurableEndFile.Name));
+        Separate(Path.Combine(directory, DataDirectory.JournalName + SqliteEnd.Suffix));
+    }
 
     private static void Separate(string file)
     {

@@ -177,9 +177,10 @@ internal static class SqliteFiles
                 throw Wrong(file, "was made by another program");
             Ask(connection, $"PRAGMA application_id = {ApplicationId}");
         }
+        // quick_check does not compare the index with the table. A changed key would hide the last record of a role.
         if (isThere
             && new FileInfo(file).Length <= QuickCheckMaxBytes
-            && Ask(connection, "PRAGMA quick_check(1)") is not "ok" and var found)
+            && Ask(connection, "PRAGMA integrity_check(1)") is not "ok" and var found)
         {
             throw Wrong(file, $"is damaged ({found})");
         }

@@ -1,4 +1,6 @@
+using System.Globalization;
 using Akka.Configuration;
+using Microsoft.Data.Sqlite;
 
 namespace Paxos.Actors.Storage;
 
@@ -11,10 +13,11 @@ internal sealed class SqliteJournal : BatchingJournal<JournalTable>
 
     private readonly SqliteJournalSettings settings;
 
+    // Null: the file is not the journal in a node's data directory.
+    private readonly string? owner;
+
     public SqliteJournal(Config section)
-        : this(new SqliteJournalSettings(section, SectionPath))
-    {
-    }
+        : this(new SqliteJournalSettings(section, SectionPath)) => owner = section.GetString(SqliteEnd.OwnerSetting);
 
     private SqliteJournal(SqliteJournalSettings settings)
         : base(settings.Batch) => this.settings = settings;
@@ -23,6 +26,19 @@ internal sealed class SqliteJournal : BatchingJournal<JournalTable>
     {
         var table = JournalTable.Open(settings.ConnectionString, settings.MayInitialize, Platform);
         table.DeleteLimit = (settings.DeleteRows, settings.DeleteBytes);
-        return table;
+        try
+        {
+            if (!string.IsNullOrEmpty(owner))
+            {
+                var file = new SqliteConnectionStringBuilder(settings.ConnectionString).DataSource;
+                table.End = SqliteEnd.Begin(file, ulong.Parse(owner, CultureInfo.InvariantCulture), table.Connection);
+            }
+            return table;
+        }
+        catch
+        {
+            table.Dispose();
+            throw;
+        }
     }
 }

@@ -3,7 +3,7 @@
 # one of these must happen:
 # - the node serves, and has the same registers and decisions as the others
 # - the node refuses to serve, and names the damaged file
-# - the others know that the node has an older copy. The node itself cannot detect that the end of journal.db-wal is missing.
+# - the others know that the node has an older copy.
 # usage: [VERBOSE=1] damaged-files.sh [TRIES=40] [SEED=1] [FILE]
 #   FILE  identity, journal.db, journal.db-wal, journal (the newest segment) or snapshot. Default: all.
 . "$(dirname "$0")/inside.sh"

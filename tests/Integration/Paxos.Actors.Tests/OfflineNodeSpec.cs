@@ -88,8 +88,7 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
             foreach (var (name, value) in node.Decisions?.Values ?? new Dictionary<string, string>())
                 Assert.True(decisions[name] == value, $"{what}: {name}");
             var isWhole = node.Logs is [var log] && log.Through == whole.Keys.Max() && node.Decisions?.Values.Count == decisions.Count;
-            // SQLite ends the write-ahead log before its first damaged frame, because it may be an unfinished write.
-            Assert.True(isWhole || node.Problems.Any(problem => problem.Loses is not null) || file.EndsWith("-wal", StringComparison.Ordinal), what);
+            Assert.True(isWhole || node.Problems.Any(problem => problem.Loses is not null), what);
             partial += isWhole ? 0 : 1;
         }
         Assert.True(partial > 5, $"{refused} {partial}");

@@ -31,6 +31,7 @@ internal static class JournalMove
         using var held = DirectoryLock.Take(directory);
         Own(held, directory, toSegments);
         SqliteFiles.Prepare(file, mayCreate: false);
+        SqliteEnd.Check(file, owner);
         try
         {
             using var table = JournalTable.Open(SqliteFiles.ConnectionString(file), mayInitialize: false, platform);

@@ -33,6 +33,20 @@ internal sealed class OfflineJournal(IJournalReader reader) : IDisposable
 
     public bool IsBehind(string segmentDirectory) => SpareSegments.AreAhead(segmentDirectory, reader);
 
+    /// <inheritdoc cref="SqliteEnd.Loss"/>
+    /// <param name="file">The original of this copy.</param>
+    public string? Loss(string file, Incarnation owner)
+    {
+        try
+        {
+            return reader is JournalTable table ? SqliteEnd.Loss(file, owner, table.Connection) : null;
+        }
+        catch (SqliteException e)
+        {
+            return $"The journal {file} cannot be read: {e.Message}";
+        }
+    }
+
     public IReadOnlyList<string> PersistenceIds() => reader.PersistenceIds();
 
     /// <summary>Checks all pages of the file. Returns the first mistake, or null.</summary>

@@ -106,6 +106,8 @@ internal sealed class OfflineNode : IDisposable
         ReadIdentity(identityFile, ids);
         if (segments is not null && ids.Values.Where(id => id.IsOfLog).ToList() is [_, ..] logs && logs.TrueForAll(id => id.Member != Identity.Member))
             Add($"The journal {folder} belongs to another node", StorageFault.WayBack("that directory"), "everything that is newer than the snapshots");
+        if (isReadable && journal!.Loss(journalFile, Identity.Incarnation) is { } loss)
+            Add(loss, StorageFault.WayBack("the journal"), "the newest records of that file");
         ReadMembers(journal);
         ReadSettings(ids.Values);
         ReadLogs(segments ?? journal, ids.Values);

@@ -65,6 +65,8 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         {
             Node.Meter.Persisted(since, role);
             Node.Journal.Increment();
+            if (Node.Journal.End is { } end && JournalPluginId == Node.Journal.Plugin)
+                end.Increment();
             durable++;
             Written(@event);
         });

@@ -1,0 +1,129 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+using Microsoft.Data.Sqlite;
+using Paxos.Actors.Exceptions;
+using Paxos.Protocol;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>
+/// Keeps the number of the last durable row of a node's SQLite file. After a crash, SQLite takes damage in its write-ahead log for a torn
+/// write, and silently drops all commits from there on. docs/reference/formats.md has the layout.
+/// </summary>
+/// <remarks>
+/// Invariant: the file only gets rows whose commit has succeeded. So it needs no sync. If it is missing, old or damaged, it proves less,
+/// but it stops no node.
+/// </remarks>
+/// <param name="hasSegments">A move changes the numbers of the rows. They only compare while the logs are in the same place.</param>
+/// <param name="row">The highest row so far.</param>
+internal sealed class SqliteEnd(string journal, ulong owner, bool hasSegments, ulong row) : IDisposable
+{
+    public const string Suffix = "-end";
+
+    /// <summary>The node sets it for its own plugin, to the number of its incarnation.</summary>
+    public const string OwnerSetting = "end-of-node";
+
+    private const int RowAt = 24;
+    private const int ChecksumAt = 32;
+    private const int Bytes = 40;
+    private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
+
+    private readonly Lock gate = new();
+    private FileStream? file;
+    private bool isDisposed;
+
+    private static ReadOnlySpan<byte> Magic => "PaxosRow"u8;
+
+    /// <param name="connection">Everything that it reads is durable.</param>
+    public static SqliteEnd Begin(string journal, ulong owner, SqliteConnection connection)
+    {
+        var highest = SqliteFiles.HighestOrdering(connection);
+        var end = new SqliteEnd(journal, owner, SqliteFiles.HasSegments(connection), highest);
+        end.Advance(highest);
+        return end;
+    }
+
+    /// <summary>Returns a sentence that says which durable rows the journal has lost, or null.</summary>
+    public static string? Loss(string journal, Incarnation owner, SqliteConnection connection)
+    {
+        Span<byte> found = stackalloc byte[Bytes];
+        try
+        {
+            using var file = File.OpenHandle(journal + Suffix, share: Shared);
+            if (!SegmentFiles.TryFill(file, found, 0))
+                return null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+        var durable = BinaryPrimitives.ReadUInt64LittleEndian(found[RowAt..]);
+        Span<byte> valid = stackalloc byte[Bytes];
+        Encode(valid, (ulong)owner.Number, SqliteFiles.HasSegments(connection), durable);
+        return found.SequenceEqual(valid) && SqliteFiles.HighestOrdering(connection) is var highest && highest < durable
+            ? $"The journal {journal} is damaged, or is an older copy: it ends with row {highest}, but it was durable up to row {durable}."
+            : null;
+    }
+
+    /// <exception cref="PaxosConfigurationException">The journal has lost durable rows.</exception>
+    public static void Check(string journal, Incarnation owner)
+    {
+        if (SqliteFiles.With(journal, connection => Loss(journal, owner, connection)) is { } loss)
+        {
+            throw new PaxosConfigurationException(
+                $"{loss} This node does not know what it promised, so it takes no part. {StorageFault.WayBack("the journal")}");
+        }
+    }
+
+    /// <summary>Called after the commit of this row, before anybody hears of it.</summary>
+    public void Advance(ulong durable)
+    {
+        lock (gate)
+            Write(row = durable);
+    }
+
+    /// <summary>Stands in for <see cref="Advance"/> if the plugin does not tell its rows. Each confirmed record has added one.</summary>
+    public void Increment()
+    {
+        lock (gate)
+            Write(++row);
+    }
+
+    public void Dispose()
+    {
+        lock (gate)
+        {
+            isDisposed = true;
+            file?.Dispose();
+        }
+    }
+
+    private static void Encode(Span<byte> bytes, ulong owner, bool hasSegments, ulong row)
+    {
+        Magic.CopyTo(bytes);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[8..], owner);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[16..], hasSegments ? 1UL : 0);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[RowAt..], row);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[ChecksumAt..], XxHash3.HashToUInt64(bytes[..ChecksumAt]));
+    }
+
+    private void Write(ulong durable)
+    {
+        if (isDisposed)
+            return;
+        Span<byte> bytes = stackalloc byte[Bytes];
+        Encode(bytes, owner, hasSegments, durable);
+        try
+        {
+            file ??= PrivateFiles.Open(journal + Suffix, FileMode.OpenOrCreate, Shared);
+            file.Position = 0;
+            file.Write(bytes);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The commit is durable all the same. The next one tries again.
+            file?.Dispose();
+            file = null;
+        }
+    }
+}
