@@ -56,6 +56,8 @@ internal static class Rare
     public const string ConditionFailed = "the condition of a write did not hold";
     public const string KeyRepeated = "a command was repeated with its idempotency key";
     public const string KeysForgotten = "idempotency keys were forgotten early";
+    public const string GatewayGaveUp = "a gateway gave up a call, and a later call of its sender was answered";
+    public const string GatewayReplaced = "a gateway was replaced during a call, and a later call of its sender was answered";
     public const string OtherValueDecided = "a proposal got another client's value";
     public const string DecisionsListed = "decisions were listed";
     public const string WatchReset = "a watch was reset while it ran";

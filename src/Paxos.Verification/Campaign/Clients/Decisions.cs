@@ -30,13 +30,14 @@ internal sealed class Decisions(World world)
 
     public async Task ListAsync(Client client)
     {
-        var before = decided.Keys.ToList();
+        var before = decided.ToList();
         var (outcome, page) = await client.CallAsync(ct => client.Paxos.ListDecisionsAsync("decision/", ct: ct));
         if (outcome != Outcome.Answered || page is not { Next: null })
             return;
         world.Count(Rare.DecisionsListed, before.Count > 0);
         var listed = page.Items.ToDictionary(item => item.Name, item => item.Value);
-        foreach (var name in before.Union(listed.Keys))
+        // A restore that was under way when the call began may have lost some decisions.
+        foreach (var name in before.Intersect(decided).Select(each => each.Key).Union(listed.Keys).ToList())
             OnAnswer($"A list at {client.Name}", name, listed.GetValueOrDefault(name), wasDecided: true);
     }
 

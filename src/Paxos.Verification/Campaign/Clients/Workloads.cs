@@ -16,6 +16,7 @@ internal sealed class Workloads
     private readonly KeySetHistory keySets;
     private readonly Decisions decisions;
     private readonly LedgerCalls ledger;
+    private readonly SenderOrder order;
     private readonly Locks locks;
     private readonly ReadinessProbe readiness;
 
@@ -31,6 +32,7 @@ internal sealed class Workloads
         keySets = new KeySetHistory(timeoutMs: 3000, isExact: false, rare => world.Count(rare));
         decisions = new Decisions(world);
         ledger = new LedgerCalls(world, holders);
+        order = new SenderOrder(world);
         locks = new Locks(world, holders);
         readiness = new ReadinessProbe(world);
     }
@@ -41,6 +43,7 @@ internal sealed class Workloads
         Repeat(client, 1.0, () => client.Random.Chance(0.2) ? decisions.CallAsync(client) : registers.CallAsync(client));
         Repeat(client, 3, () => client.HasLeases && client.Random.Chance(0.3) ? locks.ObserveAsync(client) : registers.WatchAsync(client));
         Repeat(client, 2, () => client.Random.Chance(0.1) ? decisions.ListAsync(client) : CallKeySetAsync(client));
+        Repeat(client, 1.5, order.Start(client));
         if (client.HasLedger)
             Repeat(client, 1.0, () => client.Random.Chance(0.07) ? ledger.HoldAsync(client) : ledger.CallAsync(client));
         if (client.HasLeases)
@@ -73,6 +76,7 @@ internal sealed class Workloads
                 await writes.CheckAsync(node);
                 await registers.ReadAllAsync(node);
                 await ledger.CheckAsync(node);
+                await order.CheckAsync(node);
             }
 
             var sets = (await members[0].Registers.RangeAsync("set/", limit: 1000)).Items.ToDictionary(item => item.Key, item => Encoding.UTF8.GetString(item.Value.Span));
