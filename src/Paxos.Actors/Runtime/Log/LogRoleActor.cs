@@ -38,7 +38,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
         leading = this.role as ILeadingRole;
         trimming = new JournalTrimming(log.Protocol, DeleteMessages);
         retrier = Node.Retries.NewRetrier();
-        gate = new SubmitGate(log);
+        gate = new SubmitGate(log, Log);
         intake = role == log.Protocol.Storing ? log.Intake : null;
     }
 

@@ -1,7 +1,9 @@
+using Akka.Event;
 using Paxos.Actors.Limits;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Log;
 
@@ -9,12 +11,13 @@ namespace Paxos.Actors.Log;
 /// Lets commands wait before a leader while its log is full, and refuses them if the queues of all leaders on this node are full. To the
 /// protocol, the wait is a delay of the network.
 /// </summary>
-internal sealed class SubmitGate(LogContext log)
+internal sealed class SubmitGate(LogContext log, ILoggingAdapter logger)
 {
     /// <summary>How often the host calls <see cref="Next"/> while commands wait.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
 
     private readonly Queue<(Delivery Delivery, int Bytes, ulong SinceMs)> waiting = new();
+    private LogThrottle? throttle;
     private long waitingBytes;
     private long leaderBytes;
 
@@ -43,6 +46,8 @@ internal sealed class SubmitGate(LogContext log)
             return true;
         waiting.Enqueue((delivery, bytes, Node.Now.MonotonicMs));
         AddWaiting(bytes);
+        throttle ??= new LogThrottle(LogThrottle.TenMinutes, logger, () => Node.Platform.Time.GetElapsedTime(0));
+        throttle.Warn($"Group {log.Group.Group}: writes wait for a snapshot, because the logs have filled their share of paxos.memory-bytes.");
         return false;
     }
 

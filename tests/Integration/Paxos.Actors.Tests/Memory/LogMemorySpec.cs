@@ -44,6 +44,7 @@ public sealed class LogMemorySpec
             longest = Math.Max(longest, SlotsOn(cluster["a"]));
         }
         Assert.InRange(longest, Limit - 3, Limit + 3);
+        Assert.Single(cluster.LogOf("a"), line => $"{line.Message}".Contains("writes wait for a snapshot", StringComparison.Ordinal));
     });
 
     [Fact]
