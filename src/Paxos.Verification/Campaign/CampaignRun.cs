@@ -13,6 +13,7 @@ internal static class CampaignRun
     private const double MinFaultSeconds = 12;
     private const double MaxFaultSeconds = 45;
     private const int HealsEvery = 6;
+    private const int IdleDeadlineEvery = 3;
 
     // Each wait has a bound of its own. This one catches what they miss.
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(10);
@@ -65,6 +66,8 @@ internal static class CampaignRun
         site.ReadLogs();
         if (fleet is not null)
             await fleet.WipeFoundersAsync();
+        else if (run.Seed % IdleDeadlineEvery == 1)
+            await new IdleDeadline(world, site).CheckAsync();
     }
 
     private static bool IsServing(Server member) =>
@@ -81,6 +84,8 @@ internal static class CampaignRun
                     status.State is not (NodeState.Refused or NodeState.Failed),
                     status.State == NodeState.Failed ? LogInvariant.AcknowledgedIsDurable : LogInvariant.Progress,
                     () => $"The member {status.Node} takes no part any more. {status.Reason}");
+                var difference = status.Notices.FirstOrDefault(notice => notice.Contains("differs from that of", StringComparison.Ordinal));
+                world.Require(difference is null, LogInvariant.Prefix, () => difference!);
             }
 
             await world.DelayAsync(0.5, 0.5);

@@ -73,6 +73,7 @@ internal static class Rare
     public const string ServedWhileReady = "a ready node served a read";
     public const string BehindNotReady = "a node was not ready because it was catching up";
     public const string WriteVisibleFirst = "a write was in the local copy before it was answered";
+    public const string IdleDeadline = "the leader changed in an idle group with a deadline";
 
     public static IEnumerable<string> All => typeof(Rare).GetFields().Select(constant => (string)constant.GetRawConstantValue()!).Concat(KeySetHistory.RareEvents);
 }

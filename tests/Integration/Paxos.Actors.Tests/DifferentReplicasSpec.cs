@@ -30,7 +30,8 @@ public sealed class DifferentReplicasSpec
         Assert.All(cluster.Others(odd), node => Assert.True(cluster[node].Status.IsReady));
 
         await cluster.RestartAsync(odd);
-        await cluster.UntilAsync(() => ReasonOf(cluster, odd)?.Contains("differs", StringComparison.Ordinal) == true, "it notices again", Soon);
+        await cluster.UntilAsync(
+            () => ReasonOf(cluster, odd)?.Contains("differs", StringComparison.Ordinal) == true, $"{odd} notices again", Soon);
     });
 
     [Theory]

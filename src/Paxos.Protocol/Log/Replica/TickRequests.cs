@@ -20,7 +20,7 @@ internal sealed class TickRequests(NodeId self, ulong requestId)
 
     public void On(Connectivity next) => (view, hearsEarlierVersion) = (next, next.Heard.Values.Any(IsEarlier));
 
-    /// <summary>Returns the time after which the host must call <see cref="OnTimer"/>, or null. The host calls this after each step.</summary>
+    /// <summary>Returns the time after which the host must call <see cref="OnTimer"/>, or null. Called after each step.</summary>
     public TimeSpan? BeginWait(Replica replica, Now now)
     {
         if (replica.AppliedSlot != slot)
@@ -37,7 +37,9 @@ internal sealed class TickRequests(NodeId self, ulong requestId)
         if (now.MonotonicMs - sinceMs < SilenceMs)
             return;
         sinceMs = now.MonotonicMs;
-        if (replica.HasUserDeadline && leader != default && leader != self && view.Heard.TryGetValue(leader, out var pong) && IsEarlier(pong))
+        if (leader == default || leader == self || !replica.HasUserDeadline)
+            return;
+        if (view.Heard.TryGetValue(leader, out var pong) && IsEarlier(pong))
             effects.SendNow(leader, new Submit(requestId, default));
     }
 

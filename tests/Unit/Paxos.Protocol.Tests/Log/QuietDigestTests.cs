@@ -109,8 +109,8 @@ public sealed class QuietDigestTests
 
         public EquatableArray<(NodeId Node, ulong Slot)> Differing { get; private set; }
 
-        public void Hear(NodeId node, ulong boot) =>
-            comparison.On(new Connectivity(ImmutableSortedDictionary<NodeId, Pong>.Empty.Add(node, new Pong(0, 1, boot, default, default))));
+        public void Hear(NodeId node, ulong boot) => comparison.On(
+            new Connectivity(ImmutableSortedDictionary<NodeId, Pong>.Empty.Add(node, new Pong(0, 1, boot, default, default))));
 
         public StateDigest[] Apply(ulong timeMs)
         {
@@ -118,7 +118,8 @@ public sealed class QuietDigestTests
             return Step(effects => comparison.OnApplied(rig.Replica, Members, effects));
         }
 
-        public StateDigest[] On(NodeId from, StateDigest digest) => Step(effects => comparison.On(from, digest, rig.Replica, Members, effects));
+        public StateDigest[] On(NodeId from, StateDigest digest) =>
+            Step(effects => comparison.On(from, digest, rig.Replica, Members, effects));
 
         public StateDigest Ask() => Assert.Single(Step(effects => comparison.OnTimer(rig.Replica, Members, effects)));
 
