@@ -105,7 +105,7 @@ public sealed class NewCopyTests
 
         await server.RoundAsync();
 
-        Assert.Equal([(CommandKind.TouchSessions, ServingMode.None), (CommandKind.SetMembers, ServingMode.None)], applied);
+        Assert.Equal([(CommandKind.SetMembers, ServingMode.None)], applied);
         Assert.Equal(ServingMode.Full, server.Mode);
     }
 
