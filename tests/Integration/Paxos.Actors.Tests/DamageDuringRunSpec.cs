@@ -22,6 +22,18 @@ public sealed class DamageDuringRunSpec
         Assert.Contains(MalformedJournal.Cause, cluster["a"].Status.Reason, StringComparison.Ordinal);
     });
 
+    [Fact]
+    public Task A_node_that_cannot_delete_old_records_because_of_damage_stops_voting() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(MalformedJournal.Settings, nodes: 1);
+        MalformedJournal.Begin(cluster);
+        var count = cluster["a"].Register<int>("count");
+        await cluster.UntilAsync(
+            async () => await Record.ExceptionAsync(() => count.WriteAsync(1)) is not null && HasFailed(cluster),
+            "the node fails");
+        Assert.Contains(MalformedJournal.Cause, cluster["a"].Status.Reason, StringComparison.Ordinal);
+    });
+
     private static bool HasFailed(SimulatedCluster cluster) => cluster["a"].Status.State == NodeState.Failed;
 }
 

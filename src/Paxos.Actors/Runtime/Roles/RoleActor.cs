@@ -1,3 +1,6 @@
+using Akka.Actor;
+using Akka.Persistence;
+using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 
@@ -11,6 +14,7 @@ internal abstract class RoleActor(NodeContext node, string persistenceId, bool i
 {
     private readonly Outbox outbox = new();
     private bool lettingGo;
+    private bool hasDeletionMetDamage;
 
     protected abstract void Handle(object message);
 
@@ -43,8 +47,24 @@ internal abstract class RoleActor(NodeContext node, string persistenceId, bool i
         }
         else
         {
+            if (message is DeleteMessagesSuccess or DeleteMessagesFailure)
+                OnDeletionEnded((message as DeleteMessagesFailure)?.Cause);
             Handle(message);
         }
+    }
+
+    // No retry cures damage, so the journal would grow for ever.
+    private void OnDeletionEnded(Exception? failure)
+    {
+        var isDamage = StorageFault.IsDamage(failure);
+        if (isDamage && hasDeletionMetDamage)
+        {
+            Context.Parent.Tell(new Damaged(
+                $"The journal {JournalName} is damaged: {failure!.Message.TrimEnd('.')}. Two deletions of old records of {PersistenceId} "
+                + $"have found this. The node may not know what it promised. {StorageFault.WayBack("the journal")}"));
+        }
+        // An open circuit breaker fails the deletions in between for another reason.
+        hasDeletionMetDamage = failure is not null && (hasDeletionMetDamage || isDamage);
     }
 
     private void LetGoWhenIdle()
