@@ -36,7 +36,7 @@ internal sealed class SegmentReader : IJournalReader
             extents.Remove(number);
         damages.RemoveAll(damage => damage.Segment < State.Oldest);
         CheckChain(numbers);
-        CheckEnd(durable);
+        CheckEnd(durable, DurableEndFile.PathOf(directory));
         Index.EndLoading(State.Oldest);
     }
 
@@ -164,7 +164,7 @@ internal sealed class SegmentReader : IJournalReader
     }
 
     // The frames alone cannot tell a lost end from a commit that a crash has interrupted.
-    private void CheckEnd(DurableEnd? durable)
+    private void CheckEnd(DurableEnd? durable, string source)
     {
         if (durable is not { } end || Segments.LastOrDefault() is not { } newest || !end.IsBeyond(newest))
             return;
@@ -172,11 +172,11 @@ internal sealed class SegmentReader : IJournalReader
         if (damages.Exists(damage => damage.Segment >= last))
             return;
         if (number == last)
-            Add(last, $"is intact only up to byte {newest.End}, but it was durable up to byte {end.Offset}");
+            Add(last, $"is intact only up to byte {newest.End}, but {source} says that it had {end.Offset} durable bytes");
         else if (File.Exists(Files.PathOf(number)))
-            Add(last, $"has lost its end at byte {newest.End}");
+            Add(last, $"has lost its end at byte {newest.End}, because {source} names a later segment");
         else
-            Add(number, "is missing");
+            Add(number, $"is missing, but {source} names it");
     }
 
     private void Add(long segment, string what) => damages.Add((segment, $"the file {Files.PathOf(segment)} {what}"));
