@@ -60,6 +60,28 @@ public sealed class DamagedEndSpec
     });
 
     [Fact]
+    public Task A_move_to_SQLite_deletes_the_end_and_a_stale_one_stops_nothing() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(OnSegments, nodes: 1);
+        for (var i = 1; i <= 5; i++)
+            await cluster["a"].Register<int>("count").WriteAsync(i);
+        await cluster.StopAsync("a");
+        var file = DurableEndFile.PathOf(Folder(cluster));
+        var stale = File.ReadAllBytes(file);
+        foreach (var toSegments in (bool[])[false, true])
+        {
+            JournalMove.Run(cluster.DirectoryOf("a"), toSegments, Platform.Real);
+            Assert.Equal(toSegments, File.Exists(file));
+            // A version that does not know the file leaves it.
+            File.WriteAllBytes(file, stale);
+            cluster.Start("a");
+            await cluster.ReadyAsync();
+            Assert.Equal(5, (await cluster["a"].Register<int>("count").ReadAsync())?.Value);
+            await cluster.StopAsync("a");
+        }
+    });
+
+    [Fact]
     public Task Many_commits_share_a_sync_of_the_end_and_an_idle_node_has_none() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(OnSegments, nodes: 1);

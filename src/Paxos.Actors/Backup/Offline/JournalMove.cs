@@ -217,6 +217,7 @@ internal static class JournalMove
             Array.ForEach(Directory.GetFiles(folder, $"*{SegmentFiles.Extension}.new"), File.Delete);
             durable.SyncDirectory(folder);
         }
+        CleanUp.Try(() => File.Delete(DurableEndFile.PathOf(folder)));
         // The directory may be gone already, be a mount point, or have files of the user.
         if (!keepsFolder && !CleanUp.Try(() => Directory.Delete(folder)) && isLink)
             return;
