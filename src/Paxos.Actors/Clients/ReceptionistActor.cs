@@ -3,7 +3,6 @@ using Google.Protobuf;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
-using Paxos.Actors.Limits;
 using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Registers;

@@ -7,13 +7,13 @@ namespace Paxos.Node.Http;
 /// The headers with which a client says that another node may have a copy of its request. The log then does not apply the request if it may
 /// have forgotten the idempotency key.
 /// </summary>
-/// <remarks>Earlier versions must ignore them without a warning, so their names have no part that <see cref="RequestInputs"/> knows.</remarks>
+/// <remarks>Earlier versions must ignore them without a warning, so <see cref="RequestInputs"/> must not know their names.</remarks>
 internal static class RepeatHeaders
 {
     /// <summary>The milliseconds since the client sent the first copy.</summary>
     public const string RepeatedWithin = "Paxos-Repeated-Within";
 
-    /// <summary>A reading of this node's clock, which the client sends back. It shows if a first copy arrives after its repetition.</summary>
+    /// <summary>A reading of this node's clock, which the client sends back. It shows if a first copy arrives late.</summary>
     public const string Clock = "Paxos-Clock";
 
     // As paxos.client.silent-after. An older request may have been given up.

@@ -64,7 +64,8 @@ internal sealed class UserRoutes(UserDirectory users, AuditLog audit)
 
     private async Task<Problem?> ChangeAsync(HttpContext context, UserChange change, string what, string conflict)
     {
-        var changing = users.ChangeAsync(change, context.RequestAborted, RegisterInputs.IdempotencyKey(context), RepeatHeaders.OptionsOf(context));
+        var changing = users.ChangeAsync(
+            change, context.RequestAborted, RegisterInputs.IdempotencyKey(context), RepeatHeaders.OptionsOf(context));
         if (!await audit.RecordAsync(context, $"{what} user {change.Name}", changing, hasChanged => hasChanged))
             return Problem.UserConflict($"User {change.Name} {conflict}");
         context.Response.StatusCode = StatusCodes.Status204NoContent;

@@ -36,16 +36,17 @@ internal abstract record Command
     /// <param name="Nonce">Unique to the client's call, because an earlier call may have used the same key. 0 in old versions.</param>
     /// <param name="AfterSlot">No copy of this call is in this slot or an earlier one. Null in old versions.</param>
     /// <param name="RepeatedWithinMs">The app may have sent the same call through another node within this time. 0: it has not.</param>
-    public sealed record Keyed(string Key, Value Payload, UInt128 Nonce = default, ulong? AfterSlot = null, ulong RepeatedWithinMs = 0) : Command
+    public sealed record Keyed(string Key, Value Payload, UInt128 Nonce = default, ulong? AfterSlot = null, ulong RepeatedWithinMs = 0)
+        : Command
     {
         /// <summary>As in <see cref="Apply.Generation"/>. It needs <see cref="AfterSlot"/>.</summary>
         public ulong Generation { get; init; }
     }
 
     /// <summary>
-    /// From this entry on, commands of the generations up to this one are refused, whichever client has sent them. So a client can make sure
-    /// that a command without an answer is not applied later. The result is the highest revoked generation, or 0 if the log's rules are too
-    /// old.
+    /// From this entry on, commands of the generations up to this one are refused, whichever client has sent them. So a client can
+    /// make sure that a command without an answer is not applied later. The result is the highest revoked generation, or 0 if the log's
+    /// rules are too old.
     /// </summary>
     /// <param name="Nonce">Unique to the client's call.</param>
     public sealed record Revoke(ulong Generation, UInt128 Nonce) : Command;

@@ -45,7 +45,8 @@ public sealed class GatewayOrderSpec
         var gateway = cluster.System(follower).ActorOf(PaxosGateway.Props(cluster[follower]));
         var held = cluster.Network.Hold<Submit>(from: follower);
 
-        var senders = Writes(name => hasKeys ? name : null).Select(write => (Actor: new Sender(cluster.System(follower)), Write: write)).ToList();
+        var senders = Writes(name => hasKeys ? name : null)
+            .Select(write => (Actor: new Sender(cluster.System(follower)), Write: write)).ToList();
         Assert.All(await Task.WhenAll(senders.Select(sender => sender.Actor.CallAsync(gateway, sender.Write))), AssertGivenUp);
         var first = senders[0].Actor;
         Assert.True(await first.CallAsync(gateway, new Get<int>("lamp")) is RequestFailed { Cause: NotAppliedException });
@@ -89,7 +90,8 @@ public sealed class GatewayOrderSpec
         await using var cluster = await Simulated.StartAsync("paxos.log.newest-rules = 6");
         var follower = cluster.Others(await cluster.LeaderAsync())[0];
         await cluster[follower].Register<int>("lamp").WriteAsync(0);
-        var (gateway, sender) = (cluster.System(follower).ActorOf(PaxosGateway.Props(cluster[follower])), new Sender(cluster.System(follower)));
+        var system = cluster.System(follower);
+        var (gateway, sender) = (system.ActorOf(PaxosGateway.Props(cluster[follower])), new Sender(system));
         var lost = cluster.Network.Lose<Submit>(from: follower);
         AssertGivenUp(await sender.CallAsync(gateway, new Put<int>("lamp", 1)));
         lost.Stop();
@@ -105,7 +107,8 @@ public sealed class GatewayOrderSpec
         new Apply<int, int>("count", 1) { IdempotencyKey = key("apply") },
     ];
 
-    private static void AssertGivenUp(GatewayReply reply) => Assert.IsType<OutcomeUnknownException>(Assert.IsType<RequestFailed>(reply).Cause);
+    private static void AssertGivenUp(GatewayReply reply) =>
+        Assert.IsType<OutcomeUnknownException>(Assert.IsType<RequestFailed>(reply).Cause);
 
     private static async Task<string> FollowerAsync(SimulatedCluster cluster) =>
         cluster.Names.Except([await cluster.LeaderAsync(), await cluster.LeaderAsync(group: "count")]).First();

@@ -148,7 +148,7 @@ internal sealed class OrderedCalls(IPaxos paxos)
         /// <summary>By <see cref="GatewayCall.MachineName"/>.</summary>
         public Dictionary<string, KnownRevocations> ByMachine { get; } = new(StringComparer.Ordinal);
 
-        /// <summary>The commands that may still be applied. The keys are weak, because a sender may never call again, as after an Ask.</summary>
+        /// <summary>The commands that may still be applied. The keys are weak, because a sender may never call again.</summary>
         public ConditionalWeakTable<IActorRef, List<Attempt>> Unsettled { get; } = [];
     }
 

@@ -5,7 +5,7 @@ using Paxos.Node.Http;
 
 namespace Paxos.Node.Client;
 
-/// <summary>Adds the <see cref="RepeatHeaders"/> to each request with an idempotency key, so that no two of its copies are applied.</summary>
+/// <summary>Adds the <see cref="RepeatHeaders"/> to each request with an idempotency key, so that it is applied at most once.</summary>
 internal sealed class RepeatGuard
 {
     // The last reading of each node's clock, by the authority of its address.

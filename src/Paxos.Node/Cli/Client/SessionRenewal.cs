@@ -6,7 +6,8 @@ namespace Paxos.Node.Client;
 /// Renews one session. A node that is cut off may take longer to say so than the session lasts. So the next node gets the renewal too if an
 /// answer is not prompt.
 /// </summary>
-internal sealed class SessionRenewal(NodeClient node, IReadOnlyList<Uri> endpoints, JsonRequest<SessionDocument> request, TimeSpan? interval)
+internal sealed class SessionRenewal(
+    NodeClient node, IReadOnlyList<Uri> endpoints, JsonRequest<SessionDocument> request, TimeSpan? interval)
 {
     // A session lasts for at least a second.
     private static readonly TimeSpan MaxPatience = TimeSpan.FromMilliseconds(200);

@@ -1,8 +1,8 @@
 namespace Paxos.Protocol.Log;
 
 /// <summary>
-/// The generations of commands that a log refuses (<see cref="Command.Revoke"/>). All clients share one number, so the log keeps nothing for
-/// a single client, and has nothing to forget. A client whose command is refused sends it again in the next generation.
+/// The generations of commands that a log refuses (<see cref="Command.Revoke"/>). All clients share one number, so the log keeps nothing
+/// for a single client, and has nothing to forget. A client whose command is refused sends it again in the next generation.
 /// </summary>
 internal sealed class Generations
 {

@@ -26,7 +26,7 @@ internal enum ResultKind : byte
     /// <summary>The command would grow the state beyond the quota. Neither this copy nor a later one is applied.</summary>
     OverQuota,
 
-    /// <summary>The command's generation is revoked, so neither this copy nor a later one is applied. The value is as for a revocation.</summary>
+    /// <summary>The command's generation is revoked, so neither this copy nor a later one is applied. The value is a generation.</summary>
     Revoked,
 
     /// <summary>The state machine had no room in this slot. No copy of this call is applied, but a new call may use its key.</summary>

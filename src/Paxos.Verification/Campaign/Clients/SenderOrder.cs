@@ -98,7 +98,7 @@ internal sealed class SenderOrder(World world)
     {
         public string Key => key;
 
-        /// <summary>The value of the last answered call, and those of the later writes without an answer. 0: the register is absent.</summary>
+        /// <summary>The value of the last answered call, and those of later writes without an answer. 0: absent.</summary>
         public List<int> Possible { get; private set; } = [0];
 
         public int Era { get; private set; }

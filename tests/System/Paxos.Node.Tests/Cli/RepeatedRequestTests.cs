@@ -11,7 +11,7 @@ using Paxos.TestKit.Clusters;
 
 namespace Paxos.Node.Tests.Cli;
 
-/// <summary>The first endpoint is a proxy that loses or holds back requests and answers. The node keeps only two idempotency keys.</summary>
+/// <summary>The first endpoint is a proxy that loses requests and answers. The node keeps only two idempotency keys.</summary>
 public sealed class RepeatedRequestTests(RepeatedRequestTests.ForgetfulNode node) : IClassFixture<RepeatedRequestTests.ForgetfulNode>
 {
     private const string Transaction = """{"then": [{"op": "put", "key": "k/1", "text": "cli"}]}""";
