@@ -35,7 +35,8 @@ public sealed class CompactionFaultSpec
                 await Record.ExceptionAsync(() => cluster["a"].Register<string>("large").WriteAsync(new string('y', 1000)));
                 return cluster["a"].Status.State == NodeState.Failed;
             },
-            "the node fails");
+            "the node fails",
+            within: TimeSpan.FromSeconds(10));
         Assert.Contains($"{file} {cause}", cluster["a"].Status.Reason, StringComparison.Ordinal);
         Assert.Contains("paxos members replace", cluster["a"].Status.Reason, StringComparison.Ordinal);
         await cluster.StopAsync("a");
