@@ -24,8 +24,9 @@ first=${SEED:-1} measure=${MEASURE:-0}
 work=$(mktemp -d "${TMPDIR:-/tmp}/paxos-campaign-bugs-XXXXXX")
 trap 'rm -rf "$work"' EXIT
 [ -n "${NO_BUILD:-}" ] || dotnet build --nologo -v q || fail "The build failed."
-PAXOS_ACTORS_BUGS=$work dotnet test tests/Unit/Paxos.Verification.Tests --no-build \
-  --filter 'FullyQualifiedName~The_actors_as_they_are_compile|FullyQualifiedName~A_mistake_for_the_campaign' >"$work/log" 2>&1 \
+filter='FullyQualifiedName~The_actors_as_they_are_compile'
+for start in "${@:-}"; do filter+="|(FullyQualifiedName~A_mistake_for_the_campaign${start:+&DisplayName~$start})"; done
+PAXOS_ACTORS_BUGS=$work dotnet test tests/Unit/Paxos.Verification.Tests --no-build --filter "$filter" >"$work/log" 2>&1 \
   || { cat "$work/log"; fail "The assemblies with the seeded bugs did not compile."; }
 cp -R src/Paxos.Node/bin/Debug/net10.0 "$work/paxos" || fail "The CLI is not built."
 
