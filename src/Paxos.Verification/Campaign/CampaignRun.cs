@@ -28,12 +28,12 @@ internal static class CampaignRun
             var run = VirtualRun.Current!;
             var plan = RunPlan.Draw(run.Loop.Random.Fork(), protocol);
             world = new World(run, seed % HealsEvery == 0 ? plan.WithHealing() : plan) { Ending = ending.Token };
-            return PlayAsync(run, world, endCalls: ending.Cancel);
+            return PlayAsync(run, world, seed, endCalls: ending.Cancel);
         }).ConfigureAwait(false);
         return new CampaignRunResult(result, world!.Plan, world.Counts);
     }
 
-    private static async Task PlayAsync(VirtualRun run, World world, Action endCalls)
+    private static async Task PlayAsync(VirtualRun run, World world, int seed, Action endCalls)
     {
         var cluster = new VirtualCluster(run);
         var network = new UnreliableNetwork(world, run, cluster.Network);
@@ -48,10 +48,11 @@ internal static class CampaignRun
         world.Spawn(run.Loop.Outside, () => WatchMembersAsync(world, site));
 
         var disasters = new Disasters(world, site, workloads, network);
+        var damage = new DamagedDisks(world, site, new SeededRandom(~(ulong)seed).Fork());
         var isMaintained = false;
         world.Spawn(run.Loop.Outside, async () =>
         {
-            await (fleet?.RunAsync() ?? new Operator(world, site, disasters).RunAsync());
+            await (fleet?.RunAsync() ?? new Operator(world, site, disasters, damage).RunAsync());
             isMaintained = true;
         });
         await new Nemesis(world, site, network).RunAsync(() => world.Now.TotalSeconds > (isMaintained ? MinFaultSeconds : MaxFaultSeconds));
@@ -73,12 +74,13 @@ internal static class CampaignRun
     private static bool IsServing(Server member) =>
         member.Machine.Node?.Status is { IsReady: true } status && status.Groups.All(group => group.Leader is not null);
 
-    // No fault of a campaign destroys what a sync has made durable, so no member has a reason to give up.
+    // Only damage destroys what a sync has made durable, so no other member has a reason to give up.
     private static async Task WatchMembersAsync(World world, Site site)
     {
         while (!world.IsEnding)
         {
-            foreach (var status in site.Members.Select(member => member.Machine.Node?.Status).OfType<NodeStatus>())
+            var intact = site.Members.Where(member => !member.IsDamaged);
+            foreach (var status in intact.Select(member => member.Machine.Node?.Status).OfType<NodeStatus>())
             {
                 world.Require(
                     status.State is not (NodeState.Refused or NodeState.Failed),

@@ -19,6 +19,11 @@ internal static class Rare
     public const string SyncFailed = "a sync failed";
     public const string DiskFull = "a write failed on a full disk";
     public const string StartFailed = "a node could not start on its failing disk";
+    public const string SegmentsLostEnd = "damage took acknowledged records from the end of the segments";
+    public const string SqliteLostEnd = "damage took acknowledged records from the end of a SQLite file";
+    public const string SnapshotDamaged = "a snapshot was damaged";
+    public const string DamageRefused = "a damaged node refused to take part";
+    public const string DamageSurvived = "a damaged node went on";
     public const string Cut = "a cut lost a message";
     public const string Lost = "a message was lost at random";
     public const string Late = "a message came seconds late";

@@ -24,6 +24,9 @@ internal sealed class Server(Machine machine, string settings)
     /// <summary>True if the node is meant to take part, or soon will.</summary>
     public bool IsMember { get; set; }
 
+    /// <summary>True if the node may refuse to take part, because its stored bytes were damaged.</summary>
+    public bool IsDamaged { get; set; }
+
     /// <summary>Null: the machine is down, or runs no clients.</summary>
     public Client? Client { get; set; }
 }
@@ -90,6 +93,10 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
                 node.Client = null;
                 if (node.IsMember)
                     StartClient(node, paxos, hasLedger, hasLeases);
+            }
+            catch (PaxosConfigurationException) when (node.IsDamaged)
+            {
+                return;
             }
             catch (PaxosConfigurationException e)
             {

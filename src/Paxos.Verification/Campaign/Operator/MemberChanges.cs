@@ -24,9 +24,10 @@ internal sealed class MemberChanges(World world, Site site)
     {
         await site.ClaimAsync([node], async () =>
         {
-            await site.Cluster.CrashAsync(node.Machine);
+            if (node.Machine.Running is not null)
+                await site.Cluster.CrashAsync(node.Machine);
             world.Note(node.Name, "gets a new disk");
-            node.Machine.Disk = site.Cluster.NewDisk();
+            (node.Machine.Disk, node.IsDamaged) = (site.Cluster.NewDisk(), false);
             node.Settings = Site.MembersSetting(site.Members.Where(member => member != node).Select(member => member.Name)) + Joins;
             await site.StartAsync(node);
         });

@@ -3,7 +3,7 @@ using Paxos.Actors.Monitoring;
 namespace Paxos.TestKit.Campaign;
 
 /// <summary>Does random maintenance, one task after the other, while faults happen.</summary>
-internal sealed class Operator(World world, Site site, Disasters disasters)
+internal sealed class Operator(World world, Site site, Disasters disasters, DamagedDisks damage)
 {
     private const int MaxMembers = 5;
 
@@ -14,6 +14,7 @@ internal sealed class Operator(World world, Site site, Disasters disasters)
     public async Task RunAsync()
     {
         await MaintainAsync(world.Random.Pick([0, 0, 1, 2, 4]));
+        await damage.RunAsync(replace: node => LeaveAsync(node, changes.ReplaceAsync));
         if (!site.HasLateGroup && world.Random.Chance(0.7))
             await AddLateGroupAsync();
         if (world.Plan.Disaster != Disaster.None)
