@@ -3,7 +3,6 @@ using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Tests.Storage;
-using Paxos.Paths;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;
 

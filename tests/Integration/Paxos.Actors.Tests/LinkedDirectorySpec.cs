@@ -4,10 +4,8 @@ using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Tests.Storage;
-using Paxos.Paths;
 using Paxos.Protocol;
 using Paxos.TestKit.Clusters;
-using Paxos.TestKit.Runtime;
 
 namespace Paxos.Actors.Tests;
 

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Paxos.Ports;
 
 namespace Paxos.Verification.Tests.Conventions;
 
