@@ -3,6 +3,7 @@ using Akka.Event;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
+using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol.SingleDecree;
 

@@ -31,9 +31,6 @@ internal sealed record ConfigurationInForce(Configuration Configuration) : INoSe
 /// <summary>All configurations that are in force in the groups of this node, the oldest first.</summary>
 internal sealed record GroupsMoved(IReadOnlyList<Configuration> Configurations) : INoSerializationVerificationNeeded;
 
-/// <summary>The stored state of a role is damaged, so this node must not take part any more.</summary>
-internal sealed record Damaged(string Reason) : INoSerializationVerificationNeeded;
-
 /// <param name="Genesis">The configuration that formed the cluster, or that added this node. Null: there is none yet.</param>
 /// <param name="Reason">Why the node was refused, or what it waits for.</param>
 internal sealed record Formed(NodeState State, Configuration? Genesis, string? Reason) : INoSerializationVerificationNeeded;

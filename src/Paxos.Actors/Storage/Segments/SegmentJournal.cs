@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
-using Paxos.Actors.Roles;
 
 namespace Paxos.Actors.Storage;
 
