@@ -160,6 +160,9 @@ internal interface ILeadingRole : IJournaledRole
     /// <summary>Sets the limits of the next batches.</summary>
     void Limit(BatchLimits limits) { }
 
+    /// <summary>Stops the log's time while the host lets no commands through, because clients cannot renew their sessions then.</summary>
+    void HoldTime(bool holds, Now now, Effects effects) { }
+
     /// <summary>The last slot that this node has proposed as the leader, or 0.</summary>
     ulong ProposedThrough { get; }
 

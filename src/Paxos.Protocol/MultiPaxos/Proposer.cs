@@ -64,6 +64,8 @@ internal sealed class Proposer : ILeadingRole
 
     public void Limit(BatchLimits limits) => context.Limits = limits;
 
+    public void HoldTime(bool holds, Now now, Effects effects) => context.Clock.Hold(holds, now, effects);
+
     public void Start(Now now, Effects effects)
     {
         effects.SendNow(self, new Observe());

@@ -71,6 +71,8 @@ internal sealed class Server : ILeadingRole, IStoredLog
 
     public void Limit(BatchLimits limits) => context.Limits = limits;
 
+    public void HoldTime(bool holds, Now now, Effects effects) => context.Clock.Hold(holds, now, effects);
+
     public void Start(Now now, Effects effects)
     {
         voting.Start();

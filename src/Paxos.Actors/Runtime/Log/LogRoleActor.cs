@@ -28,6 +28,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
     private ElectionPermit? permit;
     private string stage = "";
     private bool triesToWrite;
+    private bool holdsTime;
 
     public LogRoleActor(LogContext log, Role role)
         : base(log.Group.Node, log.Group.PersistenceId(RoleNames.OfLog(role), ""), isOfLog: true)
@@ -148,13 +149,20 @@ internal sealed class LogRoleActor : RoleActor, IHost
 
     private void PassWaitingCommands()
     {
+        FollowGate();
         while (gate.Next(IsLeader, Effects) is { } next)
         {
             Step(next);
             Permit.OnStep(leading!);
         }
         CarryOut(this);
-        if (!gate.IsEmpty && !Timers.IsTimerActive(OpenGate.Instance))
+    }
+
+    private void FollowGate()
+    {
+        if (holdsTime != (log.Memory.IsFull && IsLeader))
+            leading!.HoldTime(holdsTime = !holdsTime, Node.Now, Effects);
+        if ((holdsTime || !gate.IsEmpty) && !Timers.IsTimerActive(OpenGate.Instance))
             Timers.StartSingleTimer(OpenGate.Instance, OpenGate.Instance, SubmitGate.Interval);
     }
 
@@ -185,6 +193,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
         // Records the times of the proposals before they are sent, because the learner reads these times.
         if (leading is not null)
             Show(leading);
+        FollowGate();
         CarryOut(this);
         if (accept is not null)
             accepting.Add(accept);

@@ -18,6 +18,10 @@ internal sealed class LogClock(RetryDelays retry)
 
     private bool isRunning;
     private bool isStopped;
+
+    // The time passes if the protocol allows it, and the host does not hold it.
+    private bool mayPass;
+    private bool isHeld;
     private ulong baseMs;
     private ulong startedMs;
     private ulong lastMs;
@@ -44,7 +48,8 @@ internal sealed class LogClock(RetryDelays retry)
         isRunning = true;
         Continue(logMs, now);
         firstMs = stampedMs = lastMs;
-        if (!passes)
+        mayPass = passes;
+        if (!passes || isHeld)
             Stop(now);
         AwaitDue(now, effects);
     }
@@ -54,6 +59,8 @@ internal sealed class LogClock(RetryDelays retry)
     /// <summary>Stops the time, or lets it pass again.</summary>
     public void Follow(bool passes, Now now, Effects effects)
     {
+        mayPass = passes;
+        passes &= !isHeld;
         if (!isRunning || isStopped != passes)
             return;
         if (passes)
@@ -61,6 +68,13 @@ internal sealed class LogClock(RetryDelays retry)
         else
             Stop(now);
         AwaitDue(now, effects);
+    }
+
+    /// <inheritdoc cref="ILeadingRole.HoldTime"/>
+    public void Hold(bool holds, Now now, Effects effects)
+    {
+        isHeld = holds;
+        Follow(mayPass, now, effects);
     }
 
     /// <summary>Returns the log's time in milliseconds.</summary>
@@ -140,6 +154,7 @@ internal sealed class LogClock(RetryDelays retry)
         IsTickWanted = reader.Flag();
         isRunning = reader.Flag();
         isStopped = reader.Flag();
+        mayPass = !isStopped;
         baseMs = reader.Number();
         startedMs = reader.Number();
         lastMs = reader.Number();

@@ -51,6 +51,8 @@ public sealed class LogMemorySpec
     public Task Writes_are_refused_while_snapshots_fail_and_go_on_afterwards() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(Small, nodes: 1);
+        await using var session = await cluster["a"].Registers.OpenSessionAsync(TimeSpan.FromSeconds(10));
+        await cluster["a"].Registers.PutAsync("owned", new byte[1], new() { Session = session.Id });
         cluster.DiskOf("a").FailSyncs(file: ".snapshot");
         var refusal = await Assert.ThrowsAsync<NotAppliedException>(async () =>
         {
@@ -59,6 +61,9 @@ public sealed class LogMemorySpec
         });
         Assert.Equal(NotAppliedReason.Overloaded, refusal.Reason);
         Assert.NotEqual(0, cluster.DiskOf("a").Failures);
+        // No renewal gets through, so the log's time must stand still.
+        await Task.Delay(TimeSpan.FromSeconds(20), VirtualTime.Clock);
+        Assert.NotNull(await cluster["a"].Registers.ReadAsync("owned"));
         cluster.DiskOf("a").Heal();
         await Eventually.SucceedsAsync(() => cluster["a"].Registers.WriteAsync("key", new byte[ValueBytes]));
     });
