@@ -237,6 +237,9 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
     private void Start(Child child)
     {
         using var starting = log.Router.Gate.EnterScope();
+        // The previous actor has not released the entries that arrived while it stopped.
+        if (child.Role == log.Protocol.Storing)
+            log.Memory.Clear();
         child.Actor = Context.Watch(Context.ActorOf(child.Props, $"{child.Name}-{++started}"));
         if (child.Role == log.Protocol.Leading && life.State.Fault is not null)
             child.Actor.Tell(new Delivery(self, "", new Resign()));
