@@ -21,7 +21,7 @@ internal sealed class VirtualExecutor(Config config, IDispatcherPrerequisites pr
             if (disk is null || process.IsDead)
                 process.Loop.Post(new Step(process, run));
             else
-                process.Loop.Post(disk.DrawLatency(), new Step(process, run));
+                process.Loop.PostToActor(disk.DrawLatency(), new Step(process, run));
         }
 
         public override void Shutdown()

@@ -17,6 +17,7 @@ internal sealed class VirtualLoop
     private readonly ExecutionContext outside = ExecutionContext.Capture()!;
     private long now;
     private long lastTimer;
+    private readonly List<(Step Step, (long Due, long Number) At)> delayed = [];
     private long steps;
     private long stepsBeforeNow;
     private Exception? failure;
@@ -70,7 +71,16 @@ internal sealed class VirtualLoop
         if (!Guests.Admit())
             return;
         lock (Guests.Turn)
-            timers.Enqueue(step, (now + Math.Clamp(after.Ticks, 0, long.MaxValue / 2), ++lastTimer));
+            timers.Enqueue(step, At(after));
+    }
+
+    /// <summary>Posts an actor's step after a random delay. The actors that one step wakes get their delays in the order of their names.</summary>
+    public void PostToActor(TimeSpan after, Step step)
+    {
+        if (!Guests.Admit())
+            return;
+        lock (Guests.Turn)
+            delayed.Add((step, At(after)));
     }
 
     /// <summary>Returns false if the condition is still false at the deadline, or if nothing is left to do.</summary>
@@ -147,9 +157,18 @@ internal sealed class VirtualLoop
     // Akka.NET stops children in the order of their names' hash codes, which differs between processes.
     private void AdmitPosted()
     {
-        ready.AddRange(posted.Count > 1 ? posted.OrderBy(step => ActorNames.PathOf(step.Work)?.Name, StringComparer.Ordinal) : posted);
+        ready.AddRange(posted.Count > 1 ? ByName(posted) : posted);
         posted.Clear();
+        if (delayed.Count == 0)
+            return;
+        timers.EnqueueRange(ByName(delayed.Select(each => each.Step)).Zip(delayed.Select(each => each.At)));
+        delayed.Clear();
     }
+
+    private static IEnumerable<Step> ByName(IEnumerable<Step> steps) =>
+        steps.OrderBy(step => ActorNames.PathOf(step.Work)?.Name, StringComparer.Ordinal);
+
+    private (long Due, long Number) At(TimeSpan after) => (now + Math.Clamp(after.Ticks, 0, long.MaxValue / 2), ++lastTimer);
 
     private bool TryAdvance(TimeSpan deadline)
     {
@@ -157,7 +176,7 @@ internal sealed class VirtualLoop
             Guests.AwaitQuiet();
         lock (Guests.Turn)
         {
-            if (posted.Count > 0)
+            if (posted.Count > 0 || delayed.Count > 0)
                 return true;
             if (!timers.TryPeek(out _, out var next) || next.Due > deadline.Ticks)
                 return false;
