@@ -6,19 +6,17 @@ namespace Paxos.Actors.Settings;
 /// <summary>The limits in bytes of a node's buffers, from their settings and the <see cref="MemoryBudget"/>.</summary>
 internal sealed class BufferLimits
 {
-    private const int MiB = 1024 * 1024;
-
     public BufferLimits(Config paxos)
     {
         var read = new SettingReader(paxos, "paxos");
         Budget = MemoryBudget.Read(read);
         Clients = new ClientBuffers(Budget);
-        Watches = Clients.New(read.AtLeastOne("log.watch-buffer-bytes"), divisor: 8);
-        Replies = Clients.New(read.AtLeastOne("limits.nodes.max-reply-bytes"), divisor: 8);
-        DecisionsInFlight = Budget.Cap(read.Bytes("decisions.max-in-flight-bytes", 512 * MiB), 16, Budget.Of(MemoryShare.Decisions) / 3);
-        DecisionsLoaded = Budget.Cap(read.Bytes("decisions.max-loaded-bytes", 256 * MiB), 16, Budget.Of(MemoryShare.Decisions) / 3);
-        QueuedForNode = Budget.Cap(read.Bytes("limits.nodes.max-queued-bytes", 256 * MiB), 16, Budget.Of(MemoryShare.Peers));
-        UncheckedCalls = Budget.Cap(read.Bytes("limits.nodes.max-unchecked-bytes", 64 * MiB), 32, Budget.Of(MemoryShare.UncheckedCalls));
+        Watches = Clients.New(read.Bytes("log.watch-buffer-bytes"), divisor: 8);
+        Replies = Clients.New(read.Bytes("limits.nodes.max-reply-bytes"), divisor: 8);
+        DecisionsInFlight = Budget.Cap(read.Bytes("decisions.max-in-flight-bytes"), 16, Budget.Of(MemoryShare.Decisions) / 3);
+        DecisionsLoaded = Budget.Cap(read.Bytes("decisions.max-loaded-bytes"), 16, Budget.Of(MemoryShare.Decisions) / 3);
+        QueuedForNode = Budget.Cap(read.Bytes("limits.nodes.max-queued-bytes"), 16, Budget.Of(MemoryShare.Peers));
+        UncheckedCalls = Budget.Cap(read.Bytes("limits.nodes.max-unchecked-bytes"), 32, Budget.Of(MemoryShare.UncheckedCalls));
     }
 
     public MemoryBudget Budget { get; }

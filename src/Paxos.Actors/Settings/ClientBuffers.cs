@@ -8,19 +8,15 @@ namespace Paxos.Actors.Settings;
 /// </summary>
 internal sealed class ClientBuffers(MemoryBudget budget)
 {
-    /// <summary>The default of the settings of all these buffers.</summary>
-    public const int DefaultBytes = 1024 * 1024 * 1024;
-
     private readonly SharedBuffer all = new(budget.Of(MemoryShare.Clients));
 
     public MemoryBudget Budget => budget;
 
-    /// <param name="bytes">The setting. Any other value than the default takes the buffer out of the share.</param>
+    /// <param name="setting">An explicit value takes the buffer out of the share.</param>
     /// <param name="divisor">The buffer never exceeds this fraction of the memory. Null: the setting has no such cap.</param>
     /// <param name="copies">How often each byte that the buffer counts is in memory.</param>
-    public SharedBuffer New(long bytes, int? divisor, int copies = 1)
+    public SharedBuffer New(ByteSetting setting, int? divisor, int copies = 1)
     {
-        var setting = new ByteSetting(bytes, DefaultBytes);
         var share = all.MaxBytes / 2 / copies;
         var maxBytes = divisor is { } cap ? budget.Cap(setting, cap, share) : setting.Within(share);
         return new SharedBuffer(maxBytes) { Pool = setting.IsDefault ? all : null, Copies = copies };

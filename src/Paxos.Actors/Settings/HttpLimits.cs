@@ -13,7 +13,7 @@ internal sealed class HttpLimits
     private const int MinBufferBytes = 4096;
 
     private readonly ClientBuffers buffers;
-    private readonly int maxBufferedBytes;
+    private readonly ByteSetting maxBufferedBytes;
 
     /// <param name="buffers">Null: those of a node with all memory of this process.</param>
     public HttpLimits(Config section, ClientBuffers? buffers = null)
@@ -25,7 +25,7 @@ internal sealed class HttpLimits
         MaxRequestsPerSecond = read.Number("max-requests-per-second", 0, int.MaxValue);
         MaxHeaderBytes = read.Number("max-header-bytes", MinHeaderBytes, int.MaxValue);
         MaxBodyBytes = read.AtLeastOne("max-body-bytes");
-        maxBufferedBytes = read.AtLeastOne("max-buffered-bytes");
+        maxBufferedBytes = read.Bytes("max-buffered-bytes");
         ConnectionBufferBytes = (int)Math.Clamp(
             buffers.Budget.TotalBytes / 8192, MinBufferBytes, read.Number("connection-buffer-bytes", MinBufferBytes, int.MaxValue));
         HeaderTimeout = read.Duration("header-timeout");

@@ -3,7 +3,7 @@ using Paxos.Protocol.Log;
 namespace Paxos.Actors.Settings;
 
 /// <summary>
-/// The memory limits of the logs. A setting of <c>paxos.log</c> applies to each group. While it has its default value, all groups
+/// The memory limits of the logs. A setting of <c>paxos.log</c> applies to each group. Unless it is set explicitly, all groups
 /// together also stay within its share of the <see cref="MemoryBudget"/>.
 /// </summary>
 internal sealed class LogLimits(SettingReader log, MemoryBudget budget)
@@ -21,10 +21,11 @@ internal sealed class LogLimits(SettingReader log, MemoryBudget budget)
     private readonly ByteSetting queue = log.Bytes("queue-bytes", LogOptions.Default.QueueBytes);
     private readonly ByteSetting catchUp = log.Bytes("catch-up-bytes", 256 * MiB);
     private readonly ByteSetting commands = log.Bytes("max-in-flight-bytes", LogClientOptions.Default.MaxPendingBytes);
-    private readonly ByteSetting keys = log.Bytes("idempotency-max-bytes", LogSettings.Default.IdempotencyMaxBytes);
-    private readonly ByteSetting results = log.Bytes("session-results-bytes", LogSettings.Default.SessionResultsBytes);
-    private readonly ByteSetting history = log.Bytes("watch-history-bytes", 16 * MiB);
+    private readonly ByteSetting keys = log.Bytes("idempotency-max-bytes");
+    private readonly ByteSetting results = log.Bytes("session-results-bytes");
+    private readonly ByteSetting history = log.Bytes("watch-history-bytes");
     private readonly int calls = log.AtLeastOne("max-in-flight");
+    private readonly bool areCallsDefault = log.IsUnset("max-in-flight");
 
     public long SnapshotEveryBytes => snapshotEvery.Within(budget.TotalBytes / 16);
 
@@ -41,9 +42,7 @@ internal sealed class LogLimits(SettingReader log, MemoryBudget budget)
     public long CommandBytesOfNode => commands.Within(Math.Max(MinCommandBytes, budget.Of(MemoryShare.Commands) / 2));
 
     /// <summary>The number of commands and reads in progress. It is never less than one group may have.</summary>
-    public long CallsOfNode => calls == LogClientOptions.Default.MaxPending
-        ? Math.Max(2L * calls, budget.Of(MemoryShare.Calls) / CallBytes)
-        : long.MaxValue;
+    public long CallsOfNode => areCallsDefault ? Math.Max(2L * calls, budget.Of(MemoryShare.Calls) / CallBytes) : long.MaxValue;
 
     /// <summary>More than this would only keep the learners further ahead of the callers.</summary>
     public long OutputBytes => Math.Min(32 * MiB, budget.Of(MemoryShare.Output));

@@ -6,6 +6,9 @@ namespace Paxos.Actors.Settings;
 /// </summary>
 internal readonly record struct MemoryBudget(long TotalBytes)
 {
+    /// <summary>With less memory, the idempotency keys leave too little for the rest, and the shares exceed the whole.</summary>
+    public const long MinBytes = 128 * 1024 * 1024;
+
     // The default of paxos.log.idempotency-max-bytes. A cluster with one group keeps that many keys with any memory.
     private const long MinKeyBytes = 64 * 1024 * 1024;
 
@@ -21,7 +24,6 @@ internal readonly record struct MemoryBudget(long TotalBytes)
     /// <summary>For the runtime, the actors, the connections, and the gaps that the garbage collector leaves.</summary>
     public long ReserveBytes => TotalBytes / 8;
 
-    // Below 128 MiB, the keys alone exceed the budget.
     private long RestBytes => Math.Max(TotalBytes / 4, TotalBytes - StateBytes - KeyBytes - ReserveBytes);
 
     /// <summary>Reads <c>memory-bytes</c> of the section <c>paxos</c>.</summary>
@@ -105,11 +107,9 @@ internal enum MemoryShare
     Decisions,
 }
 
-/// <summary>A limit in bytes. Only while it has its default value, it yields to the <see cref="MemoryBudget"/>.</summary>
-internal readonly record struct ByteSetting(long Bytes, long DefaultBytes)
+/// <summary>A limit in bytes. Only a default yields to the <see cref="MemoryBudget"/>.</summary>
+internal readonly record struct ByteSetting(long Bytes, bool IsDefault)
 {
-    public bool IsDefault => Bytes == DefaultBytes;
-
     /// <summary>Returns the limit, 1 or more.</summary>
     public long Within(long shareBytes) => IsDefault ? Math.Clamp(shareBytes, 1, Bytes) : Bytes;
 }

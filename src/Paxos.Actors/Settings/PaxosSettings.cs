@@ -68,6 +68,11 @@ public sealed class PaxosSettings
         foreach (var flag in (string[])["accept-both", "keep-addresses", "check-node-ids"])
             read.Flag($"tls.{flag}");
         Buffers = new BufferLimits(paxos);
+        if (Buffers.Budget.TotalBytes < MemoryBudget.MinBytes)
+        {
+            warnings.Add($"This node has {Buffers.Budget.TotalBytes} bytes of memory (paxos.memory-bytes), but its default limits need "
+                + "128 MiB. The voter with the least memory also sets the default quota of the cluster.");
+        }
         HttpLimits = new HttpLimits(read.Section("limits.http"), Buffers.Clients);
         OperationTimeout = read.Duration("operation-timeout");
         HeartbeatInterval = read.Duration("heartbeat-interval");

@@ -15,9 +15,9 @@ internal sealed class ClientMemory(ZooKeeperOptions options, ServerLog serverLog
 
     /// <summary>Requests that are not answered yet, and replies and events that are not sent yet.</summary>
     public SharedBuffer Buffers { get; } =
-        WithRoomForLargeRequest(buffers.New(options.MaxBufferedBytes, divisor: 16, copies: CloseAtLoad), options);
+        WithRoomForLargeRequest(buffers.New(SettingOf(options.MaxBufferedBytes), divisor: 16, copies: CloseAtLoad), options);
 
-    public SharedBuffer WatchBytes { get; } = buffers.New(options.MaxWatchBytes, divisor: null);
+    public SharedBuffer WatchBytes { get; } = buffers.New(SettingOf(options.MaxWatchBytes), divisor: null);
 
     /// <summary>Sets the bytes of a connection. Returns false, and releases them, if the caller must close the connection.</summary>
     /// <param name="part">A part of <see cref="Buffers"/>.</param>
@@ -31,6 +31,9 @@ internal sealed class ClientMemory(ZooKeeperOptions options, ServerLog serverLog
         serverLog.OnLimit("max-buffered-bytes", $"Too many bytes wait in all connections. The one of {client} has {bytes}, and is closed");
         return false;
     }
+
+    // The options do not know whether a value was set. Both sizes have the same default.
+    private static ByteSetting SettingOf(int bytes) => new(bytes, bytes == ZooKeeperOptions.DefaultWatchBytes);
 
     // A request counts twice: in the buffer that has received it, and until it is answered.
     private static SharedBuffer WithRoomForLargeRequest(SharedBuffer usual, ZooKeeperOptions options) =>

@@ -127,6 +127,14 @@ public sealed class LogMemorySpec
             cluster.LogOf(node), line => $"{line.Message}".Contains("Group users forgets idempotency keys", StringComparison.Ordinal)));
     });
 
+    [Fact]
+    public Task A_running_node_tells_a_default_from_an_equal_setting() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync("paxos.log.watch-buffer-bytes = 1073741824", nodes: 1);
+        Assert.Null(cluster["a"].Settings.Buffers.Watches.Pool);
+        Assert.NotNull(cluster["a"].Settings.Buffers.Replies.Pool);
+    });
+
     private static int SlotsOn(PaxosExtension node) => node.Status.Groups.Sum(group => (int)group.Applied - (int)group.Trimmed);
 
     private sealed class Echo(Action onApply) : StateMachine<int, string>

@@ -51,7 +51,7 @@ public sealed class MemoryBudgetTests
     {
         var settings = Read("""
             memory-bytes = 384MiB
-            log.idempotency-max-bytes = 50MiB
+            log.idempotency-max-bytes = 67108864
             log.session-results-bytes = 20MiB
             log.watch-history-bytes = 30MiB
             log.snapshot-every-bytes = 40MiB
@@ -61,13 +61,20 @@ public sealed class MemoryBudgetTests
             limits.nodes.max-queued-bytes = 100MiB
             """);
         var (limits, memory) = (settings.Log.Limits, new GroupsMemory(settings.Log.Limits, Groups(16)));
-        Assert.Equal((50 * MiB, 20 * MiB), memory.OfBatches(GroupId.Default, settings.Buffers.Budget));
+        Assert.Equal((64 * MiB, 20 * MiB), memory.OfBatches(GroupId.Default, settings.Buffers.Budget));
         Assert.Equal((30 * MiB, long.MaxValue), (settings.Log.WatchHistoryBytes, memory.HistoryBytes));
         Assert.Equal((100 * MiB, long.MaxValue), (limits.CatchUpBytesOfGroup, limits.CatchUpBytesOfNode));
         Assert.Equal((50 * MiB, long.MaxValue), (limits.QueueBytesOfGroup, limits.QueueBytesOfNode));
         Assert.True(limits.LogBytes(16) / 2 > 16 * 2 * 40 * MiB);
         Assert.Equal((40 * MiB, null), (settings.Buffers.Replies.MaxBytes, settings.Buffers.Replies.Pool));
         Assert.Equal(384 * MiB / 16, settings.Buffers.QueuedForNode);
+    }
+
+    [Fact]
+    public void Too_little_memory_is_reported()
+    {
+        Assert.Contains("paxos.memory-bytes", Assert.Single(Read("memory-bytes = 512").Warnings), StringComparison.Ordinal);
+        Assert.Empty(Read("memory-bytes = 128MiB").Warnings);
     }
 
     [Fact]
