@@ -89,6 +89,9 @@ internal sealed class NodeClient : IDisposable
         try
         {
             using var request = make();
+            // If a connection closes without an answer, HttpClient silently repeats a request that has no content, and without the guard.
+            if (request.Method != HttpMethod.Get)
+                request.Content ??= new ByteArrayContent([]);
             key = repeats.Prepare(request);
             using var response = await http.SendAsync(request, ct);
             answer = await read(response, ct) ?? await ReadProblemAsync(response, isWrite, ct);

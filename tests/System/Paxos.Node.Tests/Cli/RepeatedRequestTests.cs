@@ -1,9 +1,12 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Paxos.Actors.Registers;
 using Paxos.Node.Http;
@@ -24,21 +27,31 @@ public sealed class RepeatedRequestTests(RepeatedRequestTests.ForgetfulNode node
     [InlineData("set k/1 cli --fence 1")]
     [InlineData("delete k/1")]
     [InlineData("delete --prefix k/")]
-    public async Task A_command_is_not_applied_again_if_its_answer_is_lost_and_its_key_is_forgotten(string command)
+    [InlineData("delete k/1", true)]
+    [InlineData("delete --prefix k/", true)]
+    public async Task A_command_is_not_applied_again_if_its_answer_is_lost_and_its_key_is_forgotten(string command, bool closesInOrder = false)
     {
         await Register.WriteAsync("before");
         string? applied = "before";
+        var copies = 0;
         await using var proxy = await ProxyAsync(async context =>
         {
+            Interlocked.Increment(ref copies);
             await PassOnAsync(await CopyAsync(context.Request));
             applied = (await Register.ReadAsync())?.Value;
             await OverwriteAndForgetAsync();
+            if (closesInOrder)
+            {
+                context.Features.GetRequiredFeature<IConnectionSocketFeature>().Socket.Shutdown(SocketShutdown.Send);
+                await Task.Delay(Timeout.Infinite, context.RequestAborted);
+            }
             context.Abort();
         });
 
         var run = await RunAsync(command, proxy.Urls.Single(), node.Url);
 
         Assert.NotEqual("before", applied);
+        Assert.Equal(1, copies);
         Assert.Equal((ExitCode.Unknown, "later"), (run.ExitCode, (await Register.ReadAsync())?.Value));
     }
 
