@@ -47,7 +47,9 @@ internal sealed class LogLimits(SettingReader log, MemoryBudget budget)
     /// <summary>More than this would only keep the learners further ahead of the callers.</summary>
     public long OutputBytes => Math.Min(32 * MiB, budget.Of(MemoryShare.Output));
 
-    /// <summary>Returns the limit for the entries of all groups. It leaves room for what explicit settings ask each group to keep.</summary>
+    /// <summary>
+    /// Returns the limit for the entries of all groups. It leaves room for what explicit settings ask each group to keep.
+    /// </summary>
     public long LogBytes(int groups)
     {
         // A log keeps the entries since the snapshot before the last one, and compaction begins at half of the limit.

@@ -85,7 +85,9 @@ internal sealed class SettingReader(Config section, string path)
     /// <summary>Reads a size that yields to the memory budget if it has this value, also if somebody has set it so.</summary>
     public ByteSetting Bytes(string setting, long byDefault) => new(AtLeastOne(setting), AtLeastOne(setting) == byDefault);
 
-    /// <summary>Returns true if the value is the one in reference.conf itself, and not an equal one. A fallback shares its values.</summary>
+    /// <summary>
+    /// Returns true if the value is the one in reference.conf itself, and not an equal one. A fallback shares its values.
+    /// </summary>
     public bool IsUnset(string setting) => ReferenceEquals(Value(setting), PaxosSettings.Defaults().GetValue($"{path}.{setting}"));
 
     /// <summary>Reads a size that may exceed 2 GiB. Returns null for the word "auto".</summary>

@@ -65,7 +65,9 @@ internal sealed class DirectoryLock : IDisposable
         return part.Conflict(links[^1]);
     }
 
-    /// <summary>Makes sure that no write to this directory changes the files of another one. Call it before the journal is opened.</summary>
+    /// <summary>
+    /// Makes sure that no write to this directory changes the files of another one. Call it before the journal is opened.
+    /// </summary>
     /// <param name="parts">The links through which the caller writes.</param>
     /// <param name="writesSegments">False: the caller only reads or deletes segments.</param>
     /// <exception cref="PaxosConfigurationException">A link leads to the data of another directory.</exception>

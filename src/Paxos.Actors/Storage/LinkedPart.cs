@@ -3,7 +3,9 @@ using Paxos.Actors.Exceptions;
 
 namespace Paxos.Actors.Storage;
 
-/// <summary>A part of a data directory that is a symbolic link, for example to another disk. A copy of the directory has the same link.</summary>
+/// <summary>
+/// A part of a data directory that is a symbolic link, for example to another disk. A copy of the directory has the same link.
+/// </summary>
 /// <remarks>
 /// Invariant: only one data directory writes to the target. A file at the target names that directory, and is locked while it is in use.
 /// The owner keeps the target as long as it has an identity and the link, so a directory that was moved takes over, and a copy does not.
@@ -51,7 +53,8 @@ internal sealed class LinkedPart
 
     /// <summary>Returns a sentence that names the other directory to which the target belongs, or null if there is none.</summary>
     /// <param name="held">From <see cref="Hold"/>.</param>
-    public string? Conflict(FileStream? held) => new[] { Recorded(held), Path.GetDirectoryName(target) }.FirstOrDefault(IsRival) is { } owner
+    public string? Conflict(FileStream? held) =>
+        new[] { Recorded(held), Path.GetDirectoryName(target) }.FirstOrDefault(IsRival) is { } owner
         ? $"{link} is a link to {target}, which belongs to the data directory {owner}."
         : null;
 

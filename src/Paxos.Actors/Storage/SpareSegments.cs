@@ -14,7 +14,9 @@ internal static class SpareSegments
 
     public static bool AreMarked(SqliteConnection connection) => SqliteFiles.Ask(connection, "PRAGMA user_version") is 1L;
 
-    /// <summary>Returns true if segments that the SQLite file does not refer to have, or may have had, a record that the file lacks.</summary>
+    /// <summary>
+    /// Returns true if segments that the SQLite file does not refer to have, or may have had, a record that the file lacks.
+    /// </summary>
     public static bool AreAhead(string folder, IJournalReader journal)
     {
         if (journal is not JournalTable table || !AreMarked(table.Connection))

@@ -30,7 +30,8 @@ internal sealed class RequestMemory(ClientLimits limits, SharedBuffer all) : IDi
     public void ReserveForApplied(int bytes)
     {
         if (!TryHold(bytes, MaxLoadAfterWrite))
-            throw new OutcomeUnknownException($"The request was applied, but there is no room for its answer. {limits.RefuseBytes().Message}");
+            throw new OutcomeUnknownException(
+                $"The request was applied, but there is no room for its answer. {limits.RefuseBytes().Message}");
     }
 
     /// <summary>Writes a value in pieces. Kestrel copies all bytes of a write, and keeps them until the client has read them.</summary>

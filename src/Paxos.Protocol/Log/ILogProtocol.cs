@@ -188,8 +188,8 @@ internal interface ILogConsumer
     ulong DueMs { get; }
 
     /// <summary>
-    /// True while the state machine or an app's session waits for a deadline, however far. Idempotency keys and the sessions of nodes do not
-    /// count, because nobody waits for their end.
+    /// True while the state machine or an app's session waits for a deadline, however far. Idempotency keys and the sessions of nodes do
+    /// not count, because nobody waits for their end.
     /// </summary>
     bool HasUserDeadline => false;
 

@@ -94,7 +94,8 @@ public sealed class CompactionFaultSpec
     {
         using var reader = new SegmentReader(Folder(cluster));
         var file = reader.Files.PathOf(1);
-        var (id, place) = reader.Index.RecordsIn(1).First(record => record.PersistenceId.EndsWith("/log-proposer", StringComparison.Ordinal));
+        var (id, place) = reader.Index.RecordsIn(1)
+            .First(record => record.PersistenceId.EndsWith("/log-proposer", StringComparison.Ordinal));
         using (var handle = reader.Files.Open(1, FileAccess.Write))
         {
             if (damage == "cut")

@@ -121,7 +121,8 @@ public sealed class FailedCommandSpec
         await cluster.StopAsync("a");
         Assert.True(Move(cluster, toSegments: true) > 0);
         Assert.True(Move(cluster, toSegments: false) > 0);
-        Assert.Equal(["0000000001.journal.kept", "stray"], Directory.GetFileSystemEntries(Folder(cluster)).Select(Path.GetFileName).Order());
+        Assert.Equal(
+            ["0000000001.journal.kept", "stray"], Directory.GetFileSystemEntries(Folder(cluster)).Select(Path.GetFileName).Order());
         await HasAllAsync(cluster);
     });
 
@@ -187,5 +188,6 @@ public sealed class FailedCommandSpec
 
     private static string JournalFile(SimulatedCluster cluster) => Path.Combine(cluster.DirectoryOf("a"), DataDirectory.JournalName);
 
-    private static long? Move(SimulatedCluster cluster, bool toSegments) => JournalMove.Run(cluster.DirectoryOf("a"), toSegments, Platform.Real);
+    private static long? Move(SimulatedCluster cluster, bool toSegments) =>
+        JournalMove.Run(cluster.DirectoryOf("a"), toSegments, Platform.Real);
 }

@@ -31,7 +31,8 @@ public sealed class SqliteEndSpec
             File.WriteAllBytes(file, bytes);
 
         await using var next = Simulated.Create(nodes: 1);
-        Assert.Contains("was durable up to row", (await Assert.ThrowsAsync<InvalidDataException>(() => next.RecoverAsync(directory, "a"))).Message);
+        Assert.Contains(
+            "was durable up to row", (await Assert.ThrowsAsync<InvalidDataException>(() => next.RecoverAsync(directory, "a"))).Message);
         foreach (var use in (Action[])[() => cluster.Start("a"), () => JournalMove.Run(directory, journal != OnSegments, Platform.Real)])
             Assert.Matches("was durable up to row.*paxos members replace", Assert.Throws<PaxosConfigurationException>(use).Message);
     });

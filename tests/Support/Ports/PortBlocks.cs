@@ -50,7 +50,8 @@ public sealed class PortBlocks(int first, int blocks, int start) : IDisposable
                 unused.Enqueue(port);
             return;
         }
-        throw new InvalidOperationException($"All ports from {first} to {first + (blocks * Size) - 1} are used, or reserved by other tests.");
+        throw new InvalidOperationException(
+            $"All ports from {first} to {first + (blocks * Size) - 1} are used, or reserved by other tests.");
     }
 
     // The probe does not listen. A child process that another thread is starting would hold a copy of it, and keep the port in use.

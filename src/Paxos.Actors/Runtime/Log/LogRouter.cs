@@ -47,7 +47,8 @@ internal sealed class LogRouter
                 log.Board.OnChosen(chosen, isFromPeer: !isOwn);
             if (log.ServesSnapshot && (message is Fetch fetch ? fetch.From - 1 : log.Protocol.HeldThrough(message)) is { } reached)
                 learner.Tell(new PeerReached(delivery.From, reached));
-            if (roles.GetValueOrDefault(role) is { } actor && (role != log.Protocol.Storing || actor.IsNobody() || log.Intake.Admits(delivery)))
+            if (roles.GetValueOrDefault(role) is { } actor
+                && (role != log.Protocol.Storing || actor.IsNobody() || log.Intake.Admits(delivery)))
                 actor.Tell(delivery);
             return true;
         }

@@ -29,7 +29,9 @@ internal sealed class SubmitGate(LogContext log, ILoggingAdapter logger)
     private double PatienceMs =>
         Math.Min(log.Settings.Options.QueueWithin.TotalMilliseconds, Node.Settings.OperationTimeout.TotalMilliseconds) / 2;
 
-    /// <summary>Returns true if the message may go to the leader at once. Otherwise it waits, or its refusal is among the effects.</summary>
+    /// <summary>
+    /// Returns true if the message may go to the leader at once. Otherwise it waits, or its refusal is among the effects.
+    /// </summary>
     public bool Admits(Delivery delivery, Submit submit, Effects effects)
     {
         var bytes = 0;
@@ -47,7 +49,8 @@ internal sealed class SubmitGate(LogContext log, ILoggingAdapter logger)
         waiting.Enqueue((delivery, bytes, Node.Now.MonotonicMs));
         AddWaiting(bytes);
         throttle ??= new LogThrottle(LogThrottle.TenMinutes, logger, () => Node.Platform.Time.GetElapsedTime(0));
-        throttle.Warn($"Group {log.Group.Group}: writes wait for a snapshot, because the logs have filled their share of paxos.memory-bytes.");
+        throttle.Warn(
+            $"Group {log.Group.Group}: writes wait for a snapshot, because the logs have filled their share of paxos.memory-bytes.");
         return false;
     }
 

@@ -27,7 +27,9 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     /// <summary>Why the journal cannot be written, or null.</summary>
     public string? Trouble { get => trouble; set => trouble = value; }
 
-    /// <summary>Names the members whose replicas differ from this one, or null. This replica may be the right one, and goes on serving.</summary>
+    /// <summary>
+    /// Names the members whose replicas differ from this one, or null. This replica may be the right one, and goes on serving.
+    /// </summary>
     public string? Disagreement { get => disagreement; set => disagreement = value; }
 
     /// <summary>True if this node has ever stored an entry of the log, as far as it has read its journal.</summary>

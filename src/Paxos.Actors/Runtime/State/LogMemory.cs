@@ -61,7 +61,9 @@ internal sealed class LogMemory(long maxBytes, long maxPinnedBytes)
 
         public bool IsLong => all.Bytes > all.CompactAt && Volatile.Read(ref counted) > all.LongBytes;
 
-        /// <summary>True if the log must take no more entries. A short log is never full, so a busy group does not stop the others.</summary>
+        /// <summary>
+        /// True if the log must take no more entries. A short log is never full, so a busy group does not stop the others.
+        /// </summary>
         public bool IsFull => all.Bytes > all.MaxBytes && Volatile.Read(ref counted) > all.LongBytes;
 
         /// <summary>The size up to which this group may pin entries.</summary>

@@ -163,8 +163,8 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
             // No compaction follows, so the damage stays in its place for the next start and for 'paxos doctor'.
             events.Publish(new Damaged(failure.InnerException is UnauthorizedAccessException
                 ? $"The journal {directory} cannot be compacted: {failure.Message}. Correct its permissions, and restart the node."
-                : $"The journal {directory} is damaged: {failure.Message}. It was read several times. Without this record the node does not "
-                + $"know what it promised. {StorageFault.WayBack("that directory")}"));
+                : $"The journal {directory} is damaged: {failure.Message}. It was read several times. "
+                + $"Without this record the node does not know what it promised. {StorageFault.WayBack("that directory")}"));
             return;
         }
         if (!hasWarned)

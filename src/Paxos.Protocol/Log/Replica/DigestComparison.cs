@@ -51,7 +51,9 @@ internal sealed class DigestComparison(NodeId self)
     private bool isWaiting;
     private bool hasDiverged;
 
-    /// <summary>Sends the newest mark of the replica to the other nodes, and compares the digests of the slots that it has reached.</summary>
+    /// <summary>
+    /// Sends the newest mark of the replica to the other nodes, and compares the digests of the slots that it has reached.
+    /// </summary>
     public void OnApplied(Replica replica, Configuration configuration, Effects effects)
     {
         if (configuration.Epoch != epoch)
@@ -97,7 +99,9 @@ internal sealed class DigestComparison(NodeId self)
         view = next;
     }
 
-    /// <summary>Returns the time within which the host must call <see cref="OnTimer"/>, or null. The host calls this after each step.</summary>
+    /// <summary>
+    /// Returns the time within which the host must call <see cref="OnTimer"/>, or null. The host calls this after each step.
+    /// </summary>
     public TimeSpan? BeginWait(Replica replica, Configuration configuration)
     {
         if (isWaiting || hasDiverged || (replica.AppliedSlot == askedAbout && attempts == MaxAttempts))

@@ -20,7 +20,7 @@ internal sealed class RunningDigest(int interval)
 
     private readonly Queue<(ulong Slot, ulong Digest)> marks = new();
 
-    // A ring with the digests of the slots up to recentThrough, which began with recentFrom. It grows with use, because most groups are idle.
+    // A ring with the digests of the slots up to recentThrough, which began with recentFrom. It grows, because most groups are idle.
     private readonly List<ulong> recent = [];
     private ulong recentFrom;
     private ulong recentThrough;

@@ -4,7 +4,9 @@ namespace Paxos.Protocol.Log;
 internal sealed record SessionState(
     ulong Number, UInt128 Token, ulong DeadlineMs, ulong AcknowledgedThrough, (ulong Sequence, Result Result)[] Results, ulong TimeoutMs)
 {
-    /// <summary>True if an app has asked for the log's default timeout. Any other timeout shows by itself that the session is an app's.</summary>
+    /// <summary>
+    /// True if an app has asked for the log's default timeout. Any other timeout shows by itself that the session is an app's.
+    /// </summary>
     public bool IsMarkedAsApp { get; init; }
 }
 

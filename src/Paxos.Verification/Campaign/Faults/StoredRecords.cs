@@ -52,7 +52,8 @@ internal sealed class StoredRecords
 
     /// <summary>Returns a role that has lost its last records and would get no error, or null.</summary>
     public (string Role, bool IsInSegments)? SilentLoss(StoredRecords before) =>
-        before.InSegments.Concat(before.InSqlite).FirstOrDefault(id => last.TryGetValue(id, out var now) && now < before.last[id]) is { } role
+        before.InSegments.Concat(before.InSqlite)
+            .FirstOrDefault(id => last.TryGetValue(id, out var now) && now < before.last[id]) is { } role
             ? (role, before.InSegments.Contains(role))
             : null;
 

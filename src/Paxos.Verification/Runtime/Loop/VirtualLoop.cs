@@ -74,7 +74,9 @@ internal sealed class VirtualLoop
             timers.Enqueue(step, At(after));
     }
 
-    /// <summary>Posts an actor's step after a random delay. The actors that one step wakes get their delays in the order of their names.</summary>
+    /// <summary>
+    /// Posts an actor's step after a random delay. The actors that one step wakes get their delays in the order of their names.
+    /// </summary>
     public void PostToActor(TimeSpan after, Step step)
     {
         if (!Guests.Admit())

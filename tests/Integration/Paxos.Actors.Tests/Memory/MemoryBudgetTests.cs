@@ -43,7 +43,8 @@ public sealed class MemoryBudgetTests
     {
         var settings = Read("memory-bytes = 256MiB");
         Assert.Equal(32 * MiB, settings.QuotaBytes);
-        Assert.Equal(64 * MiB, new GroupsMemory(settings.Log.Limits, Groups(1)).OfBatches(GroupId.Default, settings.Buffers.Budget).KeyBytes);
+        Assert.Equal(
+            64 * MiB, new GroupsMemory(settings.Log.Limits, Groups(1)).OfBatches(GroupId.Default, settings.Buffers.Budget).KeyBytes);
     }
 
     [Fact]
@@ -81,7 +82,8 @@ public sealed class MemoryBudgetTests
     public void The_buffers_of_clients_are_full_when_their_common_share_is()
     {
         var settings = Read("memory-bytes = 384MiB");
-        var (watcher, app, request) = (settings.Buffers.Watches.NewPart(), settings.Buffers.Replies.NewPart(), settings.HttpLimits.NewBuffer().NewPart());
+        var (watcher, app, request) =
+            (settings.Buffers.Watches.NewPart(), settings.Buffers.Replies.NewPart(), settings.HttpLimits.NewBuffer().NewPart());
         request.Set(MiB);
         watcher.Set(settings.Buffers.Watches.MaxBytes);
         Assert.False(request.IsFull);

@@ -91,7 +91,8 @@ public sealed class DurableEndTests : IDisposable
     {
         Write(5);
         File.WriteAllBytes(Segments[^1], new byte[length]);
-        Assert.Contains(Segments[^1], Assert.Throws<DamagedRecordException>(() => SegmentStore.Open(Folder)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            Segments[^1], Assert.Throws<DamagedRecordException>(() => SegmentStore.Open(Folder)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

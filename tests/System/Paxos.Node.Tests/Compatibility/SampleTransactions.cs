@@ -4,7 +4,9 @@ using Paxos.Actors.Registers;
 
 namespace Paxos.Node.Tests.Compatibility;
 
-/// <summary>What log rules 6 add to the registers: transactions with their stored results, prefix deletes, sessions and fencing tokens.</summary>
+/// <summary>
+/// What log rules 6 add to the registers: transactions with their stored results, prefix deletes, sessions and fencing tokens.
+/// </summary>
 internal sealed class SampleTransactions : ISampleData
 {
     /// <summary>The timeout of the session that owns the registers below <see cref="Owned"/>.</summary>
