@@ -13,6 +13,10 @@ internal sealed class ChangeChecker
     private readonly LogInvariants invariants;
     private readonly Dictionary<Entry, ulong> acknowledged = [];
 
+    // For each epoch, the last slot that was chosen before its successor was first proposed. With Raft, a configuration counts as soon as
+    // it is written, so its voters commit the later slots. A late answer about the earlier change says nothing about those.
+    private readonly Dictionary<uint, ulong> chosenBeforeNext = [];
+
     public ChangeChecker(LogInvariants invariants)
     {
         this.invariants = invariants;
@@ -38,6 +42,7 @@ internal sealed class ChangeChecker
         var through = isPromotion ? slot : Math.Min(acknowledged.GetValueOrDefault(entry, slot), chosenThrough);
         Check(before, slot, $"when {next} was proposed");
         Check(next, through, "when it was proposed");
+        chosenBeforeNext.TryAdd(next.Epoch - 1, chosenThrough);
         Proposed?.Invoke(next);
     }
 
@@ -49,10 +54,11 @@ internal sealed class ChangeChecker
 
     public void CheckDone(Configuration configuration)
     {
+        var through = Math.Min(invariants.LearnedThrough, chosenBeforeNext.GetValueOrDefault(configuration.Epoch, ulong.MaxValue));
         if (configuration.Epoch > invariants.Newest.Epoch)
             invariants.Break(LogInvariant.AcknowledgedIsDurable, $"the change to {configuration} was reported as done before it was chosen");
         else if (configuration.Epoch == invariants.Newest.Epoch)
-            Check(configuration, invariants.LearnedThrough, "when the change to it was reported as done");
+            Check(configuration, through, "when the change to it was reported as done");
     }
 
     public bool HoldsAll(Member member)

@@ -33,6 +33,14 @@ public sealed class LogSimulationTests(ITestOutputHelper output)
         Assert.DoesNotContain(sometimes, mark => mark.Value == 0);
     }
 
+    [Fact]
+    public void A_change_may_be_reported_as_done_when_the_voters_of_the_next_one_have_committed_a_slot()
+    {
+        const int Seed = 87798994;
+        var result = LogSimulation.Run(Seed, SimulationOptions.DrawAny(Seed) with { Protocol = "raft" });
+        Assert.True(result.Broken is null, result.ToString());
+    }
+
     [Theory]
     [InlineData("paxos")]
     [InlineData("raft")]
