@@ -15,7 +15,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
     public const string Fences = "/v1/fences";
     public const int DefaultTimeoutSeconds = 15;
 
-    private static readonly RequestInputs Keyed = new([], [RegisterRoutes.IdempotencyKey]);
+    private static readonly RequestInputs Keyed = new([], RepeatHeaders.WithKey);
     private static readonly RequestInputs OfPrefix = Keyed with { Parameters = ["prefix", "all"] };
 
     /// <param name="all">The resource of all registers.</param>

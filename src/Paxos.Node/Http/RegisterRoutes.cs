@@ -29,8 +29,8 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
             new MultiKeyRoutes(replicated).Map(app, all);
         Resource.Map(app, Prefix, Rule.Key, hasName: true)
             .GetAndHead(ReadAsync, new(["consistency", "watch"], [.. Conditions, RegisterWatch.LastEventId]))
-            .Put(WriteAsync, new(["ttl", "session", "fence"], [.. Conditions, IdempotencyKey]))
-            .Delete(DeleteAsync, new(["fence"], [.. Conditions, IdempotencyKey]));
+            .Put(WriteAsync, new(["ttl", "session", "fence"], [.. Conditions, .. RepeatHeaders.WithKey]))
+            .Delete(DeleteAsync, new(["fence"], [.. Conditions, .. RepeatHeaders.WithKey]));
     }
 
     private async Task<Problem?> ListAsync(HttpContext context)

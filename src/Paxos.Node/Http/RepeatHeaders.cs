@@ -7,7 +7,7 @@ namespace Paxos.Node.Http;
 /// The headers with which a client says that another node may have a copy of its request. The log then does not apply the request if it may
 /// have forgotten the idempotency key.
 /// </summary>
-/// <remarks>Earlier versions must ignore them without a warning, so <see cref="RequestInputs"/> must not know their names.</remarks>
+/// <remarks>Their names have no part that makes the <see cref="RequestInputs"/> of earlier versions warn.</remarks>
 internal static class RepeatHeaders
 {
     /// <summary>The milliseconds since the client sent the first copy.</summary>
@@ -21,6 +21,9 @@ internal static class RepeatHeaders
 
     // Behind a load balancer or after a restart, a request may have the reading of another clock.
     private static readonly string Process = $"{Guid.NewGuid():N}.";
+
+    /// <summary>The headers of a write that a client may repeat.</summary>
+    public static IReadOnlyList<string> WithKey { get; } = [RegisterRoutes.IdempotencyKey, RepeatedWithin, Clock];
 
     public static string ReadClock() => Process + Environment.TickCount64.ToString(CultureInfo.InvariantCulture);
 

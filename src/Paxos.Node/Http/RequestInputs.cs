@@ -14,7 +14,8 @@ internal sealed record RequestInputs(IReadOnlyList<string> Parameters, IReadOnly
     private const int MaxNameLength = 40;
 
     // Clients and proxies send many headers of their own. Only one with such a part in its name is meant for this API.
-    private static readonly string[] HeaderParts = ["match", "unmodified", "idempot", "last-event", "lastevent", "ttl"];
+    private static readonly string[] HeaderParts =
+        ["match", "unmodified", "idempot", "last-event", "lastevent", "ttl", "paxos-repeat", "paxos-clock"];
 
     public static RequestInputs None { get; } = new([], []);
 

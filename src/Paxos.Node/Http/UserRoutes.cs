@@ -14,7 +14,7 @@ internal sealed class UserRoutes(UserDirectory users, AuditLog audit)
     public const string Prefix = All + "/";
     private const int MaxBytes = 64 * 1024;
 
-    private static readonly RequestInputs Keyed = new([], [RegisterRoutes.IdempotencyKey]);
+    private static readonly RequestInputs Keyed = new([], RepeatHeaders.WithKey);
 
     public void Map(IEndpointRouteBuilder app)
     {

@@ -54,6 +54,8 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
         new("POST /v1/members", "address", """POST /v1/members {"action":"add","id":"d",@}""", "\"address\":\"h:1\"", "\"Address\":\" h:1\"", "\"adress\":\"h:1\""),
         new("POST /v1/healing", "paused", "POST /v1/healing @", """{"paused":false}""", "\uFEFF{\"Paused\":false}", """{"pause":false}"""),
         new("POST /v1/leader", "id", "POST /v1/leader @", """{"id":"a"}""", "\uFEFF{\"Id\":\"a\"}", """{"di":"a"}"""),
+        .. KeyForms("PUT /v1/users/{name}", "PUT /v1/users/ann @\n{\"read\":[\"a\"]}"),
+        .. KeyForms("DELETE /v1/users/{name}", "DELETE /v1/users/ann @"),
         new("PUT /v1/users/{name}", "name", """PUT /v1/users/ann {"read":["a"],@}""", "\"name\":\"ann\"", "\"Name\":\"ann\"", "\"nam\":\"ann\""),
         new("PUT /v1/users/{name}", "read", "PUT /v1/users/ann @", """{"read":["a"]}""", "\uFEFF{\"Read\":[\"a\"]}", """{"raed":["a"]}"""),
         new("PUT /v1/users/{name}", "write", "PUT /v1/users/ann @", """{"write":["a"]}""", """{"WRITE":["a"]}""", """{"writes":["a"]}"""),
@@ -81,6 +83,12 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
             new($"DELETE /v1/{kind}", "all", $"DELETE /v1/{kind}?@", "all=true", "ALL", "alll=true"),
             new($"DELETE /v1/{kind}", "Idempotency-Key", $"DELETE /v1/{kind}?all @", $"Idempotency-Key: {kind}", $"idempotency-key: {kind}", "IdempotencyKey: k"),
         ]),
+        .. RepeatForms("PUT /v1/registers/{key}", "PUT /v1/registers/owned?session=7 @"),
+        .. RepeatForms("DELETE /v1/registers/{key}", "DELETE /v1/registers/absent @"),
+        .. RepeatForms("DELETE /v1/registers", "DELETE /v1/registers?prefix=absent @"),
+        .. RepeatForms("DELETE /v1/fences", "DELETE /v1/fences?prefix=absent @"),
+        .. RepeatForms("DELETE /v1/sessions/{id}", "DELETE /v1/sessions/7 @"),
+        .. RepeatForms("POST /v1/transactions", "POST /v1/transactions @\n{\"if\":[{\"key\":\"a\",\"version\":0}]}"),
         .. ((string[])["GET /v1/decisions", "GET /v1/locks", "GET /v1/leases", "GET /v1/elections"]).SelectMany(list => (Form[])
         [
             new(list, "prefix", $"{list}?@", "prefix=b", "Prefix=b", "prefx=b"),
@@ -190,6 +198,18 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
     }
 
     // HEAD has the handler of GET.
+    private static Form[] RepeatForms(string operation, string request) =>
+    [
+        new(operation, "Paxos-Repeated-Within", request, "Paxos-Repeated-Within: 5", "paxos-repeated-within: 5", "Paxos-Repeated-Witin: 5"),
+        new(operation, "Paxos-Clock", request, "Paxos-Clock: other.1", "PAXOS-CLOCK: other.1", "Paxos-Clocks: other.1"),
+    ];
+
+    private static Form[] KeyForms(string operation, string request) =>
+    [
+        new(operation, "Idempotency-Key", request, "Idempotency-Key: u", "idempotency-key: u", "IdempotencyKey: u"),
+        .. RepeatForms(operation, request),
+    ];
+
     private static IEnumerable<string> Documented(bool withFields) =>
         from path in Document["paths"]!.AsObject()
         from operation in path.Value!.AsObject()
