@@ -7,13 +7,14 @@
 # usage: leases.sh [ROUNDS=20] [KIND...]
 #   ROUNDS  the number of rounds of each kind. A round takes about 40 s.
 #   KIND    the kinds of rounds. Default: all.
+#   SAMPLE_IS_BUILT  run.sh sets this variable, because it has built the sample
 # Prints one row per round. Exits with 1 if a round goes wrong, or if two holders of a lease wrote at the same time.
 . "$(dirname "$0")/../../Benchmarks/common.sh"
 sample=$(cd "$(dirname "$0")/../../../src/Samples/Cluster" && pwd)
 rounds=${1:-20}
 kinds=("${@:2}")
 [[ ${#kinds[@]} -gt 0 ]] || kinds=(split leader crashes)
-dotnet publish "$sample" -c Release -o "$sample/bin/published" -v q >&2
+[[ -n ${SAMPLE_IS_BUILT:-} ]] || dotnet publish "$sample" -c Release -o "$sample/bin/published" -v q >&2
 bad=0
 for kind in "${kinds[@]}"; do
   dotnet exec "$sample/bin/published/cluster.dll" trial "$kind" "$rounds" \

@@ -3,6 +3,11 @@
 # usage: [CONFIG=FILE] run.sh [TRIES=40]
 #   CONFIG  more settings for the nodes. Use sql-journal.conf to test Akka.Persistence.Sql, and raft.conf to test Raft.
 #   TRIES   the number of tries of damaged-files.sh
+if [[ -z ${SAMPLE_IS_BUILT:-} ]]; then # before the namespaces, because the build may need the network
+  sample=$(dirname "$0")/../../../src/Samples/Cluster
+  dotnet publish "$sample" -c Release -o "$sample/bin/published" -v q >&2 || exit 1
+  export SAMPLE_IS_BUILT=1
+fi
 . "$(dirname "$0")/inside.sh"
 faults=$(cd "$(dirname "$0")" && pwd)
 bad=0
