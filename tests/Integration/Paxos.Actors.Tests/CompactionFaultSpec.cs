@@ -9,7 +9,9 @@ namespace Paxos.Actors.Tests;
 /// <summary>The oldest segment has the record of an idle proposer, which a compaction must copy.</summary>
 public sealed class CompactionFaultSpec
 {
+    // Compaction must read a record that no snapshot replaces. The proposer of Multi-Paxos has one, and Raft has none.
     private const string Settings = """
+        paxos.protocol = paxos
         paxos.journal-plugin = "paxos.segment-journal"
         paxos.log { snapshot-every-slots = 10, retain-slots = 5, retain-bytes = 1 }
         paxos.segment-journal.segment-bytes = 8000
