@@ -70,6 +70,10 @@ await() {
   exit 2
 }
 
+keep_awake() { # I
+  ! grep -q '^server' "$dir/$1/zoo.cfg" || python3 -B "$here/pings.py" "127.0.0.1:$((BASE + $1))" >>"$dir/$1/log" 2>&1 </dev/null
+}
+
 start() {
   local i
   [[ ! -e $dir ]] || { echo "$dir exists. Stop those servers first." >&2; exit 2; }
@@ -84,6 +88,7 @@ Server {
 CONF
   for i in $(seq 1 "$1"); do launch "$i"; done
   for i in $(seq 1 "$1"); do await "$i"; done
+  for i in $(seq 1 "$1"); do keep_awake "$i"; done
   hosts "$1"
 }
 
@@ -99,7 +104,7 @@ case "${1:-}" in
   start) start "${2:?N}" ;;
   stop) stop ;;
   kill) kill -9 "$(<"$dir/${2:?I}/pid")" ;;
-  cont) launch "${2:?I}"; await "$2" ;;
+  cont) launch "${2:?I}"; await "$2"; keep_awake "$2" ;;
   with)
     count=$2
     shift 2
