@@ -79,4 +79,7 @@ internal static class LogRules
 
     /// <summary>A leader proposes ticks while a user's deadline is pending. Replicas apply entries as before.</summary>
     public const ulong LeadersTick = 7;
+
+    /// <summary>Every member knows <see cref="Configuration.HasStore"/>. Replicas apply entries as before.</summary>
+    public const ulong DecisionsHaveStore = Configuration.LowestStoreRules;
 }

@@ -26,6 +26,9 @@ public sealed class Configuration : IEquatable<Configuration>
     /// <summary>The log rules that introduced <see cref="ClusterId"/> and <see cref="Healing"/>. Earlier versions would drop these fields.</summary>
     internal const ulong LowestHealingRules = 6;
 
+    /// <summary>The log rules that introduced <see cref="HasStore"/>. Earlier versions would drop that field.</summary>
+    internal const ulong LowestStoreRules = 8;
+
     /// <exception cref="ArgumentException">There are no voters or too many, a node is named twice, or the rule does not fit.</exception>
     public Configuration(uint epoch, IEnumerable<Member> voters, IEnumerable<Member> learners, QuorumRule? rule = null)
     {
@@ -84,6 +87,12 @@ public sealed class Configuration : IEquatable<Configuration>
 
     internal HealingState Healing { get; init; } = HealingState.None;
 
+    /// <summary>
+    /// True if the learners keep the chosen decisions in their stores, and the acceptors keep only open instances. It changes only once,
+    /// and only together with the <see cref="VoterEpoch"/>.
+    /// </summary>
+    internal bool HasStore { get => field || FirstRules >= LowestStoreRules; init; }
+
     /// <summary>Returns true if the two belong to different clusters, of which neither has replaced the other.</summary>
     internal bool IsUnrelatedTo(Configuration other) => Succession == other.Succession && ClusterId != other.ClusterId;
 
@@ -92,7 +101,12 @@ public sealed class Configuration : IEquatable<Configuration>
 
     /// <summary>Returns a copy with an epoch for which <see cref="IsOfClusterAfter"/> is true. The decisions begin with this copy.</summary>
     internal Configuration After(Configuration? old) =>
-        new(((old?.Epoch ?? 0) / EpochsPerCluster + 1) * EpochsPerCluster, Voters, Learners, Rule) { VoterEpoch = VoterEpoch, Succession = Succession };
+        new(((old?.Epoch ?? 0) / EpochsPerCluster + 1) * EpochsPerCluster, Voters, Learners, Rule)
+        {
+            VoterEpoch = VoterEpoch,
+            Succession = Succession,
+            HasStore = HasStore,
+        };
 
     public bool Names(Member member) => Voters.Contains(member) || Learners.Contains(member);
 
@@ -153,6 +167,11 @@ public sealed class Configuration : IEquatable<Configuration>
         Reason = isPaused == Healing.IsPaused ? "" : $"An operator has {(isPaused ? "paused" : "resumed")} self-healing.",
     });
 
+    /// <summary>Returns the next configuration, with the same members and <see cref="HasStore"/>.</summary>
+    /// <remarks>A new epoch begins, because no import can find all promises of the old format. Its seal makes them void.</remarks>
+    internal Configuration UseStore() =>
+        new(Next(Voters, Learners, Joining, Addresses, isNewEpoch: true)) { Joining = Joining, Addresses = Addresses, HasStore = true };
+
     internal Configuration With(HealingState healing) => new(this) { Joining = Joining, Addresses = Addresses, Healing = healing };
 
     /// <exception cref="ArgumentException">The node is not a member, or it is the last voter.</exception>
@@ -209,6 +228,7 @@ public sealed class Configuration : IEquatable<Configuration>
             Succession = Succession,
             FirstRules = FirstRules,
             ClusterId = ClusterId,
+            HasStore = HasStore,
             Healing = Healing.For(next.Everyone, losesVoter: voters.Length + joining.Count < Voters.Length + Joining.Count),
             Joining = joining,
             Addresses = addresses,
@@ -268,7 +288,7 @@ public sealed class Configuration : IEquatable<Configuration>
         }
         writer.Number(VoterEpoch);
         // Omitted if unset, so that the bytes match those of earlier versions.
-        var hasIdOrHealing = ClusterId != 0 || Healing != HealingState.None;
+        var hasIdOrHealing = ClusterId != 0 || Healing != HealingState.None || HasStore;
         if (!Succession.IsNone || FirstRules > 0 || hasIdOrHealing)
             Succession.Write(writer);
         if (FirstRules > 0 || hasIdOrHealing)
@@ -278,6 +298,8 @@ public sealed class Configuration : IEquatable<Configuration>
             writer.Number(ClusterId);
             Healing.Write(writer);
         }
+        if (HasStore)
+            writer.Flag(true);
         return new Value(writer.Written.ToArray());
     }
 
@@ -317,6 +339,7 @@ public sealed class Configuration : IEquatable<Configuration>
             FirstRules = reader.Remaining > 0 ? reader.Number() : 0,
             ClusterId = reader.Remaining > 0 ? reader.Number() : 0,
             Healing = reader.Remaining > 0 ? HealingState.Read(ref reader) : HealingState.None,
+            HasStore = reader.Remaining > 0 && reader.Flag(),
         };
     }
 
@@ -328,6 +351,7 @@ public sealed class Configuration : IEquatable<Configuration>
         FirstRules = other.FirstRules;
         ClusterId = other.ClusterId;
         Healing = other.Healing;
+        HasStore = other.HasStore;
     }
 
     public override string ToString()
@@ -344,6 +368,7 @@ public sealed class Configuration : IEquatable<Configuration>
         && FirstRules == other.FirstRules
         && ClusterId == other.ClusterId
         && Healing == other.Healing
+        && HasStore == other.HasStore
         && Rule == other.Rule
         && Voters.SequenceEqual(other.Voters)
         && Learners.SequenceEqual(other.Learners)

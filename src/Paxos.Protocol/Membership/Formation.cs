@@ -506,6 +506,7 @@ internal sealed class Formation
             FirstRules = succession.IsNone && rules >= Configuration.LowestFirstRules ? rules : 0,
             // The incarnation is random, and builds only one genesis.
             ClusterId = succession.IsNone && rules >= Configuration.LowestHealingRules ? (ulong)(self.Incarnation.Number & ulong.MaxValue) : 0,
+            HasStore = rules >= Configuration.LowestStoreRules,
         };
 
         Member Alive(Member member) => member.Id == self.Node ? self.Member : new Member(member.Id, heard[member.Id].Incarnation);
