@@ -10,6 +10,13 @@ internal sealed class Acceptor
     private Proposal? accepted;
     private Value? chosen;
 
+    public Ballot Promised => promised;
+
+    public bool IsChosen => chosen is not null;
+
+    /// <summary>The chosen value, or else the accepted one, or null.</summary>
+    public Value? Held => chosen ?? accepted?.Value;
+
     public void On(NodeId from, Message message, Effects effects)
     {
         switch (message)
@@ -124,6 +131,15 @@ internal sealed class Acceptor
         chosen = value;
         promised = Ballot.None;
         accepted = null;
+    }
+
+    /// <summary>Returns events that restore this state, whichever earlier events precede them.</summary>
+    public IEnumerable<Event> Restate()
+    {
+        // Not ValueAccepted, which Recover ignores after a higher promise.
+        if (accepted is { } proposal)
+            yield return new ValueCopied(proposal.Ballot, proposal.Value);
+        yield return chosen is { } value ? new ValueChosen(value) : new Promised(promised);
     }
 
     public void Recover(Event @event)

@@ -17,6 +17,9 @@ public sealed record InstanceCopy(string Name, Proposal? Accepted, Value? Chosen
 /// </param>
 public sealed record Copy(uint Epoch, ulong After, bool IsPreceded) : EpochMessage
 {
+    /// <inheritdoc cref="Configuration.HasStore"/>
+    internal bool HasStore { get; init; }
+
     public override string ToString() => $"Copy(epoch {Epoch}, after {After}{(IsPreceded ? ", preceded" : "")})";
 }
 
@@ -27,6 +30,9 @@ public sealed record Copy(uint Epoch, ulong After, bool IsPreceded) : EpochMessa
 public sealed record Copies(
     uint Epoch, Member Source, Configuration? Opened, ulong After, ulong Next, bool IsLast, EquatableArray<InstanceCopy> Items) : EpochMessage
 {
+    /// <summary>The page also consists of the rows that the sender's store has up to this position.</summary>
+    internal ulong StoredThrough { get; init; }
+
     public override string ToString()
     {
         var opened = Opened is null ? "never open" : $"open in {Opened.VoterEpoch}";
@@ -35,9 +41,20 @@ public sealed record Copies(
 }
 
 /// <summary>The host must read this page, and then call <see cref="Epochs.OnPage"/>.</summary>
-public sealed record PageWanted(NodeId To, uint Epoch, Configuration? Opened, ulong After) : Effect.Told;
+public sealed record PageWanted(NodeId To, uint Epoch, Configuration? Opened, ulong After) : Effect.Told
+{
+    /// <inheritdoc cref="Configuration.HasStore"/>
+    internal bool HasStore { get; init; }
+}
 
 /// <summary>The host must pass these to the acceptors. When they are durable, it must call <see cref="Epochs.OnTaken"/>.</summary>
-public sealed record CopiesArrived(uint Epoch, Member Source, ulong After, EquatableArray<InstanceCopy> Items) : Effect.Told;
+public sealed record CopiesArrived(uint Epoch, Member Source, ulong After, EquatableArray<InstanceCopy> Items) : Effect.Told
+{
+    /// <inheritdoc cref="Configuration.HasStore"/>
+    internal bool HasStore { get; init; }
+
+    /// <inheritdoc cref="Copies.StoredThrough"/>
+    internal ulong StoredThrough { get; init; }
+}
 
 public sealed record EpochIsOpen(uint Epoch) : Effect.Told;

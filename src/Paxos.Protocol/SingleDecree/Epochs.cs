@@ -83,6 +83,14 @@ internal sealed class Epochs
 
     public bool IsMoving => target is not null;
 
+    /// <summary>True if the last epoch that this node has opened keeps its chosen values in the store.</summary>
+    public bool HasStore => opened?.HasStore == true;
+
+    /// <summary>Returns true if the move waits for <see cref="OnTaken"/> with this page.</summary>
+    public bool IsTaking(CopiesArrived page) => page.Epoch == target?.VoterEpoch
+        && sources.TryGetValue(page.Source.Id, out var source)
+        && source.Member == page.Source && source.IsTaking && source.After == page.After;
+
     /// <summary>A request for a vote in another epoch becomes a <see cref="Learn"/>, which is answered only with a chosen value.</summary>
     public static Message Admit(Message message, uint votingEpoch) => message switch
     {
@@ -172,7 +180,7 @@ internal sealed class Epochs
             Seal(copy.Epoch, effects);
             Advance(effects);
         }
-        effects.Tell(new PageWanted(from, copy.Epoch, opened, copy.After));
+        effects.Tell(new PageWanted(from, copy.Epoch, opened, copy.After) { HasStore = copy.HasStore });
     }
 
     private void Seal(uint next, Effects effects)
@@ -184,8 +192,9 @@ internal sealed class Epochs
     }
 
     /// <summary>The host has read a page of the node's own instances. It contains only what is durable.</summary>
-    public void OnPage(PageWanted page, ulong next, bool isLast, EquatableArray<InstanceCopy> items, Effects effects) =>
-        effects.Send(page.To, new Copies(page.Epoch, self, page.Opened, page.After, next, isLast, items));
+    public void OnPage(
+        PageWanted page, ulong next, bool isLast, EquatableArray<InstanceCopy> items, Effects effects, ulong storedThrough = 0) =>
+        effects.Send(page.To, new Copies(page.Epoch, self, page.Opened, page.After, next, isLast, items) { StoredThrough = storedThrough });
 
     private void On(Copies copies, Configuration next, Effects effects)
     {
@@ -212,23 +221,24 @@ internal sealed class Epochs
             Seal(next.VoterEpoch, effects);
             Ask(next, effects);
         }
-        effects.Tell(new CopiesArrived(copies.Epoch, copies.Source, copies.After, copies.Items));
+        effects.Tell(new CopiesArrived(copies.Epoch, copies.Source, copies.After, copies.Items)
+        {
+            HasStore = next.HasStore,
+            StoredThrough = copies.StoredThrough,
+        });
     }
 
     /// <summary>The acceptors have taken over the page, and their writes are durable.</summary>
     public void OnTaken(CopiesArrived page, Effects effects)
     {
-        if (target is not { } next || page.Epoch != next.VoterEpoch
-            || !sources.TryGetValue(page.Source.Id, out var source)
-            || source.Member != page.Source || !source.IsTaking || source.After != page.After)
-        {
+        if (target is not { } next || !IsTaking(page))
             return;
-        }
+        var source = sources[page.Source.Id];
         source.IsTaking = false;
         source.After = source.Next;
         source.IsComplete = source.IsLast;
         if (!source.IsComplete)
-            effects.Send(page.Source.Id, new Copy(next.VoterEpoch, source.After, preceding is not null));
+            effects.Send(page.Source.Id, new Copy(next.VoterEpoch, source.After, preceding is not null) { HasStore = next.HasStore });
         OpenWhenCovered(next, effects);
     }
 
@@ -289,7 +299,7 @@ internal sealed class Epochs
             // Complete sources are asked again too, because this move is over if one of them has opened a later epoch.
             var source = sources.GetValueOrDefault(node);
             if (source is null or { IsTaking: false })
-                effects.Send(node, new Copy(next.VoterEpoch, source?.After ?? 0, preceding is not null));
+                effects.Send(node, new Copy(next.VoterEpoch, source?.After ?? 0, preceding is not null) { HasStore = next.HasStore });
         }
         effects.StartTimer(Timer.Retry, patience, patience * 1.5);
     }

@@ -1,0 +1,160 @@
+namespace Paxos.Protocol.SingleDecree;
+
+/// <summary>
+/// The learner of all names. It is the only writer of the node's store, and replicates the stores of all voters. So it repairs lost
+/// <see cref="Chosen"/> messages, and little is left to copy when the voters change.
+/// </summary>
+/// <remarks>
+/// Invariant: no row and no position is passed on before a mark covers it, because a store that lost rows would reuse their positions.
+/// Each commit is followed by its mark, so the <see cref="Outbox"/> enforces this.
+/// </remarks>
+/// <param name="hears">Returns false for a node that is down. It affects only the speed.</param>
+internal sealed class StoreLearner(Member self, IChosenStore store, int pageBytes, Predicate<NodeId> hears)
+{
+    private readonly SortedDictionary<NodeId, Announced> announced = [];
+
+    // For each source, the page of a move that waits for rows.
+    private readonly SortedDictionary<NodeId, CopiesArrived> awaited = [];
+    private ulong marked;
+
+    public void Recover(Event @event)
+    {
+        if (@event is StoreMarked mark)
+            marked = Math.Max(marked, mark.Through);
+    }
+
+    /// <summary>The journal is read, and the store is synced. The acceptor may start after the first <see cref="RowsMarked"/>.</summary>
+    public void Start(Effects effects)
+    {
+        if (store.State.Head < marked)
+            effects.Tell(new RowsLost(store.State.Head, marked));
+        else
+            Mark([], effects);
+    }
+
+    /// <summary>Returns true if the store is more than one heartbeat behind a quorum of the voters. A move would then be slow.</summary>
+    public bool Lags(Configuration configuration) => !configuration.HasQuorum(voter => voter == self
+        || (announced.TryGetValue(voter.Id, out var last) && last.Source == voter && store.State.CursorOf(voter) >= last.Before));
+
+    /// <summary>
+    /// Returns false while a new member catches up. Its store then remains a copy, which the others need not read when it gets a vote.
+    /// </summary>
+    public bool WantsValues(Configuration configuration) =>
+        configuration.Voters.Contains(self) || !store.State.IsCopy || !Lags(configuration);
+
+    /// <summary>Stores values that are chosen.</summary>
+    public void Learn(IReadOnlyList<ChosenRow> rows, Effects effects)
+    {
+        var absent = Absent(rows);
+        if (absent.Count > 0)
+            store.Append(absent, store.State.Add(absent.Count));
+        Mark(rows, effects);
+    }
+
+    /// <summary>A voter's heartbeat has its marked position. Heartbeats also repeat the requests that were lost.</summary>
+    public void Hear(Member voter, ulong head, Effects effects)
+    {
+        var before = announced.TryGetValue(voter.Id, out var last) && last.Source == voter ? last.Head : head;
+        announced[voter.Id] = new Announced(voter, before, head);
+        if (store.State.CursorOf(voter) < head)
+            Fetch(voter, effects);
+    }
+
+    /// <summary>Reports the page as taken when the store has the rows that its source had. Call it again to repeat the request.</summary>
+    public void Await(CopiesArrived page, Effects effects)
+    {
+        awaited[page.Source.Id] = page;
+        ReportTaken(effects);
+        if (awaited.ContainsKey(page.Source.Id))
+            Fetch(page.Source, effects);
+    }
+
+    public void On(NodeId from, Message message, Effects effects)
+    {
+        switch (message)
+        {
+            case FetchRows m when m.After < store.State.Head:
+                effects.Send(from, new Rows(self, m.After, new([.. store.ReadAfter(m.After, pageBytes)]), store.State));
+                break;
+            case Rows m when m.Source.Id == from && Continues(m):
+                On(m, effects);
+                break;
+        }
+    }
+
+    // A page that begins after the cursor would leave a gap. Of two answers to a repeated request, only one causes the next request.
+    private bool Continues(Rows page) => page.After == store.State.CursorOf(page.Source);
+
+    private void On(Rows page, Effects effects)
+    {
+        var absent = Absent(page.Items);
+        var reached = new Cursor(page.Source, page.After + (ulong)page.Items.Count);
+        var before = store.State;
+        store.Append(absent, Infer(before.AddCopies(absent.Count, reached).Advance(reached), page.Source, page.State));
+        Mark(absent, effects);
+        ReportTaken(effects);
+
+        var waiting = awaited.Values.Select(wanted => wanted.Source).ToList();
+        foreach (var source in waiting.Where(source => store.State.CursorOf(source) != before.CursorOf(source)))
+            Fetch(source, effects);
+        if (NextSource() is { } next && !waiting.Contains(next) && (next == page.Source || !IsBehind(page.Source)))
+            Fetch(next, effects);
+    }
+
+    // All stores have about the same rows. These two rules save a new member from reading each store, and the others from reading its own.
+    private StoreState Infer(StoreState own, Member source, StoreState theirs)
+    {
+        if (theirs.CopiedFrom.All(origin => origin.Source == self || own.CursorOf(origin.Source) >= origin.Position))
+            own = own.Advance(new Cursor(source, theirs.CopiedThrough));
+        if (own.CursorOf(source) < theirs.Head)
+            return own;
+        // This store has every row of the source, so it also has what the source has replicated.
+        return theirs.Cursors.Where(cursor => cursor.Source != self).Aggregate(own, (state, cursor) => state.Advance(cursor));
+    }
+
+    // Only one source is read at full speed, because its end moves the other cursors too.
+    private Member? NextSource() => announced.Values
+        .Where(last => IsBehind(last.Source) && hears(last.Source.Id))
+        .MaxBy(last => store.State.CursorOf(last.Source))?.Source;
+
+    private bool IsBehind(Member source) => announced.TryGetValue(source.Id, out var last) && store.State.CursorOf(last.Source) < last.Head;
+
+    private void Fetch(Member source, Effects effects) => effects.SendNow(source.Id, new FetchRows(store.State.CursorOf(source)));
+
+    private void ReportTaken(Effects effects)
+    {
+        foreach (var page in awaited.Values.Where(page => store.State.CursorOf(page.Source) >= page.StoredThrough).ToList())
+        {
+            awaited.Remove(page.Source.Id);
+            effects.Tell(new RowsTaken(page));
+        }
+    }
+
+    private List<ChosenRow> Absent(IReadOnlyList<ChosenRow> rows)
+    {
+        var absent = new List<ChosenRow>();
+        var added = new Dictionary<string, Value>(StringComparer.Ordinal);
+        foreach (var row in rows)
+        {
+            var presence = store.Compare(row);
+            if (presence == Presence.Absent && added.TryAdd(row.Name, row.Value))
+                absent.Add(row);
+            else if (presence == Presence.Different || (presence == Presence.Absent && added[row.Name] != row.Value))
+                throw new InvariantException(Assertion.Agreement, $"Two values are chosen for the name '{row.Name}'.");
+        }
+        return absent;
+    }
+
+    private void Mark(IReadOnlyList<ChosenRow> rows, Effects effects)
+    {
+        if (store.State.Head > marked)
+        {
+            marked = store.State.Head;
+            effects.Persist(new StoreMarked(marked));
+        }
+        effects.Tell(new RowsMarked(marked, new([.. rows])));
+    }
+
+    /// <param name="Before">The position in the previous heartbeat.</param>
+    private sealed record Announced(Member Source, ulong Before, ulong Head);
+}
