@@ -14,6 +14,9 @@ internal sealed record Ping(ulong Round, ulong Boot) : Message;
 internal sealed record Pong(
     ulong Round, ulong Asker, ulong Boot, EquatableArray<NodeId> Hears, EquatableArray<HeardNode> Reports, bool IsNew = false, ulong Rules = 0) : Message
 {
+    /// <summary>True if the sender is still copying decisions, so that a new epoch would have to wait for it.</summary>
+    public bool LacksDecisions { get; init; }
+
     /// <summary>Returns the process of this node that the sender last heard, or 0.</summary>
     public ulong BootOf(NodeId node)
     {
@@ -35,6 +38,12 @@ internal sealed record Connectivity(ImmutableSortedDictionary<NodeId, Pong> Hear
     public ulong Rules { get; init; }
 
     public bool Hears(NodeId node) => Heard.ContainsKey(node);
+
+    /// <inheritdoc cref="Pong.LacksDecisions"/>
+    public bool LacksDecisions(NodeId node) => Heard.TryGetValue(node, out var pong) && pong.LacksDecisions;
+
+    /// <summary>Returns true if a node has finished its copy of the decisions since the earlier view.</summary>
+    public bool HasCopyEnded(Connectivity before) => Heard.Keys.Any(node => before.LacksDecisions(node) && !LacksDecisions(node));
 
     /// <summary>Returns the nodes that the given node hears, as it or another node has told. Null: no node has told.</summary>
     public IReadOnlyList<NodeId>? HeardBy(NodeId node)
@@ -88,6 +97,9 @@ internal sealed class FailureDetector(NodeId self, ulong boot, int patience, ulo
 
     public Connectivity View { get; private set; } = Connectivity.Nobody with { Rules = rules };
 
+    /// <inheritdoc cref="Pong.LacksDecisions"/>
+    public bool LacksDecisions { get; set; }
+
     public void SetPeers(IEnumerable<NodeId> nodes)
     {
         peers = [.. nodes.Where(node => node != self).Distinct().Order()];
@@ -123,7 +135,10 @@ internal sealed class FailureDetector(NodeId self, ulong boot, int patience, ulo
                     View.Heard.Keys.ToImmutableArray(),
                     View.Heard.Select(heard => new HeardNode(heard.Key, heard.Value.Boot, heard.Value.Hears)).ToImmutableArray(),
                     IsNew: (firstHeard ?? round) + (ulong)patience >= round,
-                    rules));
+                    rules)
+                {
+                    LacksDecisions = LacksDecisions,
+                });
                 return false;
             // The answer to an earlier process of this node may have a higher round. It would hide newer answers.
             case Pong pong when pong.Asker == boot && peers.Contains(from) && (!answers.TryGetValue(from, out var last) || pong.Round > last.Round):

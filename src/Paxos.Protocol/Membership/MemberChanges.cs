@@ -118,7 +118,8 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
                 Wait(
                     request,
                     $"{lacking} must first catch up with the log, and run a version that supports the log's rules. Otherwise the loss of one node could "
-                    + "lose acknowledged entries. Try again when the status shows no lag.",
+                    + "lose acknowledged entries. Try again when the status shows no lag. "
+                    + "A new voter must also have copied the decisions.",
                     now,
                     effects);
                 break;

@@ -180,6 +180,8 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
             progress.Forget(node);
             AskForProgress(node, effects);
         }
+        if (group.Connectivity.HasCopyEnded(before) && Service?.Promote(chosenThrough) == true)
+            BeginChange(now, effects);
         if (Service is { AreRulesDue: true })
             Propose(now, effects);
         context.Retry.Start(effects);

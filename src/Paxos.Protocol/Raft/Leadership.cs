@@ -143,6 +143,8 @@ internal sealed class Leadership(ulong term, ServerLog log, CommittedEntries com
             Replication.Announce(node, now, effects);
         }
         context.Clock.Follow(TimePasses, now, effects);
+        if (group.Connectivity.HasCopyEnded(before))
+            GoOn(now, effects);
         if (Service is { AreRulesDue: true })
             Propose(now, effects);
         context.Retry.Start(effects);

@@ -227,6 +227,7 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
     private bool HasCaughtUp(NodeId node, ulong chosenThrough) =>
         group.Hears(node)
         && progress.Knows(node, chosenThrough - Math.Min(chosenThrough, (ulong)options.PromoteWithin))
+        && !(group.Configuration.HasStore && group.Connectivity.LacksDecisions(node))
         && group.Connectivity.RulesOf(self, [node]) >= rules;
 
     public void Write(CanonicalWriter writer)
