@@ -278,7 +278,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         else if (formed.Genesis is { } genesis && Open.Count == 0 && node.Board.State is not (NodeState.Refused or NodeState.Failed))
         {
             group = new GroupContext(node, GroupId.Default, genesis);
-            roles = Context.ActorOf(RoleSupervisor.Props(group), "roles");
+            roles = Context.ActorOf(OldFormatSupervisor.Props(group), "roles");
             decisions.Tell(new GroupOpened(group, roles));
             OpenLogs(genesis);
             node.Board.Set(NodeState.Running);

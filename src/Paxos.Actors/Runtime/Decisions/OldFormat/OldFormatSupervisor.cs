@@ -12,7 +12,7 @@ namespace Paxos.Actors.SingleDecree;
 /// <summary>
 /// Runs the roles that make decisions on this node. It loads instances when they are needed, and restarts roles that fail.
 /// </summary>
-internal sealed class RoleSupervisor : UntypedActor, IWithTimers
+internal sealed class OldFormatSupervisor : UntypedActor, IWithTimers
 {
     // The maximum number of messages that wait for a role to restart. Further ones are dropped, and the senders repeat them.
     private const int MaxHeld = 64;
@@ -38,7 +38,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     private ulong started;
     private long loadedBytes;
 
-    public RoleSupervisor(GroupContext group)
+    public OldFormatSupervisor(GroupContext group)
     {
         this.group = group;
         roles = group.Node.Settings.Self.Roles;
@@ -278,8 +278,8 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     {
         var props = entry.Key.Role switch
         {
-            RoleNames.Acceptor => AcceptorActor.Props(group, entry.Key.Name),
-            RoleNames.Learner => LearnerActor.Props(group, entry.Key.Name),
+            RoleNames.Acceptor => NameAcceptorActor.Props(group, entry.Key.Name),
+            RoleNames.Learner => NameLearnerActor.Props(group, entry.Key.Name),
             RoleNames.Epochs => EpochsActor.Props(group),
             RoleNames.Names => NamesActor.Props(group),
             _ => ProposerActor.Props(group),
@@ -396,5 +396,5 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
         public static readonly Sweep Instance = new();
     }
 
-    public static Props Props(GroupContext group) => Akka.Actor.Props.Create(() => new RoleSupervisor(group));
+    public static Props Props(GroupContext group) => Akka.Actor.Props.Create(() => new OldFormatSupervisor(group));
 }

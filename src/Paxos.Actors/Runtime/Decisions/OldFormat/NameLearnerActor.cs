@@ -7,7 +7,7 @@ using Paxos.Protocol.SingleDecree;
 namespace Paxos.Actors.SingleDecree;
 
 /// <summary>Hosts the learner of one instance. It asks the other nodes while a call waits for the decision.</summary>
-internal sealed class LearnerActor(GroupContext group, string name) : RoleActor(group.Node, group.PersistenceId(RoleNames.Learner, name)), IHost
+internal sealed class NameLearnerActor(GroupContext group, string name) : RoleActor(group.Node, group.PersistenceId(RoleNames.Learner, name)), IHost
 {
     private readonly Learner learner = new(group.Node.Self.Id, group.Configuration, group.Node.Settings.Retry);
     private readonly Dictionary<ulong, IActorRef> waiting = [];
@@ -72,5 +72,5 @@ internal sealed class LearnerActor(GroupContext group, string name) : RoleActor(
 
     private sealed record GiveUp(ulong Call) : INoSerializationVerificationNeeded;
 
-    public static Props Props(GroupContext group, string name) => Akka.Actor.Props.Create(() => new LearnerActor(group, name));
+    public static Props Props(GroupContext group, string name) => Akka.Actor.Props.Create(() => new NameLearnerActor(group, name));
 }

@@ -10,7 +10,7 @@ namespace Paxos.Actors.SingleDecree;
 /// The name of the instance must be durable before the acceptor accepts or learns a value, because a change of the voters finds the
 /// instances by their names.
 /// </remarks>
-internal sealed class AcceptorActor(GroupContext group, string name)
+internal sealed class NameAcceptorActor(GroupContext group, string name)
     : RoleActor(group.Node, group.PersistenceId(RoleNames.Acceptor, name)), IHost
 {
     // The maximum number of messages that wait until the name is durable. Further ones are dropped, and the senders repeat them.
@@ -106,5 +106,5 @@ internal sealed class AcceptorActor(GroupContext group, string name)
     /// <summary>Sent when all earlier writes are durable.</summary>
     private sealed record Answered(IActorRef To, object Answer) : Effect.Told;
 
-    public static Props Props(GroupContext group, string name) => Akka.Actor.Props.Create(() => new AcceptorActor(group, name));
+    public static Props Props(GroupContext group, string name) => Akka.Actor.Props.Create(() => new NameAcceptorActor(group, name));
 }

@@ -4,7 +4,7 @@ using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.SingleDecree;
 
-/// <summary>Tells <see cref="RoleSupervisor"/> the size of the value that the sender keeps in memory.</summary>
+/// <summary>Tells <see cref="OldFormatSupervisor"/> the size of the value that the sender keeps in memory.</summary>
 internal sealed record InstanceSize(int Bytes) : INoSerializationVerificationNeeded
 {
     /// <summary>Returns null if the event has no value.</summary>
