@@ -213,6 +213,9 @@ internal static class SqliteFiles
         return builder;
     }
 
+    /// <summary>Opens a connection to a file that exists.</summary>
+    public static SqliteConnection Connect(string file) => Connect(Builder(file, SqliteOpenMode.ReadWrite));
+
     // Without a pool, because each connection must have default settings.
     private static SqliteConnection Connect(SqliteConnectionStringBuilder builder)
     {
