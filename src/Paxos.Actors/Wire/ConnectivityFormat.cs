@@ -25,7 +25,10 @@ internal static class ConnectivityFormat
     {
         MessageCase.Ping => new Ping(proto.Ping.Round, proto.Ping.Boot),
         MessageCase.Pong when proto.Pong is var m =>
-            new Pong(m.Round, m.Asker, m.Boot, m.Hears.Convert(BasicFormat.ToNodeId), m.Reports.Convert(report => new HeardNode(BasicFormat.ToNodeId(report.Node), report.Boot, report.Hears.Convert(BasicFormat.ToNodeId))), m.IsNew, m.Rules),
+            new Pong(m.Round, m.Asker, m.Boot, m.Hears.Convert(BasicFormat.ToNodeId), m.Reports.Convert(report => new HeardNode(BasicFormat.ToNodeId(report.Node), report.Boot, report.Hears.Convert(BasicFormat.ToNodeId))), m.IsNew, m.Rules)
+            {
+                LacksDecisions = m.LacksDecisions,
+            },
         _ => null,
     };
 
@@ -36,6 +39,7 @@ internal static class ConnectivityFormat
         Boot = pong.Boot,
         IsNew = pong.IsNew,
         Rules = pong.Rules,
+        LacksDecisions = pong.LacksDecisions,
         Hears = { pong.Hears.Select(node => node.ToString()) },
         Reports =
         {

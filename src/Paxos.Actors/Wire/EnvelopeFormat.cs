@@ -77,6 +77,12 @@ internal static class EnvelopeFormat
             case Copy or Copies:
                 EpochFormat.Write(envelope.Message, proto);
                 break;
+            case FetchRows m:
+                proto.FetchRows = new Proto.FetchRows { After = m.After };
+                break;
+            case Rows m:
+                proto.Rows = StoreFormat.ToProto(m);
+                break;
             case ListNames m:
                 proto.ListNames = new Proto.ListNames { Id = m.Id, Epoch = m.Epoch, Range = ListFormat.ToProto(m.Range) };
                 break;
@@ -120,6 +126,8 @@ internal static class EnvelopeFormat
             Proto.Envelope.MessageOneofCase.Chosen => new Chosen(proto.Chosen.Value.FromProto()),
             Proto.Envelope.MessageOneofCase.Copy => EpochFormat.FromProto(proto.Copy),
             Proto.Envelope.MessageOneofCase.Copies => EpochFormat.FromProto(proto.Copies),
+            Proto.Envelope.MessageOneofCase.FetchRows => new FetchRows(proto.FetchRows.After),
+            Proto.Envelope.MessageOneofCase.Rows => StoreFormat.FromProto(proto.Rows),
             Proto.Envelope.MessageOneofCase.ListNames =>
                 new ListNames(proto.ListNames.Id, proto.ListNames.Epoch, ListFormat.FromProto(proto.ListNames.Range)),
             Proto.Envelope.MessageOneofCase.NamesListed => new NamesListed(proto.NamesListed.Id, new([.. proto.NamesListed.Names])),

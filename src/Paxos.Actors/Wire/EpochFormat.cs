@@ -12,7 +12,7 @@ internal static class EpochFormat
         switch (message)
         {
             case Copy m:
-                proto.Copy = new Proto.Copy { Epoch = m.Epoch, After = m.After, IsPreceded = m.IsPreceded };
+                proto.Copy = new Proto.Copy { Epoch = m.Epoch, After = m.After, IsPreceded = m.IsPreceded, HasStore = m.HasStore };
                 break;
             case Copies m:
                 proto.Copies = new Proto.Copies
@@ -23,13 +23,14 @@ internal static class EpochFormat
                     After = m.After,
                     Next = m.Next,
                     IsLast = m.IsLast,
+                    StoredThrough = m.StoredThrough,
                     Items = { m.Items.Select(ToProto) },
                 };
                 break;
         }
     }
 
-    public static Copy FromProto(Proto.Copy m) => new(m.Epoch, m.After, m.IsPreceded);
+    public static Copy FromProto(Proto.Copy m) => new(m.Epoch, m.After, m.IsPreceded) { HasStore = m.HasStore };
 
     public static Copies FromProto(Proto.Copies m) => new(
         m.Epoch,
@@ -38,7 +39,10 @@ internal static class EpochFormat
         m.After,
         m.Next,
         m.IsLast,
-        m.Items.Select(FromProto).ToImmutableArray());
+        m.Items.Select(FromProto).ToImmutableArray())
+    {
+        StoredThrough = m.StoredThrough,
+    };
 
     public static (string Manifest, IMessage Payload) ToProto(Event @event) => @event switch
     {

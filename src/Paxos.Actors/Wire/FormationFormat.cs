@@ -10,7 +10,7 @@ internal static class FormationFormat
     public static Proto.Heartbeat ToProto(Heartbeat heartbeat)
     {
         var hello = heartbeat.Hello;
-        return new Proto.Heartbeat
+        var proto = new Proto.Heartbeat
         {
             Genesis = hello.Genesis is { } genesis ? ToProto(genesis) : null,
             IsOpen = hello.IsOpen,
@@ -38,6 +38,11 @@ internal static class FormationFormat
             MemoryBytes = heartbeat.MemoryBytes,
             Current = hello.Current is { } current ? UnsafeByteOperations.UnsafeWrap(current.Encode().Bytes) : ByteString.Empty,
         };
+        if (heartbeat.StoredThrough is { } position)
+            proto.StoredThrough = position;
+        if (heartbeat.RoomBytes is { } room)
+            proto.RoomBytes = room;
+        return proto;
     }
 
     public static Heartbeat FromProto(Proto.Heartbeat proto) => new(
@@ -65,7 +70,9 @@ internal static class FormationFormat
         proto.WantsAnswer,
         proto.IsProbe,
         proto.IsLagging,
-        proto.MemoryBytes);
+        proto.MemoryBytes,
+        proto.HasStoredThrough ? proto.StoredThrough : null,
+        proto.HasRoomBytes ? proto.RoomBytes : null);
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {
@@ -77,6 +84,7 @@ internal static class FormationFormat
         VoterEpoch = configuration.VoterEpoch,
         FirstRules = configuration.FirstRules,
         ClusterId = configuration.ClusterId,
+        HasStore = configuration.HasStore,
         Healing = ToProto(configuration.Healing),
         Joining = { configuration.Joining.Select(node => node.ToString()) },
         Addresses = { ToProto(configuration.Addresses) },
@@ -96,6 +104,7 @@ internal static class FormationFormat
             VoterEpoch = proto.VoterEpoch,
             FirstRules = proto.FirstRules,
             ClusterId = proto.ClusterId,
+            HasStore = proto.HasStore,
             Healing = ToHealing(proto.Healing),
             Succession = proto.Succession is { Floor: > 0 } it ? new Succession(it.Floor, it.OffsetUs, it.GraceMs) : default,
         }

@@ -13,6 +13,8 @@ namespace Paxos.Actors.Wire;
 /// <param name="IsProbe">True if the sender does not know which node has the address.</param>
 /// <param name="IsLagging">True if the sender is a learner that has not caught up in all groups.</param>
 /// <param name="MemoryBytes">The sender's memory budget. 0: the sender has an earlier version.</param>
+/// <param name="StoredThrough">The marked position of the sender's store of decisions. Null: it has no open store.</param>
+/// <param name="RoomBytes">The sender's free space above its reserve. Null: it is unknown.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -27,4 +29,6 @@ internal sealed record Heartbeat(
     bool WantsAnswer = false,
     bool IsProbe = false,
     bool IsLagging = false,
-    long MemoryBytes = 0) : Message;
+    long MemoryBytes = 0,
+    ulong? StoredThrough = null,
+    long? RoomBytes = null) : Message;

@@ -19,6 +19,10 @@ public sealed class EpochFormatTests
         new Copy(2, 0, IsPreceded: false),
         new Copies(3, Two.Voters[0], Two, 1, 4, IsLast: true, new([new InstanceCopy("x", new Proposal(Ballot, Blue), null), new InstanceCopy("y/ü", null, Blue)])),
         new Copies(3, Two.Voters[0], null, 0, 0, IsLast: false, default),
+        new Copy(3, 9, IsPreceded: true) { HasStore = true },
+        new Copies(3, Two.Voters[0], Two.UseStore(), 0, 0, IsLast: true, default) { StoredThrough = 7 },
+        new FetchRows(5),
+        new Rows(Two.Voters[0], 5, new([new("x", Blue), new("y/ü", Blue)]), StoreState.Empty.AddCopies(7, new(Two.Voters[0], 9))),
     ];
 
     internal static readonly Event[] Events =
@@ -27,6 +31,16 @@ public sealed class EpochFormatTests
         new EpochSealed(4),
         new EpochOpened(Two),
         new InstanceNamed("y/ü"),
+        new StoreMarked(7),
+        new ImportEnded(),
+        new AcceptorBatch(new(
+        [
+            new FloorRaised(Ballot.None),
+            new InstanceChanged("x", new Promised(Ballot)),
+            new InstanceChanged("x", new ValueAccepted(Ballot, Blue)),
+            new InstanceChanged("y/ü", new ValueCopied(Ballot, Blue)),
+            new InstanceChanged("y/ü", new ValueChosen(Blue)),
+        ])),
     ];
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class EventFuzzTests
     public void Every_kind_of_event_is_tried() => Assert.Empty(
         typeof(Event).Assembly.GetTypes().Concat(typeof(InstanceNamed).Assembly.GetTypes())
             .Where(type => type.IsSubclassOf(typeof(Event)))
-            .Except(Events.Select(@event => @event.GetType())));
+            .Except(Events.Concat(Events.OfType<AcceptorBatch>().SelectMany(batch => batch.Events)).Select(@event => @event.GetType())));
 
     // With a right checksum, as for a record of another version, the content itself is tested.
     [Fact]
