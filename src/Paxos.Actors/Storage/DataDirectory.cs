@@ -23,10 +23,12 @@ internal sealed class DataDirectory : IDisposable
     public const string IdentityName = DataPath.IdentityName;
     public const string JournalName = DataPath.JournalName;
 
+    public const string StoreName = "decisions.db";
     public const string AddressesName = "addresses";
 
     private const string ClusterSeenName = "cluster-seen";
 
+    private readonly Lock gate = new();
     private readonly string path;
     private readonly string identityFile;
     private readonly DurableFile files;
@@ -52,6 +54,11 @@ internal sealed class DataDirectory : IDisposable
     public bool HasSeenCluster { get; private set; }
 
     public string JournalFile { get; }
+
+    public string StoreFile => Path.Combine(path, StoreName);
+
+    /// <summary>True if the directory may have decisions in a store, so that earlier versions refuse it.</summary>
+    public bool HasStore { get; private set; }
 
     public AddressFile Addresses { get; }
 
@@ -120,20 +127,10 @@ internal sealed class DataDirectory : IDisposable
     }
 
     /// <summary>Called when <see cref="Born"/> is durable in the journal, before the node takes part.</summary>
-    public void MarkFormed()
-    {
-        if (IsFormed)
-            return;
-        try
-        {
-            files.Replace(identityFile, IdentityFile.Encode(Identity, isFormed: true));
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw Unusable(e);
-        }
-        IsFormed = true;
-    }
+    public void MarkFormed() => Mark(isFormed: true, hasStore: false);
+
+    /// <summary>Called before the first record that an earlier version would overlook. Any thread may call it.</summary>
+    public void MarkStore() => Mark(isFormed: false, hasStore: true);
 
     /// <exception cref="IOException">The disk has failed.</exception>
     public void MarkClusterSeen()
@@ -144,6 +141,25 @@ internal sealed class DataDirectory : IDisposable
     }
 
     public void Dispose() => held?.Dispose();
+
+    private void Mark(bool isFormed, bool hasStore)
+    {
+        lock (gate)
+        {
+            var next = (IsFormed: IsFormed || isFormed, HasStore: HasStore || hasStore);
+            if (next == (IsFormed, HasStore))
+                return;
+            try
+            {
+                files.Replace(identityFile, IdentityFile.Encode(Identity, next.IsFormed, next.HasStore));
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                throw Unusable(e);
+            }
+            (IsFormed, HasStore) = next;
+        }
+    }
 
     private void Open(string cluster, NodeId node, bool bootstrap, KeyLayout registerGroups, bool isBeingFilled)
     {
@@ -170,7 +186,8 @@ internal sealed class DataDirectory : IDisposable
 
     private void Read(string cluster, NodeId node, KeyLayout registerGroups)
     {
-        if (IdentityFile.Decode(File.ReadAllBytes(identityFile)) is not var (identity, isFormed))
+        var bytes = File.ReadAllBytes(identityFile);
+        if (IdentityFile.Decode(bytes) is not var (identity, isFormed))
         {
             throw new PaxosConfigurationException(
                 $"The file {identityFile} is damaged: its checksum does not match. Restore that file as it was when the node last ran. "
@@ -184,7 +201,7 @@ internal sealed class DataDirectory : IDisposable
         new ProtocolsFile(path, files).Check(Protocols);
         // The last process may have renamed a file, and then failed to sync the directory.
         files.SyncDirectory(path);
-        (Identity, IsFormed) = (identity, isFormed);
+        (Identity, IsFormed, HasStore) = (identity, isFormed, IdentityFile.HasStore(bytes));
         HasSeenCluster = File.Exists(Path.Combine(path, ClusterSeenName));
     }
 

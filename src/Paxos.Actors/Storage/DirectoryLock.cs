@@ -82,6 +82,7 @@ internal sealed class DirectoryLock : IDisposable
         foreach (var part in parts)
             links.Add(part.Take());
         SharedFiles.SeparateSqlite(Path.Combine(directory, DataDirectory.JournalName));
+        SharedFiles.SeparateSqlite(Path.Combine(directory, DataDirectory.StoreName));
         SharedFiles.SeparateEnds(directory);
         if (writesSegments)
             SharedFiles.SeparateSegments(Path.Combine(directory, DataDirectory.Segments));

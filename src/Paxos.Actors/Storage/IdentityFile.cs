@@ -7,13 +7,16 @@ namespace Paxos.Actors.Storage;
 internal static class IdentityFile
 {
     private const string FirstLine = "paxos data directory, format 1";
+
+    // Earlier versions refuse this format with every journal. They would vote without the decisions in the store.
+    private const string FirstLineWithStore = "paxos data directory, format 2";
     private const string Forming = "forming";
     private const string Formed = "formed";
 
-    public static byte[] Encode(Identity identity, bool isFormed)
+    public static byte[] Encode(Identity identity, bool isFormed, bool hasStore = false)
     {
         var text =
-            $"{FirstLine}\n"
+            $"{(hasStore ? FirstLineWithStore : FirstLine)}\n"
             + $"cluster {identity.Cluster}\n"
             + $"node {identity.Node}\n"
             + $"incarnation {identity.Incarnation}\n"
@@ -23,7 +26,10 @@ internal static class IdentityFile
 
     /// <summary>Returns true if a newer version has written the file.</summary>
     public static bool IsNewer(ReadOnlySpan<byte> bytes) =>
-        bytes.StartsWith(Encoding.UTF8.GetBytes(FirstLine[..^1])) && !bytes.StartsWith(Encoding.UTF8.GetBytes(FirstLine));
+        bytes.StartsWith(Encoding.UTF8.GetBytes(FirstLine[..^1])) && !bytes.StartsWith(Encoding.UTF8.GetBytes(FirstLine))
+        && !HasStore(bytes);
+
+    public static bool HasStore(ReadOnlySpan<byte> bytes) => bytes.StartsWith(Encoding.UTF8.GetBytes(FirstLineWithStore));
 
     /// <summary>Returns null if the file is damaged.</summary>
     public static (Identity Identity, bool IsFormed)? Decode(ReadOnlySpan<byte> bytes)
@@ -38,7 +44,7 @@ internal static class IdentityFile
         }
         var identity = new Identity(Word(lines[1]), new NodeId(Word(lines[2])), incarnation);
         var isFormed = Word(lines[4]) == Formed;
-        return bytes.SequenceEqual(Encode(identity, isFormed)) ? (identity, isFormed) : null;
+        return bytes.SequenceEqual(Encode(identity, isFormed, HasStore(bytes))) ? (identity, isFormed) : null;
     }
 
     private static string Word(string line) => line[(line.LastIndexOf(' ') + 1)..];

@@ -14,7 +14,8 @@ internal sealed class LinkedPart
 {
     public const string OwnerExtension = ".owner";
 
-    private static readonly string[] Names = [DataDirectory.JournalName, DataDirectory.Segments, DataDirectory.Snapshots];
+    private static readonly string[] Names =
+        [DataDirectory.JournalName, DataDirectory.StoreName, DataDirectory.Segments, DataDirectory.Snapshots];
 
     private readonly string directory;
     private readonly string link;

@@ -23,6 +23,7 @@ internal static class NewDirectory
         DataDirectory.IdentityName, DataDirectory.JournalName, $"{DataDirectory.JournalName}-wal", $"{DataDirectory.JournalName}-shm",
         $"{DataDirectory.JournalName}-journal", DataDirectory.Snapshots, DataDirectory.AddressesName, ProtocolsFile.Name, RegisterGroupsFile.Name,
         Scratch, DataDirectory.JournalName + SqliteEnd.Suffix,
+        DataDirectory.StoreName, $"{DataDirectory.StoreName}-wal", $"{DataDirectory.StoreName}-shm", $"{DataDirectory.StoreName}-journal",
     ];
 
     /// <exception cref="IOException">The directory is not empty.</exception>

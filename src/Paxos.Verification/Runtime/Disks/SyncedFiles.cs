@@ -87,7 +87,9 @@ internal sealed class SyncedFiles(string root)
             && !path.EndsWith("-shm", StringComparison.Ordinal));
 
     private static bool IsOfJournal(string path) =>
-        Path.GetFileName(path).StartsWith(DataDirectory.JournalName, StringComparison.Ordinal) || IsOfSegments(path);
+        Path.GetFileName(path).StartsWith(DataDirectory.JournalName, StringComparison.Ordinal)
+        || Path.GetFileName(path).StartsWith(DataDirectory.StoreName, StringComparison.Ordinal)
+        || IsOfSegments(path);
 
     // A spec may lock a file, as a backup program does. Only the node must notice that.
     private byte[] ReadUnlessLocked(string path)
