@@ -11,6 +11,9 @@ internal interface IVirtualDisk
     /// <summary>The name of the file system (VFS) through which SQLite reaches the disk.</summary>
     string SqliteFileSystem { get; }
 
+    /// <summary>What the disk reports. It does not follow the size of the files.</summary>
+    DiskSpace Space { get; }
+
     /// <summary>Called before bytes of a segment are written.</summary>
     /// <exception cref="IOException">The write must fail.</exception>
     void BeforeWrite(SafeFileHandle handle, string path, long at, int count);

@@ -57,6 +57,8 @@ internal sealed class VirtualDisk : IVirtualDisk, IDisposable
     /// <summary>True: the journal cannot grow, and no other file can be completed.</summary>
     public bool IsFull { get; set; }
 
+    public DiskSpace Space { get; set; } = new(FreeBytes: 1L << 39, TotalBytes: 1L << 40);
+
     /// <summary>True while the actors of a dead process stop. They can change nothing.</summary>
     public bool IsDetached { get; set; }
 

@@ -1,0 +1,110 @@
+using Akka.Event;
+using Paxos.Actors.Storage;
+using Paxos.Protocol;
+
+namespace Paxos.Actors.State;
+
+/// <summary>
+/// Keeps decisions from filling the disks, because they cannot be deleted. The room of a node is its free space above its reserve, and the
+/// voter with the least room counts. Any thread may use it.
+/// </summary>
+/// <param name="setBytes">Null: the reserve depends on the size of the volume.</param>
+/// <param name="measure">Returns null if the space is unknown. Then there is no limit.</param>
+internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> measure)
+{
+    public const string WayOut = "Enlarge the volume, free some space, or lower paxos.decisions.disk-reserve-bytes.";
+
+    private const long MinAutoBytes = 256L * 1024 * 1024;
+    private const long MaxAutoBytes = 1024L * 1024 * 1024;
+
+    // Besides, each heartbeat measures the space.
+    private const long MeasureAfterBytes = 1024 * 1024;
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<NodeId, Room> rooms = [];
+    private long admittedBytes;
+    private Level level;
+
+    private enum Level
+    {
+        Ample,
+        Near,
+        Reached,
+    }
+
+    /// <summary>This node's reserve.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>This node's room when it was last measured. Null: it is unknown.</summary>
+    public long? RoomBytes
+    {
+        get
+        {
+            lock (gate)
+                return rooms.GetValueOrDefault(self)?.Bytes;
+        }
+    }
+
+    /// <summary>For the status. Null: there is ample room.</summary>
+    public string? Notice => level switch
+    {
+        Level.Near => $"The disk of node {self} is near its reserve of {Bytes} free bytes, at which new decisions are refused. {WayOut}",
+        Level.Reached => $"The disk of node {self} has reached its reserve of {Bytes} free bytes, and has no room for decisions. {WayOut}",
+        _ => null,
+    };
+
+    /// <summary>Measures the free space, and logs if it has passed a threshold.</summary>
+    public void Measure(ILoggingAdapter log)
+    {
+        var space = measure();
+        lock (gate)
+        {
+            var total = space?.TotalBytes ?? 0;
+            Bytes = setBytes ?? Math.Min(total / 2, Math.Clamp(total / 10, MinAutoBytes, MaxAutoBytes));
+            var room = space?.FreeBytes - Bytes;
+            Hear(self, room);
+            var before = level;
+            // The level falls only with a margin, so that compaction does not flood the log.
+            level = (Level)Math.Clamp((int)level, (int)LevelOf(room), (int)LevelOf(room - (Bytes / 16)));
+            if (level > before)
+                log.Warning("{0}", Notice);
+            else if (level < before)
+                log.Info("{0}", Notice ?? "The disk has room for decisions again.");
+        }
+    }
+
+    /// <param name="roomBytes">Null: the node does not know, or has an earlier version.</param>
+    public void Hear(NodeId node, long? roomBytes)
+    {
+        lock (gate)
+            rooms[node] = new Room(roomBytes, admittedBytes);
+    }
+
+    /// <summary>Counts a new decision, or returns a voter that has no room for it.</summary>
+    /// <param name="pendingBytes">The calls in progress, which a measurement may have missed.</param>
+    /// <param name="hears">A voter that is down does not count.</param>
+    public NodeId? Admit(long bytes, long pendingBytes, Configuration configuration, Predicate<NodeId> hears, ILoggingAdapter log)
+    {
+        lock (gate)
+        {
+            if (!rooms.TryGetValue(self, out var own) || admittedBytes - own.AdmittedBytes >= MeasureAfterBytes)
+                Measure(log);
+            foreach (var (id, _) in configuration.Voters.AsSpan())
+            {
+                if (rooms.TryGetValue(id, out var room)
+                    && room.Bytes <= Math.Max(pendingBytes, admittedBytes - room.AdmittedBytes)
+                    && (id == self || hears(id)))
+                {
+                    return id;
+                }
+            }
+            admittedBytes += bytes;
+            return null;
+        }
+    }
+
+    private Level LevelOf(long? room) => room <= 0 ? Level.Reached : room <= Bytes / 2 ? Level.Near : Level.Ample;
+
+    /// <param name="AdmittedBytes">What this node had admitted when it learned of the room.</param>
+    private sealed record Room(long? Bytes, long AdmittedBytes);
+}
