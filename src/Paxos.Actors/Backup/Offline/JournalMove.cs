@@ -110,7 +110,7 @@ internal static class JournalMove
     // Leaves open the transaction that deletes the rows.
     private static long Fill(JournalTable table, string folder, Incarnation owner, Random random)
     {
-        var ids = table.PersistenceIds().Where(id => PersistenceId.Parse(id) is { IsOfLog: true }).ToList();
+        var ids = table.PersistenceIds().Where(id => PersistenceId.Parse(id) is { SharesJournalOfLogs: true }).ToList();
         var before = SqliteFiles.HighestOrdering(table.Connection);
         SegmentStore.Create(folder, owner, random);
         long moved;

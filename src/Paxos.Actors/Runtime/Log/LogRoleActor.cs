@@ -31,7 +31,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
     private bool holdsTime;
 
     public LogRoleActor(LogContext log, Role role)
-        : base(log.Group.Node, log.Group.PersistenceId(RoleNames.OfLog(role), ""), isOfLog: true)
+        : base(log.Group.Node, log.Group.PersistenceId(RoleNames.OfLog(role), ""))
     {
         this.log = log;
         kind = role;

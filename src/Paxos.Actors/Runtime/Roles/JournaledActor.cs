@@ -21,13 +21,14 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
 
     // The number of the last record that the journal has confirmed.
     private long durable;
+    private long writing;
 
-    /// <param name="isOfLog">True for the roles of a log, whose records may have a journal of their own.</param>
-    protected JournaledActor(NodeContext node, string persistenceId, bool isOfLog = false)
+    protected JournaledActor(NodeContext node, string persistenceId)
     {
         Node = node;
         PersistenceId = persistenceId;
         role = RoleOf(node.Meter, persistenceId);
+        var isOfLog = Roles.PersistenceId.Parse(persistenceId) is { SharesJournalOfLogs: true };
         (JournalPluginId, JournalName) = (isOfLog ? node.Journal.OfLogs : null) ?? (node.Journal.Plugin, node.Journal.Name);
         // Roles that need snapshots have their own files.
         SnapshotPluginId = "akka.persistence.no-snapshot-store";
@@ -57,10 +58,14 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     /// <summary>Records before this number may be missing.</summary>
     protected ulong KeptFrom => records.KeptFrom;
 
+    /// <summary>The number that the next <see cref="Write"/> gets.</summary>
+    protected ulong NextRecord => (ulong)(durable + writing + 1);
+
     // Encodes the event first. Otherwise a serializer could reject it after the state has changed.
     protected void Write(Event @event)
     {
         var since = Node.Meter.Time.GetTimestamp();
+        writing++;
         PersistAsync(EventFormat.Encode(PersistenceId, @event), _ =>
         {
             Node.Meter.Persisted(since, role);
@@ -68,6 +73,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
             if (Node.Journal.End is { } end && JournalPluginId == Node.Journal.Plugin)
                 end.Increment();
             durable++;
+            writing--;
             Written(@event);
         });
     }

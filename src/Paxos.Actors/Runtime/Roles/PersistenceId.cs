@@ -13,6 +13,9 @@ internal sealed record PersistenceId(string Cluster, string Group, Member Member
 
     public bool IsOfLog => Role.StartsWith(RoleNames.LogPrefix, StringComparison.Ordinal);
 
+    /// <summary>True for the roles that append much and delete their old records. They can use segments.</summary>
+    public bool SharesJournalOfLogs => IsOfLog || this is { Name: "", Role: RoleNames.Acceptor or RoleNames.Learner };
+
     public static string Of(string cluster, string group, Member member, string role) =>
         $"paxos/{cluster}/{group}/{member.Id}/{member.Incarnation}/{role}";
 

@@ -10,7 +10,7 @@ namespace Paxos.Actors.Roles;
 /// Hosts a role of the core. During a write, the role's state is ahead of the journal, so its messages wait. Each actor creates its own
 /// role object, so that it never gets the state of a failed one.
 /// </summary>
-internal abstract class RoleActor(NodeContext node, string persistenceId, bool isOfLog = false) : JournaledActor(node, persistenceId, isOfLog)
+internal abstract class RoleActor(NodeContext node, string persistenceId) : JournaledActor(node, persistenceId)
 {
     private readonly Outbox outbox = new();
     private bool lettingGo;
@@ -28,8 +28,8 @@ internal abstract class RoleActor(NodeContext node, string persistenceId, bool i
 
     protected sealed override void Written(Event @event)
     {
-        // The host has written this event, so no effect of the role waits for it.
-        if (@event is not JournalKept)
+        // The host has written a JournalKept, so no effect of the role waits for it.
+        for (var events = @event switch { JournalKept => 0, AcceptorBatch batch => batch.Events.Count, _ => 1 }; events > 0; events--)
             outbox.Persisted();
         Noted(@event);
         LetGoWhenIdle();

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Monitoring;
 using Paxos.Protocol;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Roles;
 
@@ -25,6 +26,9 @@ internal sealed record LetGo : INoSerializationVerificationNeeded
 {
     public static readonly LetGo Instance = new();
 }
+
+/// <summary>A heartbeat has said how many rows the store of another node has.</summary>
+internal sealed record StoreAnnounced(Cursor Head) : INoSerializationVerificationNeeded;
 
 internal sealed record ConfigurationInForce(Configuration Configuration) : INoSerializationVerificationNeeded;
 

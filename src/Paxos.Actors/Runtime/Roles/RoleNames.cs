@@ -11,6 +11,7 @@ internal static class RoleNames
     public const string Learner = "learner";
     public const string Epochs = "epochs";
     public const string Names = "names";
+    public const string Import = "import";
     public const string Roster = "roster";
 
     public const string LogPrefix = "log-";
