@@ -10,26 +10,34 @@ using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors;
 
 /// <param name="Node">The first node.</param>
 /// <param name="Old">The last configuration of the old cluster. Null: its members never changed.</param>
-internal sealed record ClusterStart(string Cluster, NodeId Node, string Protocol, KeyLayout RegisterGroups, Succession Succession, Configuration? Old);
+internal sealed record ClusterStart(string Cluster, NodeId Node, string Protocol, KeyLayout RegisterGroups, Succession Succession, Configuration? Old)
+{
+    /// <summary>False: the decisions get the old format, so that the version that wrote the data can still run the new cluster.</summary>
+    public bool HasStore { get; init; }
+}
 
 /// <summary>Makes the data directory of a new cluster's first node, with the data of an old cluster.</summary>
 internal static class NewCluster
 {
     private const int DecisionsAtOnce = 256;
+    private const int CommitBytes = 2 * 1024 * 1024;
 
     /// <summary>
-    /// Runs the node alone, so that it forms the new cluster and decides everything again. It hosts only the registers. The other groups
+    /// Runs the node alone, so that it forms the new cluster with these decisions. It hosts only the registers. The other groups
     /// begin when the node starts with its own settings.
     /// </summary>
     public static async Task FormAsync(
         Platform platform, string directory, ClusterStart start, IEnumerable<(string Name, string Value)> decisions, CancellationToken ct)
     {
         var (cluster, node, protocol, registerGroups, succession, old) = start;
+        if (start.HasStore)
+            await Task.Run(() => WriteStore(platform, directory, start, decisions, ct), ct).ConfigureAwait(false);
         var settings = ConfigurationFactory.ParseString(string.Create(CultureInfo.InvariantCulture, $$"""
             akka { loglevel = WARNING, stdout-loglevel = WARNING }
             paxos {
@@ -39,7 +47,8 @@ internal static class NewCluster
               operation-timeout = 60s
               journal-plugin = "paxos.sqlite-journal"
               # The node's own settings decide about later rules.
-              log.newest-rules = {{LogRules.ClustersHaveSuccessors}}
+              log.newest-rules = {{(start.HasStore ? LogRules.DecisionsHaveStore : LogRules.ClustersHaveSuccessors)}}
+              decisions.disk-reserve-bytes = 1
               registers.groups = {{registerGroups.Groups}}
               registers.group-segments = {{registerGroups.Segments}}
             }
@@ -80,11 +89,40 @@ internal static class NewCluster
             await paxos.Registers.RangeAsync("", limit: 1, ct: ct).ConfigureAwait(false);
             if (paxos.Status.Groups[0].Epoch == Configuration.FirstEpoch)
                 await ((MemberCalls)paxos.Members).ChangeAsync(new MemberChange.Succeed(node, old), ct).ConfigureAwait(false);
-            foreach (var chunk in decisions.Chunk(DecisionsAtOnce))
+            foreach (var chunk in start.HasStore ? [] : decisions.Chunk(DecisionsAtOnce))
             {
                 await Task.WhenAll(chunk.Select(decision => paxos.DecideAsync(decision.Name, decision.Value, ct))).ConfigureAwait(false);
             }
         }
+    }
+
+    // The learner marks these rows before the node is ready.
+    private static void WriteStore(
+        Platform platform, string directory, ClusterStart start, IEnumerable<(string Name, string Value)> decisions, CancellationToken ct)
+    {
+        using var data = DataDirectory.Open(
+            directory,
+            start.Cluster,
+            start.Node,
+            bootstrap: true,
+            registerGroups: start.RegisterGroups,
+            protocols: new Dictionary<string, string> { [GroupId.Default.ToString()] = start.Protocol },
+            isBeingFilled: true,
+            platform: platform);
+        data.MarkStore();
+        using var store = new ChosenStore(data.StoreFile, data.Identity.Incarnation);
+        store.Open(mayCreate: true);
+        var (rows, bytes) = (new List<ChosenRow>(), 0);
+        foreach (var (name, value) in decisions)
+        {
+            rows.Add(new ChosenRow(name, Value.FromUtf8(value)));
+            if ((bytes += rows[^1].Bytes) < CommitBytes)
+                continue;
+            ct.ThrowIfCancellationRequested();
+            store.Append(rows, store.State.Add(rows.Count));
+            (rows, bytes) = ([], 0);
+        }
+        store.Append(rows, store.State.Add(rows.Count));
     }
 
     /// <summary>A node retries for ever after a failure of its disk, but a command must end and name the cause.</summary>

@@ -56,7 +56,10 @@ public static class PaxosBackup
         var old = StateOf(backup, file);
         var succession = options.After(old.Succession, platform.Time);
         var start = new ClusterStart(
-            name, node, protocol ?? contents.Protocol, contents.RegisterGroups, succession, old.Configurations.LastOrDefault()?.Configuration);
+            name, node, protocol ?? contents.Protocol, contents.RegisterGroups, succession, old.Configurations.LastOrDefault()?.Configuration)
+        {
+            HasStore = old.Rules >= LogRules.DecisionsHaveStore,
+        };
         await NewDirectory.FillAsync(
             directory,
             async unfinished =>

@@ -88,7 +88,7 @@ public sealed class LinkedDirectorySpec : IDisposable
         var file = NewDirectory.RealPath(Path.Combine(cluster.DirectoryOf("a"), DataDirectory.JournalName));
         Assert.True(new FileInfo($"{file}-wal").Length > 0);
         using var node = Examine(cluster.DirectoryOf("a"));
-        Assert.Equal("blue", Assert.Single(node.Decisions!.Values).Value);
+        Assert.Equal("blue", Assert.Single(node.Decisions!.Read()).Value);
     });
 
     [UnixFact]

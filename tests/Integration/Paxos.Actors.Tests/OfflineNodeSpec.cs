@@ -40,10 +40,10 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
     public void Nothing_in_the_directory_changes()
     {
         var before = Describe();
-        var (node, _) = Read(killed);
+        var (node, _, _) = Read(killed);
         Assert.Empty(node.Problems);
         Assert.True(node.Records > 50);
-        Assert.Equal((1, 5), (node.Logs.Count, node.Decisions!.Values.Count));
+        Assert.Equal((1, 5), (node.Logs.Count, node.Decisions!.Count));
         Assert.Equal(before, Describe());
 
         List<string> Describe() =>
@@ -56,7 +56,7 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
     [Fact]
     public void Damage_is_named_and_never_gives_other_data()
     {
-        var (whole, decisions) = (ReadAll(), Read(killed).Node.Decisions!.Values);
+        var (whole, decisions) = (ReadAll(), Read(killed).Decisions);
         var random = new Random(1);
         var (refused, partial) = (0, 0);
         for (var i = 0; i < 60; i++)
@@ -74,9 +74,10 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
             var what = $"{Path.GetFileName(file)}, {(isCut ? "cut" : "altered")}, try {i}";
             OfflineNode node;
             Dictionary<ulong, Entry> entries;
+            Dictionary<string, string> found;
             try
             {
-                (node, entries) = Read(damaged);
+                (node, entries, found) = Read(damaged);
             }
             catch (PaxosConfigurationException e)
             {
@@ -85,9 +86,9 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
                 continue;
             }
             Assert.All(entries, entry => Assert.True(whole[entry.Key] == entry.Value, $"{what}: slot {entry.Key}"));
-            foreach (var (name, value) in node.Decisions?.Values ?? new Dictionary<string, string>())
+            foreach (var (name, value) in found)
                 Assert.True(decisions[name] == value, $"{what}: {name}");
-            var isWhole = node.Logs is [var log] && log.Through == whole.Keys.Max() && node.Decisions?.Values.Count == decisions.Count;
+            var isWhole = node.Logs is [var log] && log.Through == whole.Keys.Max() && node.Decisions?.Count == decisions.Count;
             Assert.True(isWhole || node.Problems.Any(problem => problem.Loses is not null), what);
             partial += isWhole ? 0 : 1;
         }
@@ -100,7 +101,7 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
         var empty = copies.CreateSubdirectory("empty").FullName;
         Assert.Contains("not the data directory of a node", Assert.Throws<PaxosConfigurationException>(() => Read(empty)).Message, StringComparison.Ordinal);
         File.Copy(Path.Combine(killed, "identity"), Path.Combine(empty, "identity"));
-        File.WriteAllText(Path.Combine(empty, "identity"), File.ReadAllText(Path.Combine(empty, "identity")).Replace("format 1", "format 2", StringComparison.Ordinal));
+        File.WriteAllText(Path.Combine(empty, "identity"), File.ReadAllText(Path.Combine(empty, "identity")).Replace("format 2", "format 3", StringComparison.Ordinal));
         Assert.Contains("newer version", Assert.Throws<PaxosConfigurationException>(() => Read(empty)).Message, StringComparison.Ordinal);
     }
 
@@ -133,13 +134,14 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
         return Read(older).Entries;
     }
 
-    private static (OfflineNode Node, Dictionary<ulong, Entry> Entries) Read(string directory)
+    private static (OfflineNode Node, Dictionary<ulong, Entry> Entries, Dictionary<string, string> Decisions) Read(string directory)
     {
         var scratch = Directory.CreateTempSubdirectory("paxos-spec-");
         try
         {
             using var node = OfflineNode.Open(directory, scratch.FullName);
-            return (node, node.Logs.SelectMany(log => log.Entries).ToDictionary(stored => stored.Slot, stored => stored.Entry));
+            var entries = node.Logs.SelectMany(log => log.Entries).ToDictionary(stored => stored.Slot, stored => stored.Entry);
+            return (node, entries, node.Decisions?.Read().ToDictionary() ?? []);
         }
         finally
         {

@@ -56,10 +56,13 @@ internal static class ClusterRecovery
             var (name, first) = (cluster ?? old.Identity.Cluster, node ?? old.Identity.Node);
             var succession = (options ?? new RestoreOptions()).After(old.Succession, platform.Time);
             await Task.Run(() => Write(platform, old, unfinished, name, first, succession, ct), ct).ConfigureAwait(false);
-            Directory.Delete(scratch, recursive: true);
-            var decisions = old.Decisions?.Values.Select(decision => (decision.Key, decision.Value)) ?? [];
-            var start = new ClusterStart(name, first, ProtocolsOf(old)[GroupId.Default.ToString()], old.RegisterGroups, succession, old.Members);
+            var decisions = old.Decisions?.Read() ?? [];
+            var start = new ClusterStart(name, first, ProtocolsOf(old)[GroupId.Default.ToString()], old.RegisterGroups, succession, old.Members)
+            {
+                HasStore = old.HasStore,
+            };
             await NewCluster.FormAsync(platform, unfinished, start, decisions, ct).ConfigureAwait(false);
+            Directory.Delete(scratch, recursive: true);
         }).ConfigureAwait(false);
         return recovered!;
     }
@@ -82,7 +85,11 @@ internal static class ClusterRecovery
             ct.ThrowIfCancellationRequested();
             if (log.Snapshot is { } snapshot)
                 Copy(snapshot, Path.Combine(directory, DataDirectory.Snapshots), cluster, platform.Time);
-            var first = new Configuration(Configuration.FirstEpoch, [identity.Member], []) { Succession = succession };
+            var first = new Configuration(Configuration.FirstEpoch, [identity.Member], [])
+            {
+                Succession = succession,
+                HasStore = old.HasStore,
+            };
             var protocol = log.Protocol;
             var events = protocol.Begin(log.Snapshot?.Slot ?? 0, log.Snapshot?.State!.Ballot ?? Ballot.None, first, Entries(log, old.Members, first));
             Write(table, PersistenceId.Of(cluster, log.Group.ToString(), identity.Member, RoleNames.OfLog(protocol.Storing)), events, platform.Time);

@@ -5,64 +5,83 @@ using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Offline;
 
-/// <summary>The decisions in the journal of a node that is not running.</summary>
+/// <summary>The decisions of a node that is not running: its store, its open instances, and its records of the old format.</summary>
 /// <remarks>
 /// A value that the node has accepted counts as decided, even if the node has not heard so. If a majority has accepted it, clients may know
 /// it. If not, any value may be decided, so this one does no harm. Without it, the new cluster could decide something else.
 /// </remarks>
 internal sealed class OfflineDecisions
 {
-    private readonly Dictionary<string, string> values = new(StringComparer.Ordinal);
-    private readonly List<string> damages = [];
+    private readonly Dictionary<string, Acceptor> unstored = new(StringComparer.Ordinal);
+    private readonly List<(string Id, string Damage)> damages = [];
 
-    /// <param name="ids">The actors that have records in the journal.</param>
-    public OfflineDecisions(Identity owner, OfflineJournal journal, IReadOnlyDictionary<string, PersistenceId> ids)
+    /// <param name="ofRoles">The journal of the acceptor and the learner, which is that of the logs.</param>
+    /// <param name="ids">The actors that have records.</param>
+    public OfflineDecisions(
+        Identity owner,
+        OfflineJournal? journal,
+        OfflineJournal? ofRoles,
+        IReadOnlyDictionary<string, PersistenceId> ids,
+        string storeFile,
+        string scratch)
     {
-        var unread = ids.Where(id => id.Value is { Name.Length: > 0, Role: RoleNames.Acceptor or RoleNames.Learner })
-            .Select(id => id.Key).ToHashSet(StringComparer.Ordinal);
-        var names = unread.Select(id => ids[id].Name).Where(name => name[0] != '~').ToHashSet(StringComparer.Ordinal);
-        // Long names are hashed in the ids, and only this actor knows them.
-        unread.Add(Id(RoleNames.Names, ""));
-        TryRead(RoleNames.Names, "", @event => names.Add(((InstanceNamed)@event).Name));
-        foreach (var name in names)
+        var (marked, isImported) = (0UL, false);
+        Read(ofRoles, RoleNames.Learner, @event => marked = ((StoreMarked)@event).Through);
+        Read(ofRoles, RoleNames.Acceptor, @event => Recover((AcceptorBatch)@event));
+        Read(journal, RoleNames.Import, _ => isImported = true);
+        var isWhole = damages.Count == 0 && (!File.Exists(storeFile) || ofRoles is { MayLackLastRecords: false });
+        if (journal is not null && !isImported)
         {
-            var acceptor = new Acceptor();
-            Value? learned = null;
-            var isDamaged = !TryRead(RoleNames.Acceptor, name, acceptor.Recover);
-            TryRead(RoleNames.Learner, name, @event => learned = (@event as ValueChosen)?.Value ?? learned);
-            var copy = acceptor.Copy(name);
-            // The records that cannot be read may replace the accepted value.
-            if ((learned ?? copy?.Chosen ?? (isDamaged ? null : copy?.Accepted?.Value)) is not { } value)
-                continue;
-            values[name] = value.ToString();
-            if (learned is null && copy is { Chosen: null })
-                Open++;
-        }
-        // An acceptor may have made a promise without a value, before its name was written.
-        foreach (var id in unread)
-            journal.Read(id, @event => Unnamed += @event is ValueAccepted or ValueCopied or ValueChosen ? 1 : 0);
-
-        bool TryRead(string role, string name, Action<Event> take)
-        {
-            var id = Id(role, name);
-            if (!unread.Remove(id) || journal.Read(id, take) is not { } damage)
-                return true;
-            damages.Add($"{id}, {damage}");
-            return false;
+            var old = new OldFormatDecisions(owner, journal, ids, copy => Of(copy.Name).Take(copy, uint.MaxValue, new Effects()));
+            damages.AddRange(old.Damages);
+            Unnamed = old.Unnamed;
         }
 
-        string Id(string role, string name) =>
-            PersistenceId.Of(owner.Cluster, GroupId.Default.ToString(), owner.Member, role) is var id && name.Length > 0 ? PersistenceId.WithName(id, name) : id;
+        Store = new OfflineStore(storeFile, scratch, owner.Incarnation, marked);
+        foreach (var row in Store.Rows())
+        {
+            unstored.Remove(row.Name);
+            Count++;
+        }
+        // A record or a row that is lost may replace an accepted value.
+        foreach (var (name, acceptor) in unstored)
+        {
+            if (acceptor.Held is null || !(acceptor.IsChosen || (isWhole && Store.Loss is null)))
+                unstored.Remove(name);
+        }
+        Count += unstored.Count;
+
+        void Read(OfflineJournal? from, string role, Action<Event> take)
+        {
+            var id = PersistenceId.Of(owner.Cluster, GroupId.Default.ToString(), owner.Member, role);
+            if (from?.Read(id, take) is { } damage)
+                damages.Add((id, damage));
+        }
     }
 
-    public IReadOnlyDictionary<string, string> Values => values;
+    public OfflineStore Store { get; }
+
+    public int Count { get; }
 
     /// <summary>The number of values that the node has accepted without hearing that they are decided.</summary>
-    public int Open { get; private set; }
+    public int Open => unstored.Values.Count(acceptor => !acceptor.IsChosen);
 
-    /// <summary>Above 0: there are decisions whose names are too long for the journal, and are not known elsewhere.</summary>
-    public int Unnamed { get; private set; }
+    /// <inheritdoc cref="OldFormatDecisions.Unnamed"/>
+    public int Unnamed { get; }
 
     /// <summary>What is wrong with the journal of the decisions.</summary>
-    public IReadOnlyList<string> Damages => damages;
+    public IReadOnlyList<(string Id, string Damage)> Damages => damages;
+
+    /// <summary>Returns all decisions. The scratch directory must still exist.</summary>
+    public IEnumerable<(string Name, string Value)> Read() => Store.Rows()
+        .Select(row => (row.Name, row.Value.ToString()))
+        .Concat(unstored.Select(each => (each.Key, each.Value.Held!.Value.ToString())));
+
+    private Acceptor Of(string name) => unstored.TryGetValue(name, out var acceptor) ? acceptor : unstored[name] = new Acceptor();
+
+    private void Recover(AcceptorBatch batch)
+    {
+        foreach (var (name, change) in batch.Events.OfType<InstanceChanged>())
+            Of(name).Recover(change);
+    }
 }

@@ -34,6 +34,9 @@ internal sealed class OfflineNode : IDisposable
     /// <summary>False: the logs are in the SQLite file.</summary>
     public bool HasSegments { get; private set; }
 
+    /// <summary>True if the node has begun to keep its decisions in a store.</summary>
+    public bool HasStore => File.Exists(StoreFile) || Members?.HasStore == true;
+
     public long JournalBytes { get; private set; }
 
     public long Records { get; private set; }
@@ -43,7 +46,7 @@ internal sealed class OfflineNode : IDisposable
     /// <summary>The group in which the members change comes first.</summary>
     public IReadOnlyList<OfflineLog> Logs { get; private set; } = [];
 
-    /// <summary>Null: there is no journal.</summary>
+    /// <summary>Null: there is neither a journal nor a store.</summary>
     public OfflineDecisions? Decisions { get; private set; }
 
     public IReadOnlyList<Problem> Problems => problems;
@@ -56,6 +59,11 @@ internal sealed class OfflineNode : IDisposable
 
     /// <summary>False: the node has not taken over all earlier decisions, because it has no vote, or has got it only recently.</summary>
     public bool HasAllDecisions => Members is { } members && members.Voters.Contains(Identity.Member) && opened?.VoterEpoch == members.VoterEpoch;
+
+    private string StoreFile => Path.Combine(directory, DataDirectory.StoreName);
+
+    private string LossOfJournal =>
+        $"{(File.Exists(StoreFile) ? "the newest" : "all")} decisions, and everything that is newer than the snapshots";
 
     /// <param name="scratch">An empty directory for a copy of the journal.</param>
     /// <exception cref="PaxosConfigurationException">
@@ -113,16 +121,38 @@ internal sealed class OfflineNode : IDisposable
         ReadLogs(segments ?? journal, ids.Values);
         if (segments is not null)
             ReadOthers(segments, ids, folder);
+        ReadDecisions(journal, segments, ids);
         Records = segments?.Records ?? 0;
         if (journal is null)
             return;
-        Decisions = new OfflineDecisions(Identity, journal, ids);
-        foreach (var damage in Decisions.Damages)
-            Add($"The journal {journalFile} is damaged: {damage}", StorageFault.WayBack("the journal"), "at least one decision");
         ReadOthers(journal, ids, journalFile);
         Records += journal.Records;
         if (problems.Count == 0 && journal.Mistake() is { } mistake)
             Add($"The journal {journalFile} is damaged ({mistake}), although all records can be read", StorageFault.WayBack("the journal"));
+    }
+
+    private void ReadDecisions(OfflineJournal? journal, OfflineJournal? segments, Dictionary<string, PersistenceId> ids)
+    {
+        if (journal is null && !File.Exists(StoreFile))
+            return;
+        try
+        {
+            Decisions = new OfflineDecisions(Identity, journal, segments ?? journal, ids, StoreFile, scratch);
+        }
+        catch (IOException e) when (StorageFault.IsDiskFull(e))
+        {
+            throw new IOException($"The file {StoreFile} is checked in a copy, and there is no space for it in {scratch}.", e);
+        }
+        foreach (var (id, damage) in Decisions.Damages)
+        {
+            var isInSegments = segments is not null && PersistenceId.Parse(id) is { SharesJournalOfLogs: true };
+            var file = Path.Combine(directory, isInSegments ? DataDirectory.Segments : DataDirectory.JournalName);
+            Add($"The journal {file} is damaged: {id}, {damage}", StorageFault.WayBack("the journal"), "at least one decision");
+        }
+        if (Decisions.Store.Loss is { } loss)
+            Add($"The file {StoreFile} is damaged: {loss}", StorageFault.WayBack("that file"), "the decisions that cannot be read");
+        else if (Decisions.Store.Mistake() is { } mistake)
+            Add($"The file {StoreFile} is damaged ({mistake}), although all decisions can be read", StorageFault.WayBack("that file"));
     }
 
     private OfflineJournal? OpenJournal(string file)
@@ -148,7 +178,7 @@ internal sealed class OfflineNode : IDisposable
                     $"The journal {file} is checked in a copy, and there is no space for its {new FileInfo(file).Length} bytes in {scratch}.", e);
             }
         }
-        Add($"The journal {file} {mistake}", StorageFault.WayBack("the journal"), "all decisions, and everything that is newer than the snapshots");
+        Add($"The journal {file} {mistake}", StorageFault.WayBack("the journal"), LossOfJournal);
         return null;
     }
 
@@ -175,7 +205,7 @@ internal sealed class OfflineNode : IDisposable
         }
         catch (SqliteException e)
         {
-            Add($"The journal {file} cannot be read: {e.Message}", StorageFault.WayBack("the journal"), "all decisions, and everything that is newer than the snapshots");
+            Add($"The journal {file} cannot be read: {e.Message}", StorageFault.WayBack("the journal"), LossOfJournal);
         }
         return ids;
     }
@@ -192,7 +222,7 @@ internal sealed class OfflineNode : IDisposable
         else if (ids.Values.Where(id => id.Role == RoleNames.Formation).ToList() is [var formation])
         {
             (Identity, IsFormed) = (new Identity(formation.Cluster, formation.Member.Id, formation.Member.Incarnation), true);
-            Add($"The file {file} is missing or damaged", "Restore it from any copy, because it never changes after the first start.");
+            Add($"The file {file} is missing or damaged", "Restore it from any copy, because the identity never changes.");
         }
         else
         {

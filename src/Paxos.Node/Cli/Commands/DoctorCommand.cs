@@ -61,7 +61,7 @@ internal static class DoctorCommand
                 node.JournalBytes,
                 node.Records,
                 node.HasSegments ? "segments" : "sqlite",
-                node.Decisions?.Values.Count,
+                node.Decisions?.Count,
                 [.. node.Logs.Select(Describe)],
                 [.. node.Problems.Select(problem => new DoctorProblem(problem.What, problem.WayOut))]);
         }

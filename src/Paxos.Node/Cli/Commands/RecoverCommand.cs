@@ -57,7 +57,7 @@ internal static class RecoverCommand
             var time = log.LastWrite is { } at ? Invariant($", the last one from {at.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC") : "";
             yield return Invariant($"- group {log.Group}: all writes up to slot {log.Through}{time}");
         }
-        var decisions = old.Decisions?.Values.Count ?? 0;
+        var decisions = old.Decisions?.Count ?? 0;
         yield return Invariant($"- {decisions} {(decisions == 1 ? "decision" : "decisions")}");
         if (old.Decisions is { Open: > 0 and var open })
             yield return Invariant($"  Node {old.Identity.Node} had accepted {open} of them without hearing that they were decided. They are decided now.");
