@@ -32,10 +32,12 @@ internal static class NodeSetup
         ExtendedActorSystem system, PaxosSettings settings, PaxosSetup setup, DataDirectory directory, PortCounts ports)
     {
         var discovery = AddressSource.ForNode(system, settings.Discovery);
+        var storeFolder = Path.GetDirectoryName(NewDirectory.RealPath(directory.StoreFile))!;
         var board = new StatusBoard(settings, settings.Time)
         {
             JournalBytes = directory.JournalBytes,
-            FreeBytes = () => FreeSpace(Path.GetFullPath(settings.DataDirectory)),
+            FreeBytes = () => DiskSpace.Of(Path.GetFullPath(settings.DataDirectory))?.FreeBytes,
+            Disk = new DiskReserve(settings.Node, settings.DiskReserveBytes, () => DiskSpace.Of(storeFolder)),
         };
         var meter = new PaxosMeter(settings, board, directory.Identity.Member);
         system.RegisterOnTermination(meter.Dispose);
@@ -66,17 +68,5 @@ internal static class NodeSetup
             directory.Dispose();
         });
         return node;
-    }
-
-    private static long? FreeSpace(string path)
-    {
-        try
-        {
-            return new DriveInfo(path).AvailableFreeSpace;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            return null;
-        }
     }
 }

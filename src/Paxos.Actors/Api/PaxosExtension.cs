@@ -136,6 +136,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// <summary>The finished calls of this node.</summary>
     internal CallTimes Calls => node.Board.Calls;
 
+    internal DecisionBoard DecisionBoard => node.Board.Decisions;
+
     internal GroupsMemory Memory => node.Board.Memory;
 
     /// <summary>What the limits of the ports have refused.</summary>
@@ -228,16 +230,9 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var elsewhere = node.Board.GroupsOfPeers.Where(peer => members?.Names(peer.Key) == true).SelectMany(peer => peer.Value);
         List<LogGroup> open = [.. node.Board.Logs.Open];
         List<string> omitted = [.. elsewhere.Union(directory.KnownGroups()).Except(open.Select(log => log.Group.ToString())).Order(StringComparer.Ordinal)];
-        await new BackupWriter(Settings, open, omitted).WriteAsync(CollectNamesAsync, ReadDecisionAsync, destination, ct).ConfigureAwait(false);
+        await new BackupWriter(Settings, open, omitted).WriteAsync(lists.AllAsync(ct), destination, ct).ConfigureAwait(false);
         if (omitted.Count > 0)
             Logger.Warning("The backup lacks these groups, because this node does not host them, or they have not begun: {0}.", string.Join(", ", omitted));
-    }
-
-    private Task<IReadOnlyDictionary<string, Value?>> CollectNamesAsync(CancellationToken ct)
-    {
-        var names = new TaskCompletionSource<IReadOnlyDictionary<string, Value?>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Decisions.Tell(new CollectNames(names));
-        return names.Task.WaitAsync(ct);
     }
 
     /// <summary>Returns true if all members know the parts of large ZooKeeper requests.</summary>
@@ -371,6 +366,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         Decision.Failure.NoQuorum => new NotAppliedException(NotAppliedReason.NoQuorum, failed.Message),
         Decision.Failure.NotMember => new NotAppliedException(NotAppliedReason.NotMember, failed.Message),
         Decision.Failure.Forming => new NotAppliedException(NotAppliedReason.Forming, failed.Message),
+        Decision.Failure.QuotaExceeded => new NotAppliedException(NotAppliedReason.QuotaExceeded, failed.Message),
         _ => new OutcomeUnknownException(failed.Message),
     };
 }

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using Paxos.Actors.Decisions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
@@ -16,20 +17,14 @@ namespace Paxos.Actors.Backups;
 /// <param name="omitted">The groups of the cluster that this node does not host.</param>
 internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGroup> groups, IReadOnlyList<string> omitted)
 {
-    // How many decisions are read at the same time.
-    private const int Reads = 64;
-
-    /// <param name="collect">Returns the names of all decisions, with the values that are known. Names without a decision are skipped.</param>
-    /// <param name="read">Reads a decision.</param>
+    /// <param name="all">Begins to read the decisions when it is enumerated.</param>
     /// <param name="destination">Gets nothing if the cluster cannot be read.</param>
-    public async Task WriteAsync(
-        Func<CancellationToken, Task<IReadOnlyDictionary<string, Value?>>> collect,
-        Func<string, CancellationToken, Task<string?>> read,
-        Stream destination,
-        CancellationToken ct)
+    public async Task WriteAsync(IAsyncEnumerable<Decision.Decided> all, Stream destination, CancellationToken ct)
     {
         var copies = await Task.WhenAll(groups.Select(group => FreezeAsync(group, ct))).ConfigureAwait(false);
-        var names = await collect(ct).ConfigureAwait(false);
+        var decisions = all.GetAsyncEnumerator(ct);
+        await using var disposal = decisions.ConfigureAwait(false);
+        var hasAny = await decisions.MoveNextAsync().ConfigureAwait(false);
         // State machines write synchronously.
         await Task.Run(
             async () =>
@@ -42,7 +37,7 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
                     settings.ProtocolOf(GroupId.Default),
                     settings.KeyLayout,
                     [.. copies.Select(copy => copy.Group.ToString())],
-                    await WriteAsync(archive, names, read, ct).ConfigureAwait(false));
+                    await WriteAsync(archive, decisions, hasAny, ct).ConfigureAwait(false));
                 if (omitted.Count > 0)
                 {
                     using var list = archive.CreateEntry(BackupContents.OmittedEntry, CompressionLevel.NoCompression).Open();
@@ -70,25 +65,17 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
     }
 
     /// <summary>Returns the number of decisions.</summary>
-    private async Task<int> WriteAsync(
-        ZipArchive archive, IReadOnlyDictionary<string, Value?> names, Func<string, CancellationToken, Task<string?>> read, CancellationToken ct)
+    private async Task<int> WriteAsync(ZipArchive archive, IAsyncEnumerator<Decision.Decided> decisions, bool hasCurrent, CancellationToken ct)
     {
         using var entry = archive.CreateEntry(BackupContents.DecisionsEntry, CompressionLevel.Fastest).Open();
         using var writer = Checksummed(entry, GroupId.Default, slot: 0, ct);
         var frame = new CanonicalWriter();
         var count = 0;
-        foreach (var chunk in names.Keys.Order(StringComparer.Ordinal).Chunk(Reads))
+        for (; hasCurrent; hasCurrent = await decisions.MoveNextAsync().ConfigureAwait(false), count++)
         {
-            var values = await Task.WhenAll(chunk.Select(name => names[name] is { } known ? Task.FromResult<string?>(known.ToString()) : read(name, ct))).ConfigureAwait(false);
-            foreach (var (name, value) in chunk.Zip(values))
-            {
-                if (value is null)
-                    continue;
-                frame.Text(name);
-                frame.Text(value);
-                SnapshotFrames.Write(writer, frame);
-                count++;
-            }
+            frame.Text(decisions.Current.Name);
+            frame.Text(decisions.Current.Value);
+            SnapshotFrames.Write(writer, frame);
         }
         writer.Complete();
         return count;

@@ -118,8 +118,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
                 foreach (var next in envelope.More ?? [])
                     DeliverOrDrop(next);
                 break;
-            case Decision.Request request:
-                decisions.Forward(request);
+            case Decision.Request or Relayed:
+                decisions.Forward(message);
                 break;
             case CollectNames collect when group is null:
                 collect.Done.TrySetException(NotStarted());
@@ -127,7 +127,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case FindNames find when group is null:
                 find.Done.TrySetException(NotStarted());
                 break;
-            case CollectNames or FindNames:
+            case CollectNames or FindNames or StoreAnnounced:
                 roles.Tell(message);
                 break;
             case Formed { Genesis: not null } formed when roster is null:
@@ -278,7 +278,9 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         else if (formed.Genesis is { } genesis && Open.Count == 0 && node.Board.State is not (NodeState.Refused or NodeState.Failed))
         {
             group = new GroupContext(node, GroupId.Default, genesis);
-            roles = Context.ActorOf(OldFormatSupervisor.Props(group), "roles");
+            node.Board.Decisions.IsImporting = !genesis.HasStore;
+            node.Board.Decisions.WhyNotReady = directory.HasStore ? "This node is opening its store of decisions." : null;
+            roles = Context.ActorOf(RoleSupervisor.Props(group, directory), "roles");
             decisions.Tell(new GroupOpened(group, roles));
             OpenLogs(genesis);
             node.Board.Set(NodeState.Running);

@@ -33,6 +33,9 @@ internal sealed class BufferLimits
 
     public long DecisionsLoaded { get; }
 
+    /// <summary>The chosen values that wait for the learner. Beyond it, the acceptor takes no new names.</summary>
+    public long DecisionsOpen => Budget.Of(MemoryShare.Decisions) / 4;
+
     public long QueuedForNode { get; }
 
     public long UncheckedCalls { get; }

@@ -103,7 +103,7 @@ internal enum MemoryShare
 
     UncheckedCalls,
 
-    /// <summary>A third each for the calls in progress, the loaded instances, and a backup.</summary>
+    /// <summary>A third for the calls in progress, a half for the open instances, and a sixth for the index of new names.</summary>
     Decisions,
 }
 

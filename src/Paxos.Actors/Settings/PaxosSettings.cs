@@ -84,6 +84,7 @@ public sealed class PaxosSettings
         IdleAfter = read.Duration("decisions.idle-after");
         PageNames = read.AtLeastOne("decisions.page-names");
         MaxLoaded = read.AtLeastOne("decisions.max-loaded");
+        DiskReserveBytes = read.BytesOrAuto("decisions.disk-reserve-bytes");
         BackoffMin = read.Duration("backoff.min");
         BackoffMax = read.Duration("backoff.max");
         JournalPlugin = read.Text("journal-plugin");
@@ -179,6 +180,12 @@ public sealed class PaxosSettings
     public int MaxLoaded { get; }
 
     public int PageNames { get; }
+
+    /// <summary>Null: it depends on the size of the volume.</summary>
+    internal long? DiskReserveBytes { get; }
+
+    /// <summary>A page of decisions ends at this size. With one more value, it still fits into the smallest frame.</summary>
+    internal int DecisionPageBytes => Math.Min(Log.Options.PageBytes, NameRange.PageBytes);
 
     public TimeSpan BackoffMin { get; }
 

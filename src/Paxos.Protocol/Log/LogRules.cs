@@ -12,7 +12,7 @@ namespace Paxos.Protocol.Log;
 internal static class LogRules
 {
     /// <summary>The highest number that this version supports.</summary>
-    public const ulong Newest = 7;
+    public const ulong Newest = 8;
 
     /// <summary>A command that a deposed leader left behind is not applied if its idempotency key is unknown.</summary>
     internal const ulong LateKeysAreRefused = 1;

@@ -18,7 +18,7 @@ public sealed class BackupSpec : IDisposable
     [InlineData("paxos.decisions.max-loaded-bytes = 1")]
     public Task A_backup_has_the_decisions_that_are_only_in_the_journals(string limit) => VirtualTime.RunAsync(async () =>
     {
-        await using (var old = await Simulated.StartAsync($"{limit}\npaxos.decisions.page-names = 7"))
+        await using (var old = await Simulated.StartAsync($"{Simulated.OldFormat}\n{limit}\npaxos.decisions.page-names = 7"))
         {
             for (var i = 0; i < 20; i++)
                 await old["a"].DecideAsync($"name/{i}", $"value {i}");

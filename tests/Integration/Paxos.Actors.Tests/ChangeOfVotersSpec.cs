@@ -22,10 +22,11 @@ public sealed class ChangeOfVotersSpec
         paxos.decisions.page-names = 3
         """;
 
-    [Fact]
-    public Task What_one_voter_alone_remembers_is_known_to_the_new_ones() => VirtualTime.RunAsync(async () =>
+    [Theory]
+    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
+    public Task What_one_voter_alone_remembers_is_known_to_the_new_ones(string format) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync();
+        await using var cluster = await FourAsync(format);
         var names = await DecideWithoutBAsync(cluster);
         // d copies from a and b. Only a knows the decisions.
         await cluster.CrashAsync("c");
@@ -40,10 +41,11 @@ public sealed class ChangeOfVotersSpec
         Assert.Null(await cluster["d"].ReadDecisionAsync("never"));
     });
 
-    [Fact]
-    public Task Who_proposes_while_the_voters_change_gets_one_answer() => VirtualTime.RunAsync(async () =>
+    [Theory]
+    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
+    public Task Who_proposes_while_the_voters_change_gets_one_answer(string format) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync();
+        await using var cluster = await FourAsync(format);
         var doubled = cluster.Network.Duplicate<Copies>();
         var calls = new List<(string Name, Task<string> Decided)>();
         for (var i = 0; i < 40; i++)
@@ -64,10 +66,11 @@ public sealed class ChangeOfVotersSpec
             Assert.Equal(await decided, await cluster["d"].ReadDecisionAsync(name));
     });
 
-    [Fact]
-    public Task Who_crashes_in_the_middle_begins_again() => VirtualTime.RunAsync(async () =>
+    [Theory]
+    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
+    public Task Who_crashes_in_the_middle_begins_again(string format) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync();
+        await using var cluster = await FourAsync(format);
         var names = await DecideWithoutBAsync(cluster);
         await cluster.CrashAsync("c");
         var rest = cluster.Network.Lose<Copy>(from: "d", to: "a");
@@ -84,13 +87,18 @@ public sealed class ChangeOfVotersSpec
             Assert.Equal(name, await cluster["d"].ReadDecisionAsync(name));
     });
 
-    [Fact]
-    public Task A_new_voter_votes_only_when_all_that_it_takes_over_is_written_down() => VirtualTime.RunAsync(async () =>
+    [Theory]
+    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
+    public Task A_new_voter_votes_only_when_all_that_it_takes_over_is_written_down(string format) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync(FailingWrites.OnTestJournal);
+        await using var cluster = await FourAsync($"{format}\n{FailingWrites.OnTestJournal}");
+        var unwritten = await (format == Simulated.OldFormat
+            ? FailingWrites.BeginAsync(cluster, "d", "value-chosen", "/acceptor/name/7")
+            : FailingWrites.BeginAsync(cluster, "d", "store-marked"));
         var names = await DecideWithoutBAsync(cluster);
+        if (format != Simulated.OldFormat)
+            await cluster.StoresHaveAsync(names.Count, "a", "b");
         await cluster.CrashAsync("c");
-        var unwritten = await FailingWrites.BeginAsync(cluster, "d", "value-chosen", "/acceptor/" + names[7]);
         var opened = Opened(cluster, "d");
         var heartbeats = cluster.Network.Watch<Heartbeat>(from: "d");
         Change(cluster, "a", "b", "d");
@@ -104,10 +112,11 @@ public sealed class ChangeOfVotersSpec
         Assert.Equal(names[7], await cluster["d"].ReadDecisionAsync(names[7]));
     });
 
-    [Fact]
-    public Task A_node_that_sealed_does_not_vote_again_after_a_restart() => VirtualTime.RunAsync(async () =>
+    [Theory]
+    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
+    public Task A_node_that_sealed_does_not_vote_again_after_a_restart(string format) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync();
+        await using var cluster = await FourAsync(format);
         var lost = cluster.Network.Lose<Copies>();
         Change(cluster, "b", "c", "d");
         await lost.FiredAsync(2);
@@ -119,10 +128,11 @@ public sealed class ChangeOfVotersSpec
         Assert.Equal("green", await cluster["d"].DecideAsync("color", "green"));
     });
 
-    [Fact]
-    public Task Decisions_with_long_names_and_restarts_move_too() => VirtualTime.RunAsync(async () =>
+    [Theory]
+    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
+    public Task Decisions_with_long_names_and_restarts_move_too(string format) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync();
+        await using var cluster = await FourAsync(format);
         var name = string.Concat(Enumerable.Repeat("ü", 256));
         Assert.Equal("blue", await cluster["a"].DecideAsync(name, "blue"));
         await cluster.RestartTogetherAsync();
@@ -137,7 +147,7 @@ public sealed class ChangeOfVotersSpec
         Assert.Equal("blue", await cluster["d"].DecideAsync(name, "red"));
     });
 
-    private static Task<SimulatedCluster> FourAsync(string more = "") => Simulated.StartAsync($"{DDoesNotVote}\n{more}", nodes: 4);
+    private static Task<SimulatedCluster> FourAsync(string more) => Simulated.StartAsync($"{DDoesNotVote}\n{more}", nodes: 4);
 
     // b learns none of these twenty decisions.
     private static async Task<List<string>> DecideWithoutBAsync(SimulatedCluster cluster)
@@ -163,7 +173,7 @@ public sealed class ChangeOfVotersSpec
     private static void Change(SimulatedCluster cluster, params string[] told)
     {
         var voters = ((string[])["b", "c", "d"]).Select(id => new Member(new NodeId(id), IncarnationOf(id)));
-        var next = new Configuration(2, voters, []);
+        var next = new Configuration(2, voters, []) { HasStore = cluster[told[0]].DecisionBoard.HasStore };
         foreach (var node in told)
             cluster.System(node).ActorSelection("/user/paxos").Tell(new ConfigurationInForce(next), ActorRefs.NoSender);
 

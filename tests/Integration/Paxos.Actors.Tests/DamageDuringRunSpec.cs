@@ -13,7 +13,7 @@ public sealed class DamageDuringRunSpec
     [Fact]
     public Task A_node_that_cannot_list_its_decisions_because_of_damage_stops_voting() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(MalformedJournal.Settings, nodes: 1);
+        await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{MalformedJournal.Settings}", nodes: 1);
         await cluster["a"].DecideAsync("color", "blue");
         MalformedJournal.Begin(cluster);
         await cluster.UntilAsync(

@@ -29,7 +29,8 @@ public sealed class DecisionBytesSpec
     [Fact]
     public Task Instances_with_large_values_leave_the_memory_and_keep_their_values() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync("paxos.decisions { max-loaded-bytes = 100000, idle-after = 1h }", nodes: 1);
+        await using var cluster = await Simulated.StartAsync(
+            Simulated.OldFormat + "\npaxos.decisions { max-loaded-bytes = 100000, idle-after = 1h }", nodes: 1);
         string[] names = ["one", "two", "three"];
         foreach (var name in names)
             await cluster["a"].DecideAsync(name, name + Large);

@@ -8,6 +8,7 @@ public sealed class DecisionListSpec
 {
     [Theory]
     [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    [InlineData(Simulated.OldFormat)]
     public Task A_node_that_missed_the_decisions_lists_them_page_by_page_but_no_undecided_name(string journal) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(journal);
@@ -21,7 +22,9 @@ public sealed class DecisionListSpec
         await cluster.CrashAsync("a");
         await cluster.Start("c").ReadyAsync();
 
-        foreach (var (paxos, limit, pages) in ((IPaxos, int, int)[])[(cluster["c"], 1, 13), (cluster.StartApp(), 100, 2)])
+        // In the old format, the undecided name causes an empty page.
+        var singlePages = journal == Simulated.OldFormat ? 13 : 12;
+        foreach (var (paxos, limit, pages) in ((IPaxos, int, int)[])[(cluster["c"], 1, singlePages), (cluster.StartApp(), 100, 2)])
         {
             List<Decisions.DecisionPage> all = [await paxos.ListDecisionsAsync("d/", limit: limit)];
             while (all[^1].Next is { } after)

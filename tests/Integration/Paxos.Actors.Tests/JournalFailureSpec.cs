@@ -76,7 +76,7 @@ public sealed class JournalFailureSpec
     [Fact]
     public Task An_acceptor_accepts_nothing_before_the_name_of_the_instance_is_written_down() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(FailingWrites.OnTestJournal);
+        await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{FailingWrites.OnTestJournal}");
         var accepteds = cluster.Network.Watch<Accepted>(from: "c");
         var promised = cluster.Network.Watch<Promise>(from: "c", to: "b");
         var untold = cluster.Network.Lose<Chosen>(from: "a");
@@ -139,7 +139,7 @@ public sealed class JournalFailureSpec
     [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
     public Task A_damaged_record_stops_the_node_and_names_the_file(string journal) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(journal);
+        await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{journal}");
         await DecidedAsync(cluster, "color", "blue");
         await cluster.CrashAsync("c");
         cluster.Alter("c", "UPDATE journal SET message = @bytes WHERE persistence_id LIKE '%/acceptor/color' AND sequence_number = 1");
@@ -150,7 +150,7 @@ public sealed class JournalFailureSpec
     [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
     public Task A_missing_record_stops_the_node(string journal) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(journal);
+        await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{journal}");
         await DecidedAsync(cluster, "color", "blue");
         await cluster.CrashAsync("c");
         cluster.Alter("c", "DELETE FROM journal WHERE persistence_id LIKE '%/acceptor/color' AND sequence_number = 1");
@@ -175,7 +175,7 @@ public sealed class JournalFailureSpec
     [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
     public Task A_record_of_another_instance_stops_the_node(string journal) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(journal);
+        await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{journal}");
         await DecidedAsync(cluster, "color", "blue");
         await DecidedAsync(cluster, "size", "large");
         await cluster.CrashAsync("c");

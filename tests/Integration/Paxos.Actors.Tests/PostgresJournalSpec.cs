@@ -94,7 +94,7 @@ public sealed class PostgresJournalSpec
     [InlineData($"DELETE FROM journal WHERE {Color}; UPDATE journal SET persistence_id = replace(persistence_id, '/size', '/color')")]
     public async Task A_damaged_missing_or_foreign_record_of_a_decision_stops_the_node_and_names_the_schema(string damage)
     {
-        await using var cluster = await PostgresSchemas.StartClusterAsync(nodes: 1);
+        await using var cluster = await PostgresSchemas.StartClusterAsync(nodes: 1, Simulated.OldFormat);
         await cluster["a"].DecideAsync("color", "blue");
         await cluster["a"].DecideAsync("size", "large");
         // The last record is not among the damaged ones.
@@ -103,6 +103,24 @@ public sealed class PostgresJournalSpec
         await cluster.ReadyAsync();
         _ = cluster["a"].DecideAsync("color", "red");
         await IsFailedAsync(cluster, "acceptor/color");
+    }
+
+    [PostgresFact]
+    public async Task An_older_store_does_not_vote_with_the_current_database()
+    {
+        await using var cluster = await PostgresSchemas.StartClusterAsync(nodes: 1);
+        var store = Path.Combine(cluster.DirectoryOf("a"), "decisions.db");
+        await cluster.CrashAsync("a");
+        var older = await File.ReadAllBytesAsync(store);
+        cluster.StartOnPostgres("a");
+        await cluster.ReadyAsync();
+        await cluster["a"].DecideAsync("color", "blue");
+        await cluster.UntilAsync(() => cluster["a"].DecisionBoard.Known!.Marked == 1, "the decision is stored");
+        await cluster.CrashAsync("a");
+        await File.WriteAllBytesAsync(store, older);
+        cluster.StartOnPostgres("a");
+        await cluster.UntilAsync(() => cluster["a"].Status.State == NodeState.Failed, "a has failed");
+        Assert.Contains("it ends with row 0, but was durable up to row 1", cluster["a"].Status.Reason, StringComparison.Ordinal);
     }
 
     [PostgresTheory]

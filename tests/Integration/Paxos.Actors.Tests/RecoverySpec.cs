@@ -43,7 +43,7 @@ public sealed class RecoverySpec
         await using var recovered = Simulated.Create(settings, nodes, Setup);
         var had = await recovered.RecoverAndReportAsync(old.DirectoryOf(survivor), survivor);
         Assert.Equal(["default", "paxos-leases", "sum"], had.Logs.Select(log => log.Group.ToString()));
-        Assert.Equal((5, 0), (had.Decisions!.Values.Count, had.Problems.Count));
+        Assert.Equal((5, 0), (had.Decisions!.Count, had.Problems.Count));
         Assert.True(had.HasAllDecisions);
         recovered.Start(survivor);
         await recovered[survivor].ReadyAsync();
@@ -134,17 +134,36 @@ public sealed class RecoverySpec
         Assert.Empty((await recovered["a"].Registers.RangeAsync("")).Items);
     });
 
+    [Theory]
+    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
+    public Task A_value_that_the_node_has_only_accepted_counts_as_decided(string format) => VirtualTime.RunAsync(async () =>
+    {
+        await using var old = await Simulated.StartAsync(format);
+        var names = await old.DecideManyAsync(3, "learned");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+        old.Network.Lose(envelope => envelope.Message is Protocol.SingleDecree.Chosen or Protocol.SingleDecree.Rows);
+        names.AddRange(await old.DecideManyAsync(2, "accepted"));
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+        await Task.WhenAll(old.Up.Select(old.CrashAsync));
+
+        await using var recovered = Simulated.Create(format);
+        var had = await recovered.RecoverAndReportAsync(old.DirectoryOf("b"), "a");
+        Assert.Equal((5, 2), (had.Decisions!.Count, had.Decisions.Open));
+        await recovered.Start("a").ReadyAsync();
+        await recovered.AssertDecidedAsync("a", names);
+        Assert.Equal(format != Simulated.OldFormat, File.Exists(recovered.StoreOf("a")));
+    });
+
     private static string Describe(RegisterItem item) => $"{item.Key} {item.Version} {Convert.ToHexString(item.Value.Span)}";
 
-    // The node has received all writes and decisions. It may not have heard that the decisions are chosen.
+    // The node has received all writes and decisions.
     private static async Task UntilReceivedAsync(SimulatedCluster cluster, string node, int decisions)
     {
         await cluster.AllAppliedAsync();
         await Eventually.HoldsAsync(() => DecisionsOf(cluster, node) == decisions, () => $"{node} has {DecisionsOf(cluster, node)} decisions");
     }
 
-    private static long DecisionsOf(SimulatedCluster cluster, string node) => (long)cluster.RunSql(
-        node, "SELECT COUNT(DISTINCT persistence_id) FROM journal WHERE persistence_id LIKE '%/acceptor/%' AND manifest LIKE 'event/value-%'")!;
+    private static long DecisionsOf(SimulatedCluster cluster, string node) => (long)cluster[node].DecisionBoard.Known!.Marked;
 
     // The first node must have heard of the new one.
     private static Task AddAsync(SimulatedCluster cluster, string first, string node) => Eventually.HoldsAsync(

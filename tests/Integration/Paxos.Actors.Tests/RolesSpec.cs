@@ -57,7 +57,7 @@ public sealed class RolesSpec
     [Fact]
     public Task Instances_are_let_go_and_come_back_as_they_were() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync("paxos.decisions.max-loaded = 3");
+        await using var cluster = await Simulated.StartAsync(Simulated.OldFormat + "\npaxos.decisions.max-loaded = 3");
         var names = Enumerable.Range(0, 30).Select(i => $"name/{i}").ToArray();
         foreach (var name in names)
             Assert.Equal(name, await cluster["a"].DecideAsync(name, name));
@@ -69,7 +69,7 @@ public sealed class RolesSpec
     [Fact]
     public Task Idle_instances_are_let_go() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync();
+        await using var cluster = await Simulated.StartAsync(Simulated.OldFormat);
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(29));
         Assert.Equal(1, Loaded(cluster, "a"));
@@ -126,9 +126,7 @@ public sealed class RolesSpec
         Assert.Equal(("1", "2"), (await first, await second));
     });
 
-    private static int Loaded(SimulatedCluster cluster, string node) =>
-        ((ActorRefWithCell)((ExtendedActorSystem)cluster.System(node)).Provider.ResolveActorRef("akka://paxos/user/paxos/roles"))
-            .Children.Count(child => child.Path.Name.StartsWith("acceptor-", StringComparison.Ordinal));
+    private static int Loaded(SimulatedCluster cluster, string node) => UserActors.CountRole(cluster.System(node), "acceptor");
 
     [Fact]
     public Task A_promoted_learner_votes_after_a_restart_of_all_nodes() => VirtualTime.RunAsync(async () =>

@@ -10,6 +10,9 @@ public static class Simulated
 
     public const string Joins = "paxos.bootstrap = off\npaxos.join = on\n";
 
+    /// <summary>Decisions have an acceptor and a journal for each name.</summary>
+    public const string OldFormat = "paxos.log.newest-rules = 6";
+
     private const string Common = """
         akka.actor.serialize-messages = on
         akka.actor.serialization-bindings { "System.Object" = refuse }
@@ -19,6 +22,9 @@ public static class Simulated
 
     // Specs with this data must pass on both journals.
     public static readonly TheoryData<string> Journals = ["", OnSqlJournal];
+
+    // Specs with this data must pass with both formats of the decisions.
+    public static readonly TheoryData<string> Formats = ["", OldFormat];
 
     // Specs with this data must pass with both protocols. All others use the one in the environment variable PAXOS_PROTOCOL.
     public static readonly TheoryData<string> Protocols = ["paxos.protocol = paxos", "paxos.protocol = raft"];

@@ -69,7 +69,7 @@ public sealed class SqliteEndSpec
         await using var cluster = await Simulated.StartAsync(nodes: 1);
         await cluster["a"].DecideAsync("color", "blue");
         await cluster.StopAsync("a");
-        var id = (string)cluster.RunSql("a", "SELECT persistence_id FROM journal WHERE persistence_id LIKE '%/acceptor/color'")!;
+        var id = (string)cluster.RunSql("a", "SELECT persistence_id FROM journal WHERE persistence_id LIKE '%/acceptor'")!;
         var page = (long)cluster.RunSql("a", "SELECT rootpage FROM sqlite_master WHERE name = 'journal_uq'")!;
         var (bytes, key) = (File.ReadAllBytes(JournalOf(cluster)), Encoding.UTF8.GetBytes(id));
         var index = bytes.AsSpan((int)(page - 1) * SqliteFiles.PageBytes, SqliteFiles.PageBytes);

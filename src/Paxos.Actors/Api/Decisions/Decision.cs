@@ -55,5 +55,8 @@ public static class Decision
 
         /// <summary>The deadline passed. The value may be chosen, now or later.</summary>
         OutcomeUnknown,
+
+        /// <summary>The name is undecided, and a voter's disk has reached <c>paxos.decisions.disk-reserve-bytes</c>.</summary>
+        QuotaExceeded,
     }
 }

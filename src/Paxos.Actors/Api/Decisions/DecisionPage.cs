@@ -7,7 +7,7 @@ namespace Paxos.Actors.Decisions;
 /// <param name="Next">The value of <c>after</c> for the next page. Null: this is the last page. An earlier page may be short, or even empty.</param>
 public sealed record DecisionPage(IReadOnlyList<Decision.Decided> Items, string? Next)
 {
-    private const int ReadsAtOnce = 64;
+    internal const int ReadsAtOnce = 64;
 
     /// <param name="names">The sorted names, which may include undecided ones. More names than the limit mean that another page follows.</param>
     /// <param name="hasTime">Returns false if the page must end, so that the call meets its deadline.</param>

@@ -108,6 +108,13 @@ internal sealed class PaxosMeter : IDisposable
             "The size of the journal file. 0: the journal is not a file.");
         meter.CreateObservableGauge("paxos.disk.free_space", FreeSpace, "By", "The free space on the disk of the data directory.");
         meter.CreateObservableGauge(
+            "paxos.decisions.stored", () => OfNode((long)(board.Decisions.Known?.Marked ?? 0)), "{decision}",
+            "The decisions in this node's store.");
+        meter.CreateObservableGauge(
+            "paxos.decisions.disk_reserve", () => OfNode(board.Disk.Bytes), "By", "The free space at which new decisions are refused.");
+        meter.CreateObservableGauge(
+            "paxos.decisions.disk_room", RoomForDecisions, "By", "The free space above that reserve, on the disk of the store.");
+        meter.CreateObservableGauge(
             "paxos.node.running", () => OfNode(board.State == NodeState.Running ? 1 : 0), null,
             "1 while the node takes part.");
     }
@@ -147,6 +154,8 @@ internal sealed class PaxosMeter : IDisposable
         meter.CreateObservableCounter(name, () => PerGroup(read), unit, description);
 
     private IEnumerable<Measurement<long>> FreeSpace() => board.FreeBytes?.Invoke() is { } bytes ? [OfNode(bytes)] : [];
+
+    private IEnumerable<Measurement<long>> RoomForDecisions() => board.Disk.RoomBytes is { } bytes ? [OfNode(Math.Max(0, bytes))] : [];
 
     private Measurement<long> OfNode(long value) => new(value, cluster, node);
 

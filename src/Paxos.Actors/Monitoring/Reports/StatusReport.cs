@@ -30,7 +30,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             Healing = now.State == NodeState.Running ? board.Healing : null,
             Notices = now.State is NodeState.Refused or NodeState.Failed
                 ? []
-                : [.. board.Notices, .. Logs.All.Select(log => log.Board.Disagreement).OfType<string>()],
+                : [.. board.Notices, .. NoticesOfDecisions(), .. Logs.All.Select(log => log.Board.Disagreement).OfType<string>()],
         };
 
         // A removed member is listed as long as a group still needs it.
@@ -78,7 +78,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
         {
             Epoch = members.Epoch,
             ConfigurationSlot = members.Slot,
-            Reason = now.State == NodeState.Running ? log.WhyNotReady(self.Id) ?? AwaitedVote(log.State) : null,
+            Reason = now.State == NodeState.Running ? log.WhyNotReady(self.Id) ?? AwaitedVote(log.State) ?? AwaitedStore(group) : null,
             // A node that hears no quorum cannot lead, even if it has not noticed yet.
             Leader = log.State.Leader == default || (log.State.Leader == self.Id && !isConnected) ? null : log.State.Leader,
             Ballot = log.State.Ballot,
@@ -94,6 +94,11 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             JournalBytes = journalBytes,
         };
     }
+
+    private IEnumerable<string> NoticesOfDecisions() =>
+        new[] { board.Decisions.Trouble, board.Decisions.ImportNotice ?? board.Disk.Notice }.OfType<string>();
+
+    private string? AwaitedStore(GroupId group) => group == GroupId.Default ? board.Decisions.WhyNotReady : null;
 
     // An orchestrator takes the next node away as soon as this one is ready.
     private string? AwaitedVote(GroupState group) => settings.AutoJoin && group.Leader != default && group.InForce?.Configuration.Joining.Contains(self.Id) == true

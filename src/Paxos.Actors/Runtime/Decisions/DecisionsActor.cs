@@ -1,8 +1,11 @@
+using System.Text;
 using Akka.Actor;
+using Akka.Event;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
@@ -19,6 +22,11 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
     // The proposer answers at the deadline. If there is still no answer this long after the deadline, the proposer has lost the call.
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
 
+    // A value is on the disk three times until compaction: in the journal, in the store, and in its write-ahead log.
+    private const int CopiesOnDisk = 3;
+
+    private readonly ILoggingAdapter log = Context.GetLogger();
+    private readonly Predicate<NodeId> hears = node.Board.IsHeard;
     private readonly Dictionary<ulong, Pending> pending = [];
     private readonly HashSet<Caller.Remote> handedOn = [];
     private GroupOpened? open;
@@ -39,6 +47,11 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
                 break;
             case Decision.Request request:
                 Begin(request, node.Settings.OperationTimeout, new Caller.Local(Sender));
+                break;
+            // The outcome of the first call was unknown, so its value may still be chosen. This leaves room for the calls of users.
+            case Relayed { Told: Abandoned instance } when pending.Count <= node.Settings.MaxInFlight / 2
+                && pendingBytes <= node.Settings.Buffers.DecisionsInFlight / 2:
+                Propose(new Decision.Decide(instance.Name, instance.Value.ToString()), node.Settings.OperationTimeout, new Caller.Nobody());
                 break;
             case Delivery { Message: Forward forward } delivery:
                 OnForward(forward, new Caller.Remote(delivery.From, forward.Id));
@@ -69,13 +82,42 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
             Reply(caller, failed);
             return;
         }
+        if (node.Board.Decisions.Known?.TryFind(request.Name) is { } value)
+            Reply(caller, new Decision.Decided(request.Name, value.ToString()));
+        // At a limit, a proposal becomes a read, because a name that is decided needs no room.
+        else if (request is Decision.Decide decide && caller is Caller.Local && LimitFor(decide) is { } refusal)
+            Propose(new Decision.Read(request.Name), timeout, caller, ifUndecided: refusal);
+        else
+            Propose(request, timeout, caller);
+    }
+
+    private Decision.Failed? LimitFor(Decision.Decide decide)
+    {
+        if (node.Board.Decisions.OpenBytes is var openBytes && openBytes >= 2 * node.Settings.Buffers.DecisionsOpen)
+        {
+            return new Decision.Failed(
+                decide.Name,
+                Decision.Failure.Overloaded,
+                $"This node has unfinished decisions of {openBytes} bytes, which is their share of paxos.memory-bytes. Try again later.");
+        }
+        var bytes = CopiesOnDisk * (ChosenRow.BytesOf(decide.Name) + Encoding.UTF8.GetByteCount(decide.Value));
+        return node.Board.Disk.Admit(bytes, pendingBytes, open!.Group.Configuration, hears, log) is not { } full
+            ? null
+            : new Decision.Failed(
+                decide.Name,
+                Decision.Failure.QuotaExceeded,
+                $"Nothing was proposed, because the disk of node {full} has reached its reserve of free space. {DiskReserve.WayOut}");
+    }
+
+    private void Propose(Decision.Request request, TimeSpan timeout, Caller caller, Decision.Failed? ifUndecided = null)
+    {
         var id = unchecked(++lastCall);
-        var call = new Pending(request, caller, Now + timeout, new DecisionCall(HasProposer, turn++));
+        var call = new Pending(request, caller, Now + timeout, new DecisionCall(HasProposer, turn++), ifUndecided);
         pending.Add(id, call);
         pendingBytes += SizeOf(request);
         Timers.StartSingleTimer(id, new Due(id), timeout);
         open!.Roles.Tell(new Call(id, timeout, request));
-        if (caller is Caller.Local && DecisionCall.NeedsOthers(open.Group.Configuration, node.Self.Id, HasProposer))
+        if (caller is not Caller.Remote && DecisionCall.NeedsOthers(open.Group.Configuration, node.Self.Id, HasProposer))
             HandOn(id, call);
     }
 
@@ -168,6 +210,11 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         pendingBytes -= SizeOf(ended.Request);
         Timers.Cancel(call);
         Timers.Cancel((call, nameof(Again)));
+        // The learner of such a node may still ask for the value.
+        if (!node.Settings.Self.Roles.HasFlag(NodeRoles.Proposer | NodeRoles.Acceptor))
+            open!.Roles.Tell(new CallEnded(call, response));
+        if (response is Decision.Undecided && ended.IfUndecided is { } refusal)
+            response = refusal;
         Reply(ended.Caller, response);
     }
 
@@ -205,9 +252,12 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         public sealed record Local(IActorRef Actor) : Caller;
 
         public sealed record Remote(NodeId Node, ulong Call) : Caller;
+
+        public sealed record Nobody : Caller;
     }
 
-    private sealed record Pending(Decision.Request Request, Caller Caller, TimeSpan Deadline, DecisionCall Judge);
+    private sealed record Pending(
+        Decision.Request Request, Caller Caller, TimeSpan Deadline, DecisionCall Judge, Decision.Failed? IfUndecided);
 
     private sealed record Again(ulong Call) : INoSerializationVerificationNeeded;
 

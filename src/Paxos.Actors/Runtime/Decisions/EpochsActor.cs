@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Roles;
+using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
@@ -11,12 +12,13 @@ namespace Paxos.Actors.SingleDecree;
 /// Voting ends at once, but begins only when the record of the new epoch is durable. The acceptors do not vote before this actor has read
 /// its journal.
 /// </remarks>
-internal sealed class EpochsActor(GroupContext group) : RoleActor(group.Node, group.PersistenceId(RoleNames.Epochs, "")), IHost
+internal sealed class EpochsActor(GroupContext group, DataDirectory directory)
+    : RoleActor(group.Node, group.PersistenceId(RoleNames.Epochs, "")), IHost
 {
     private readonly Epochs epochs = new(group.Node.Self, group.Configuration, group.Node.Settings.Retry);
 
-    // A page that is being read is not read again if a node repeats its request.
-    private readonly HashSet<PageWanted> reading = [];
+    // The page of each source that the other roles are taking over.
+    private readonly Dictionary<NodeId, CopiesArrived> taking = [];
     private uint told;
 
     protected override void Recover(Event @event)
@@ -50,19 +52,16 @@ internal sealed class EpochsActor(GroupContext group) : RoleActor(group.Node, gr
                 break;
             case Protocol.Timer.Retry:
                 epochs.OnRetry(Effects);
+                foreach (var page in taking.Values.Where(epochs.IsTaking))
+                    Context.Parent.Tell(new Relayed(page));
                 break;
-            case Still still:
-                Context.ActorOf(PageReader.Props(group, Context.Parent, still.Page));
-                return;
-            case PageFailed page:
-                reading.Remove(page.Page);
-                return;
-            case PageRead page:
-                reading.Remove(page.Page);
-                epochs.OnPage(page.Page, page.Next, page.IsLast, new([.. page.Items]), Effects);
+            case Relayed { Told: InstancesRead read }:
+                epochs.OnPage(read.Page, read.Next, read.IsLast, read.Items, Effects, read.StoredThrough);
                 break;
-            case PageTaken page:
-                epochs.OnTaken(page.Page, Effects);
+            // A page from before a restart of this actor may begin at the same place, and end at another.
+            case Relayed { Told: RowsTaken { Page: var taken } } when taking.GetValueOrDefault(taken.Source.Id) == taken:
+                taking.Remove(taken.Source.Id);
+                epochs.OnTaken(taken, Effects);
                 break;
         }
         Done();
@@ -81,10 +80,16 @@ internal sealed class EpochsActor(GroupContext group) : RoleActor(group.Node, gr
         if (told == epoch)
             return;
         told = epoch;
-        Context.Parent.Tell(new VotesIn(epoch));
+        Context.Parent.Tell(new VotesIn(epoch, HasStore: epoch != 0 && epochs.HasStore));
     }
 
-    void IHost.Persist(Event @event) => Write(@event);
+    void IHost.Persist(Event @event)
+    {
+        // An earlier version would vote in this epoch without the store.
+        if (@event is EpochOpened { Configuration.HasStore: true })
+            directory.MarkStore();
+        Write(@event);
+    }
 
     void IHost.Send(NodeId to, Message message) => group.Send(to, "", message);
 
@@ -97,12 +102,12 @@ internal sealed class EpochsActor(GroupContext group) : RoleActor(group.Node, gr
     {
         switch (effect)
         {
-            case PageWanted page:
-                if (reading.Add(page))
-                    Context.Parent.Tell(new WhenStill(page));
+            case PageWanted:
+                Context.Parent.Tell(new Relayed(effect));
                 break;
             case CopiesArrived page:
-                Context.ActorOf(PageTaker.Props(group.Node.Settings, Context.Parent, page));
+                taking[page.Source.Id] = page;
+                Context.Parent.Tell(new Relayed(effect));
                 break;
             case EpochIsOpen open:
                 Log.Info("Decisions: this node votes in epoch {0}.", open.Epoch);
@@ -115,5 +120,6 @@ internal sealed class EpochsActor(GroupContext group) : RoleActor(group.Node, gr
         }
     }
 
-    public static Props Props(GroupContext group) => Akka.Actor.Props.Create(() => new EpochsActor(group));
+    public static Props Props(GroupContext group, DataDirectory directory) =>
+        Akka.Actor.Props.Create(() => new EpochsActor(group, directory));
 }

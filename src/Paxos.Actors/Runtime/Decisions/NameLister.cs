@@ -16,10 +16,10 @@ internal sealed record FindNames(NameRange Range, TaskCompletionSource<IReadOnly
 /// </remarks>
 internal sealed class NameLister(GroupContext group, FindNames request) : UntypedActor, IWithTimers
 {
-    private readonly Configuration configuration = group.Configuration;
-    private readonly ListNames question = new((ulong)group.Node.Platform.Random.NextInt64(), group.Configuration.VoterEpoch, request.Range);
-    private readonly List<NodeId> silent = [.. group.Configuration.Voters.Select(voter => voter.Id)];
-    private readonly SortedSet<string> names = new(StringComparer.Ordinal);
+    private Configuration configuration = null!;
+    private ListNames question = null!;
+    private List<NodeId> silent = [];
+    private List<string> names = [];
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -27,7 +27,8 @@ internal sealed class NameLister(GroupContext group, FindNames request) : Untype
 
     protected override void PreStart()
     {
-        Timers.StartPeriodicTimer(Again.Instance, Again.Instance, TimeSpan.Zero, group.Node.Settings.Retry.Max);
+        Begin();
+        Timers.StartPeriodicTimer(Again.Instance, Again.Instance, group.Node.Settings.Retry.Max);
         Timers.StartSingleTimer(PoisonPill.Instance, PoisonPill.Instance, group.Node.Settings.OperationTimeout);
     }
 
@@ -37,15 +38,25 @@ internal sealed class NameLister(GroupContext group, FindNames request) : Untype
 
     protected override void OnReceive(object message)
     {
-        if (message is Again)
+        if (group.Configuration.VoterEpoch != configuration.VoterEpoch)
+            Begin();
+        else if (message is Again)
             silent.ForEach(Ask);
         if (message is not Delivery { Message: NamesListed answer } delivery || answer.Id != question.Id || !silent.Remove(delivery.From))
             return;
-        names.UnionWith(answer.Names);
+        names = request.Range.Merge(names, answer.Names);
         if (configuration.Voters.Length - silent.Count < configuration.Rule.Phase1)
             return;
-        request.Done.TrySetResult([.. names]);
+        request.Done.TrySetResult(names);
         Context.Stop(Self);
+    }
+
+    private void Begin()
+    {
+        configuration = group.Configuration;
+        question = new ListNames((ulong)group.Node.Platform.Random.NextInt64(), configuration.VoterEpoch, request.Range);
+        silent = [.. configuration.Voters.Select(voter => voter.Id)];
+        silent.ForEach(Ask);
     }
 
     private void Ask(NodeId voter)

@@ -8,7 +8,7 @@ using Paxos.Protocol.SingleDecree;
 namespace Paxos.Actors.SingleDecree;
 
 /// <summary>Hosts the proposers of one node, and the journal of their rounds. A failure loses the calls, but not the rounds.</summary>
-internal sealed class ProposerActor(GroupContext group) : RoleActor(group.Node, group.PersistenceId(RoleNames.Proposer, ""))
+internal sealed class ProposerActor(GroupContext group) : CompactingRoleActor(group.Node, group.PersistenceId(RoleNames.Proposer, ""))
 {
     private readonly Rounds rounds = new(group.Node.Settings.RoundsABlock);
     private readonly Dictionary<string, List<Attempt>> attempts = new(StringComparer.Ordinal);
@@ -22,7 +22,14 @@ internal sealed class ProposerActor(GroupContext group) : RoleActor(group.Node, 
             rounds.Recover(reserved);
     }
 
-    protected override void Handle(object message)
+    protected override void Noted(Event @event)
+    {
+        base.Noted(@event);
+        if (@event is RoundsReserved && Group.Configuration.HasStore)
+            KeepLastEvent();
+    }
+
+    protected override void On(object message)
     {
         switch (message)
         {
@@ -125,8 +132,17 @@ internal sealed class ProposerActor(GroupContext group) : RoleActor(group.Node, 
 
         public void StopTimer(Protocol.Timer timer) => owner.Timers.Cancel(this);
 
-        public void Tell(Effect.Told told) =>
-            End(told is Effect.Chosen chosen ? new Decision.Decided(name, chosen.Value.ToString()) : new Decision.Undecided(name));
+        public void Tell(Effect.Told told)
+        {
+            if (told is not Effect.Chosen { Value: var value })
+            {
+                End(new Decision.Undecided(name));
+                return;
+            }
+            // The caller's next read may overtake the Chosen that this node sends to itself.
+            owner.Node.Board.Decisions.Known?.Offer(new ChosenRow(name, value));
+            End(new Decision.Decided(name, value.ToString()));
+        }
 
         public void GiveUp(ulong call)
         {

@@ -52,6 +52,7 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
             Context.Parent.Tell(HeartbeatRound.Instance);
             return;
         }
+        detector.LacksDecisions = node.Board.Decisions.Lacks(membership.Current, node.Self.Id);
         var changed = message switch
         {
             HeartbeatRound => OnRound(),

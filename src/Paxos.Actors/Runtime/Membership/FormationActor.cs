@@ -97,6 +97,7 @@ internal sealed class FormationActor : JournaledActor
     private void OnBeat()
     {
         senders.ForgetSilent();
+        Node.Board.Disk.Measure(Log);
         if (!MaySpeak)
             ownAddress.OnBeat();
         if (MaySpeak)
@@ -164,6 +165,9 @@ internal sealed class FormationActor : JournaledActor
             Node.Board.Quota.OfVoters.Hear(from, heartbeat.QuotaBytes);
             Node.Board.MemoryOfVoters.Hear(from, heartbeat.MemoryBytes);
             Node.Board.GroupsOfPeers[from] = heartbeat.Protocols?.Keys ?? [];
+            Node.Board.Disk.Hear(from.Id, heartbeat.RoomBytes);
+            if (heartbeat.StoredThrough is { } position)
+                Context.Parent.Tell(new StoreAnnounced(Node.Board.Decisions.Announced[from.Id] = new(from, position)));
         }
         // The advice is about commands, which self-healing makes needless for nodes with auto-join.
         else if (Node.Settings.Healing is null || !(heartbeat.WantsAnswer || heartbeat.Hello.IsApplicant || formation.IsEvicted))
@@ -229,7 +233,12 @@ internal sealed class FormationActor : JournaledActor
             Save(directory.MarkClusterSeen, "This node cannot note that its cluster exists, so it may help to found another one after a restart");
         UpdateSearch();
         if (formation.Next() is { } @event)
+        {
+            // An earlier version would vote in this cluster without the store.
+            if (@event is GenesisAgreed { Genesis.HasStore: true })
+                directory.MarkStore();
             Write(@event);
+        }
         TellMembership();
         TellState();
     }
@@ -326,7 +335,9 @@ internal sealed class FormationActor : JournaledActor
         directory.Protocols,
         Node.Settings.QuotaBytes,
         IsLagging: Node.Settings.Healing is not null && Node.Board.IsLaggingLearner(formation.Current),
-        MemoryBytes: Node.Settings.Buffers.Budget.TotalBytes);
+        MemoryBytes: Node.Settings.Buffers.Budget.TotalBytes,
+        StoredThrough: Node.Board.Decisions.Known?.Marked,
+        RoomBytes: Node.Board.Disk.RoomBytes);
 
     private sealed record Beat : INoSerializationVerificationNeeded
     {

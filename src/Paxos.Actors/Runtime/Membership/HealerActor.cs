@@ -87,6 +87,8 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
             return null;
         if (node.Board.LastHeard(learner.Id) is not { IsLagging: false } || !node.Board.GroupsOfPeers.TryGetValue(learner, out var hosted))
             return $"Learner {learner.Id} cannot get a vote before it has caught up in all groups.";
+        if (node.Board.Decisions.HasStore && node.Board.Hearing.LacksDecisions(learner.Id))
+            return $"Learner {learner.Id} cannot get a vote before it has copied the decisions.";
         // A group that has never had an entry may be known to this node alone.
         var needed = node.Board.Logs.Open.Where(log => log.Board.Chosen > 0).Select(log => log.Group.ToString());
         return needed.FirstOrDefault(group => !PaxosSettings.IsRegisterGroup(group) && !hosted.Contains(group)) is { } lacking

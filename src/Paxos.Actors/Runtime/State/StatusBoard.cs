@@ -50,6 +50,10 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
     /// <summary>Returns the free space on the disk of the data directory, in bytes. Null: it is unknown.</summary>
     public Func<long?>? FreeBytes { get; init; }
 
+    public DecisionBoard Decisions { get; } = new();
+
+    public DiskReserve Disk { get; init; } = new(settings.Node, settings.DiskReserveBytes, measure: () => null);
+
     public void Host(LogGroups groups)
     {
         Memory = new GroupsMemory(settings.Log.Limits, [.. groups.All.Select(group => group.Group)]);

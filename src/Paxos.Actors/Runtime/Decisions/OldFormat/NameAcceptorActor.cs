@@ -103,8 +103,5 @@ internal sealed class NameAcceptorActor(GroupContext group, string name)
             answered.To.Tell(answered.Answer);
     }
 
-    /// <summary>Sent when all earlier writes are durable.</summary>
-    private sealed record Answered(IActorRef To, object Answer) : Effect.Told;
-
     public static Props Props(GroupContext group, string name) => Akka.Actor.Props.Create(() => new NameAcceptorActor(group, name));
 }

@@ -59,9 +59,9 @@ internal sealed class NameIndex(GroupContext group) : UntypedActor, IWithTimers
     private void Answer(Delivery request)
     {
         var (id, _, range) = (ListNames)request.Message;
-        var first = string.CompareOrdinal(range.After, range.Prefix) > 0 ? range.After : range.Prefix;
+        var first = range.First;
         var from = names.Max is { } last && string.CompareOrdinal(first, last) <= 0 ? names.GetViewBetween(first, last) : [];
-        var answer = new NamesListed(id, new([.. from.SkipWhile(name => name == range.After).TakeWhile(range.Contains).Take(range.Limit + 1)]));
+        var answer = new NamesListed(id, new([.. range.Page(from)]));
         if (request.From == group.Node.Self.Id)
             Context.Parent.Tell(new Delivery(request.From, "", answer));
         else

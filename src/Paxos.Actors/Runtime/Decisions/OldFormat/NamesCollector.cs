@@ -9,7 +9,8 @@ namespace Paxos.Actors.SingleDecree;
 /// <summary>
 /// Asks for the names of all decisions, each with its value if that is known already. There may be names without a decision among them.
 /// </summary>
-internal sealed record CollectNames(TaskCompletionSource<IReadOnlyDictionary<string, Value?>> Done) : INoSerializationVerificationNeeded;
+/// <param name="Done">Gets null if the old format has ended, so that the caller must list the names.</param>
+internal sealed record CollectNames(TaskCompletionSource<IReadOnlyDictionary<string, Value?>?> Done) : INoSerializationVerificationNeeded;
 
 /// <summary>Asks all voters for the names of their instances, until a quorum has sent all of them.</summary>
 /// <remarks>
@@ -30,12 +31,13 @@ internal sealed class NamesCollector(GroupContext group, IActorRef roles, Collec
 
     protected override void PreStart()
     {
+        if (configuration.HasStore)
+            Context.Stop(Self);
         Wait();
         Timers.StartPeriodicTimer(Again.Instance, Again.Instance, TimeSpan.Zero, group.Node.Settings.Retry.Max);
     }
 
-    protected override void PostStop() =>
-        request.Done.TrySetException(new NotAppliedException(NotAppliedReason.NoQuorum, "The node stopped before it had all names of the decisions."));
+    protected override void PostStop() => request.Done.TrySetResult(null);
 
     protected override void OnReceive(object message)
     {
@@ -59,7 +61,9 @@ internal sealed class NamesCollector(GroupContext group, IActorRef roles, Collec
         if (page.Epoch != configuration.VoterEpoch || !next.TryGetValue(from, out var after) || page.After != after)
             return;
         var opened = page.Opened?.VoterEpoch ?? 0;
-        if (opened > configuration.VoterEpoch)
+        if (page.Opened is { HasStore: true })
+            Context.Stop(Self);
+        else if (opened > configuration.VoterEpoch)
             Fail("The voters have just changed. Try again.");
         // This voter is still copying the decisions of earlier voters.
         if (opened != configuration.VoterEpoch)

@@ -3,10 +3,10 @@ using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.SingleDecree;
 
-// Messages between the actors of one node during a change of the voters.
+// Messages between the actors of the old format.
 
-/// <summary>The acceptors vote in this epoch from now on. 0: they do not vote.</summary>
-internal sealed record VotesIn(uint Epoch) : INoSerializationVerificationNeeded;
+/// <summary>A message for the acceptor or the learner of one name.</summary>
+internal sealed record ForInstance(string Role, string Name, object Message) : INoSerializationVerificationNeeded;
 
 /// <summary>Answered by <see cref="Named"/> when the name is durable.</summary>
 internal sealed record NameInstance(string Name) : INoSerializationVerificationNeeded;
@@ -20,11 +20,6 @@ internal sealed record Named : INoSerializationVerificationNeeded
 internal sealed record ReadNames(ulong After, int Max) : INoSerializationVerificationNeeded;
 
 internal sealed record NamesRead(IReadOnlyList<(ulong Number, string Name)> Names, bool IsLast) : INoSerializationVerificationNeeded;
-
-/// <summary>Answered by <see cref="Still"/> when every acceptor that may have voted before the seal has stopped.</summary>
-internal sealed record WhenStill(PageWanted Page) : INoSerializationVerificationNeeded;
-
-internal sealed record Still(PageWanted Page) : INoSerializationVerificationNeeded;
 
 /// <summary>Answered by <see cref="InstanceRead"/>, or by <see cref="NotLoaded"/>.</summary>
 /// <param name="MustLoad">True: only the instance's acceptor may answer, even if it must be started.</param>
@@ -40,7 +35,9 @@ internal sealed record TakeCopy(InstanceCopy Copy, uint Epoch) : INoSerializatio
 
 internal sealed record CopyTaken(string Name) : INoSerializationVerificationNeeded;
 
-internal sealed record PageRead(PageWanted Page, ulong Next, bool IsLast, IReadOnlyList<InstanceCopy> Items) : INoSerializationVerificationNeeded;
+/// <param name="IsSettled">True if all names of the page have a chosen value.</param>
+internal sealed record PageRead(PageWanted Page, ulong Next, bool IsLast, IReadOnlyList<InstanceCopy> Items, bool IsSettled)
+    : INoSerializationVerificationNeeded;
 
 internal sealed record PageFailed(PageWanted Page) : INoSerializationVerificationNeeded;
 

@@ -1,25 +1,23 @@
 using Akka.Actor;
 using Akka.Event;
-using Paxos.Actors.Decisions;
+using Paxos.Actors.Members;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
+using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.SingleDecree;
 
-/// <summary>
-/// Runs the roles that make decisions on this node. It loads instances when they are needed, and restarts roles that fail.
-/// </summary>
-internal sealed class OldFormatSupervisor : UntypedActor, IWithTimers
+/// <summary>Runs the <see cref="OldFormat"/>. It loads instances when they are needed, and restarts those that fail.</summary>
+internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known) : UntypedActor, IWithTimers
 {
     // The maximum number of messages that wait for a role to restart. Further ones are dropped, and the senders repeat them.
     private const int MaxHeld = 64;
 
     private readonly ILoggingAdapter log = Context.GetLogger();
-    private readonly GroupContext group;
-    private readonly NodeRoles roles;
     private readonly Dictionary<(string Role, string Name), Entry> entries = [];
     private readonly Dictionary<IActorRef, Entry> children = [];
     private readonly HashSet<IActorRef> collectors = [];
@@ -29,34 +27,23 @@ internal sealed class OldFormatSupervisor : UntypedActor, IWithTimers
 
     // Acceptors that ran when the node sealed its epoch. Until they stop, they may send a vote from before the seal.
     private readonly HashSet<Entry> atWork = [];
-    private readonly List<(WhenStill Wanted, IActorRef Asker)> whenStill = [];
+    private readonly List<PageWanted> whenStill = [];
 
-    // All configurations from the log, in order, because EpochsActor needs each one.
-    private readonly List<ConfigurationInForce> comeThrough = [];
+    // The pages that are being read or taken over. A repeated request starts no second actor.
+    private readonly HashSet<Effect.Told> pages = [];
+    private bool isFinishWanted;
     private IActorRef? nameIndex;
     private uint votingEpoch;
     private ulong started;
     private long loadedBytes;
-
-    public OldFormatSupervisor(GroupContext group)
-    {
-        this.group = group;
-        roles = group.Node.Settings.Self.Roles;
-    }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     protected override void PreStart()
     {
         Timers.StartPeriodicTimer(Sweep.Instance, Sweep.Instance, group.Node.Settings.IdleAfter / 4);
-        LoadVoting();
-    }
-
-    private void LoadVoting()
-    {
-        if (!Has(NodeRoles.Acceptor) || entries.ContainsKey((RoleNames.Epochs, "")))
-            return;
-        Load((RoleNames.Epochs, ""));
+        Context.ActorOf(StoreSwitchActor.Props(group.Node), "switch");
+        Load((RoleNames.Import, ""));
         Load((RoleNames.Names, ""));
     }
 
@@ -75,8 +62,11 @@ internal sealed class OldFormatSupervisor : UntypedActor, IWithTimers
             case Delivery delivery:
                 OnDelivery(delivery);
                 break;
-            case Call call:
-                OnCall(call);
+            case ForInstance { Name: var name } passed:
+                ToRole((passed.Role, name), passed.Message);
+                // The acceptor records the decision, so the learner only answers the calls that wait here.
+                if (passed is { Role: RoleNames.Acceptor, Message: Delivery { Message: Chosen } })
+                    ToRoleIfLoaded((RoleNames.Learner, name), passed.Message);
                 break;
             case InstanceSize size when children.TryGetValue(Sender, out var instance):
                 OnSize(instance, size.Bytes);
@@ -84,8 +74,26 @@ internal sealed class OldFormatSupervisor : UntypedActor, IWithTimers
             case VotesIn votes:
                 OnVotesIn(votes.Epoch);
                 break;
-            case WhenStill wanted:
-                whenStill.Add((wanted, Sender));
+            case Relayed { Told: PageWanted page } when pages.Add(page):
+                whenStill.Add(page);
+                AnswerWhenStill();
+                break;
+            case PageFailed failed:
+                pages.Remove(failed.Page);
+                break;
+            case PageRead read:
+                pages.Remove(read.Page);
+                Context.Parent.Tell(new Relayed(new InstancesRead(read.Page, read.Next, read.IsLast, new([.. read.Items]), 0)));
+                break;
+            case Relayed { Told: CopiesArrived page } when pages.Add(page):
+                Context.ActorOf(PageTaker.Props(group.Node.Settings, Self, page));
+                break;
+            case PageTaken taken:
+                pages.Remove(taken.Page);
+                Context.Parent.Tell(new Relayed(new RowsTaken(taken.Page)));
+                break;
+            case FinishImport:
+                isFinishWanted = true;
                 AnswerWhenStill();
                 break;
             case NameInstance or ReadNames:
@@ -104,10 +112,7 @@ internal sealed class OldFormatSupervisor : UntypedActor, IWithTimers
                 OnConfiguration(next);
                 break;
             case CollectNames collect:
-                collectors.Add(Context.Watch(Context.ActorOf(NamesCollector.Props(group, Self, collect))));
-                break;
-            case FindNames find:
-                collectors.Add(Context.Watch(Context.ActorOf(NameLister.Props(group, find))));
+                collectors.Add(Context.Watch(Context.ActorOf(NamesCollector.Props(group, Context.Parent, collect))));
                 break;
             case Terminated terminated when terminated.ActorRef.Equals(nameIndex):
                 nameIndex = null;
@@ -119,81 +124,38 @@ internal sealed class OldFormatSupervisor : UntypedActor, IWithTimers
                 break;
             case Revive revive when revive.Entry.State == State.Down:
                 Start(revive.Entry);
+                AnswerWhenStill();
                 break;
             case Sweep:
                 LetGoOfIdle();
                 break;
-            case Damaged damaged:
-                Context.Parent.Forward(damaged);
+            case Damaged or TakeInstances or OldFormatProgress or ChangeCall:
+                Context.Parent.Forward(message);
                 break;
         }
-    }
-
-    // If this node has no proposer or no acceptor, its learner is asked too. It may know the decision, and needs no quorum.
-    private void OnCall(Call call)
-    {
-        if (Has(NodeRoles.Proposer))
-            ToRole((RoleNames.Proposer, ""), call);
-        if (Has(NodeRoles.Proposer) && Has(NodeRoles.Acceptor))
-            return;
-        if (Has(NodeRoles.Learner))
-            ToRole((RoleNames.Learner, call.Request.Name), call);
-        if (Has(NodeRoles.Acceptor))
-            ToRole((RoleNames.Acceptor, call.Request.Name), new Delivery(group.Node.Self.Id, call.Request.Name, new Learn()));
     }
 
     private void OnDelivery(Delivery delivery)
     {
-        if (delivery.Message is Copies or NamesListed)
-        {
-            foreach (var collector in collectors)
-                collector.Tell(delivery);
-        }
         switch (delivery.Message)
         {
-            case ListNames list when list.Epoch == votingEpoch && votingEpoch != 0:
+            case Copies:
+                foreach (var collector in collectors)
+                    collector.Tell(delivery);
+                break;
+            case ListNames:
                 (nameIndex ??= Context.Watch(Context.ActorOf(NameIndex.Props(group)))).Tell(delivery);
                 break;
-            case EpochMessage when Has(NodeRoles.Acceptor):
-                ToRole((RoleNames.Epochs, ""), delivery);
-                break;
-            case Prepare or Accept or Query when Has(NodeRoles.Acceptor):
-                ToRole((RoleNames.Acceptor, delivery.Name), delivery);
-                break;
-            case Promise or Accepted or Nack or Report:
-                ToRoleIfLoaded((RoleNames.Proposer, ""), delivery);
-                break;
-            case Learn:
-                ToRole(Has(NodeRoles.Acceptor) ? (RoleNames.Acceptor, delivery.Name) : (RoleNames.Learner, delivery.Name), delivery);
-                break;
-            case Chosen:
-                ToRoleIfLoaded((RoleNames.Proposer, ""), delivery);
-                // The acceptor records the decision, so the learner only answers the calls that wait here.
-                if (Has(NodeRoles.Acceptor))
-                {
-                    ToRole((RoleNames.Acceptor, delivery.Name), delivery);
-                    ToRoleIfLoaded((RoleNames.Learner, delivery.Name), delivery);
-                }
-                else
-                {
-                    ToRole((RoleNames.Learner, delivery.Name), delivery);
-                }
+            case NamesListed:
+                Context.Parent.Tell(delivery);
                 break;
         }
     }
 
     private void OnConfiguration(ConfigurationInForce next)
     {
-        if (next.Configuration.Epoch <= group.Configuration.Epoch)
-            return;
-        group.Adopt(next.Configuration);
-        comeThrough.Add(next);
-        LoadVoting();
-        foreach (var entry in entries.Values)
-        {
-            if (entry.State == State.Up && entry.Key.Role != RoleNames.Acceptor)
-                entry.Child.Tell(next);
-        }
+        foreach (var entry in entries.Values.Where(entry => entry.State == State.Up && entry.Key.Role == RoleNames.Learner))
+            entry.Child.Tell(next);
     }
 
     // All running acceptors must stop before the node tells others about the seal.
@@ -214,9 +176,11 @@ internal sealed class OldFormatSupervisor : UntypedActor, IWithTimers
     {
         if (atWork.Count > 0)
             return;
-        foreach (var (wanted, asker) in whenStill)
-            asker.Tell(new Still(wanted.Page));
+        foreach (var page in whenStill)
+            Context.ActorOf(PageReader.Props(group, Self, page));
         whenStill.Clear();
+        if (isFinishWanted)
+            ToRole((RoleNames.Import, ""), FinishImport.Instance);
     }
 
     // The epoch may have changed while the message waited.
@@ -229,10 +193,6 @@ internal sealed class OldFormatSupervisor : UntypedActor, IWithTimers
         entries.Add(key, entry);
         Start(entry);
     }
-
-    // The settings or the configuration make a node an acceptor. It stays one until it restarts.
-    private bool Has(NodeRoles role) => (roles & role) != 0
-        || (role == NodeRoles.Acceptor && (group.Configuration.IndexOfVoter(group.Node.Self.Id) >= 0 || entries.ContainsKey((RoleNames.Epochs, ""))));
 
     private void ToRoleIfLoaded((string Role, string Name) key, object message)
     {
@@ -260,19 +220,11 @@ internal sealed class OldFormatSupervisor : UntypedActor, IWithTimers
             loaded.AddLast(entry.Place);
         }
         entry.LastUsed = Now;
-        // Only a proposer can say that nothing was proposed.
         if (entry.State == State.Up)
             entry.Child.Tell(Admitted(message), Sender);
-        else if (entry.State == State.Down && entry.Key.Role == RoleNames.Proposer && message is Call call)
-            Sender.Tell(new CallEnded(call.Id, Unavailable(call)));
         else if (entry.Held.Count < MaxHeld)
             entry.Held.Enqueue((message, Sender));
     }
-
-    private static Decision.Failed Unavailable(Call call) => new(
-        call.Request.Name,
-        Decision.Failure.NoQuorum,
-        "Nothing was proposed, because this node's proposer failed. It starts again in a moment. The node's log file says what failed.");
 
     private void Start(Entry entry)
     {
@@ -280,26 +232,20 @@ internal sealed class OldFormatSupervisor : UntypedActor, IWithTimers
         {
             RoleNames.Acceptor => NameAcceptorActor.Props(group, entry.Key.Name),
             RoleNames.Learner => NameLearnerActor.Props(group, entry.Key.Name),
-            RoleNames.Epochs => EpochsActor.Props(group),
             RoleNames.Names => NamesActor.Props(group),
-            _ => ProposerActor.Props(group),
+            _ => ImportActor.Props(group, known),
         };
         entry.Child = Context.Watch(Context.ActorOf(props, $"{entry.Key.Role}-{++started}"));
         entry.State = State.Up;
         children.Add(entry.Child, entry);
         if (entry.Key.Role is RoleNames.Acceptor or RoleNames.Learner && entry.Place.List is null)
             loaded.AddLast(entry.Place);
-        if (entry.Key.Role == RoleNames.Epochs)
-            comeThrough.ForEach(each => entry.Child.Tell(each));
         while (entry.Held.TryDequeue(out var held))
             entry.Child.Tell(Admitted(held.Message), held.Sender);
     }
 
     private void OnStopped(Entry entry)
     {
-        // The acceptors must not vote until this role has read its journal again.
-        if (entry.Key.Role == RoleNames.Epochs)
-            OnVotesIn(0);
         if (atWork.Remove(entry))
             AnswerWhenStill();
         if (entry.State == State.LettingGo)
@@ -396,5 +342,6 @@ internal sealed class OldFormatSupervisor : UntypedActor, IWithTimers
         public static readonly Sweep Instance = new();
     }
 
-    public static Props Props(GroupContext group) => Akka.Actor.Props.Create(() => new OldFormatSupervisor(group));
+    public static Props Props(GroupContext group, KnownValues known) =>
+        Akka.Actor.Props.Create(() => new OldFormatSupervisor(group, known));
 }

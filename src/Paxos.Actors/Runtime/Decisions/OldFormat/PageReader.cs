@@ -1,11 +1,13 @@
 using Akka.Actor;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.SingleDecree;
 
-internal sealed class PageReader(GroupContext group, IActorRef roles, PageWanted page) : UntypedActor, IWithTimers
+/// <param name="known">The names that its store has are left out. Null: the page has all names.</param>
+internal sealed class PageReader(GroupContext group, IActorRef roles, PageWanted page, KnownValues? known) : UntypedActor, IWithTimers
 {
     // A journal on another machine needs several reads at a time.
     private const int MaxReaders = 16;
@@ -35,7 +37,7 @@ internal sealed class PageReader(GroupContext group, IActorRef roles, PageWanted
         {
             case NamesRead names when list is null:
                 list = names;
-                awaited.UnionWith(names.Names.Select(each => each.Name));
+                awaited.UnionWith(names.Names.Select(each => each.Name).Where(name => known?.IsMarked(name) != true));
                 Ask();
                 FinishWhenRead();
                 break;
@@ -78,6 +80,7 @@ internal sealed class PageReader(GroupContext group, IActorRef roles, PageWanted
         var next = page.After;
         var bytes = 0;
         var isCut = false;
+        var isSettled = read.Values.All(copy => copy?.Chosen is not null);
         foreach (var (number, name) in list!.Names)
         {
             // A name may be in the list more than once.
@@ -91,7 +94,7 @@ internal sealed class PageReader(GroupContext group, IActorRef roles, PageWanted
             }
             next = number;
         }
-        Context.Parent.Tell(new PageRead(page, next, IsLast: list.IsLast && !isCut, items));
+        Context.Parent.Tell(new PageRead(page, next, IsLast: list.IsLast && !isCut, items, isSettled));
         Context.Stop(Self);
     }
 
@@ -105,6 +108,6 @@ internal sealed class PageReader(GroupContext group, IActorRef roles, PageWanted
         public static readonly GiveUp Instance = new();
     }
 
-    public static Props Props(GroupContext group, IActorRef roles, PageWanted page) =>
-        Akka.Actor.Props.Create(() => new PageReader(group, roles, page));
+    public static Props Props(GroupContext group, IActorRef roles, PageWanted page, KnownValues? known = null) =>
+        Akka.Actor.Props.Create(() => new PageReader(group, roles, page, known));
 }

@@ -1,0 +1,169 @@
+using System.Data.Common;
+using Akka.Actor;
+using Akka.Event;
+using Paxos.Actors.Roles;
+using Paxos.Actors.State;
+using Paxos.Actors.Storage;
+using Paxos.Protocol;
+using Paxos.Protocol.SingleDecree;
+
+namespace Paxos.Actors.SingleDecree;
+
+/// <summary>
+/// Hosts the learner of all decisions. It writes the chosen values to the store, and its marks to the journal. It waits for the disk, so
+/// it has a dispatcher of its own.
+/// </summary>
+internal sealed class LearnerActor(GroupContext group, DataDirectory directory, ChosenStore store, KnownValues known)
+    : CompactingRoleActor(group.Node, group.PersistenceId(RoleNames.Learner, "")), IHost
+{
+    // No caller waits for a commit. With this delay, a single client does not share the disk with a third sync for each decision.
+    private static readonly TimeSpan CommitDelay = TimeSpan.FromMilliseconds(100);
+
+    private readonly StoreLearner learner = new(group.Node.Self, store, group.Node.Settings.DecisionPageBytes, group.Node.Board.IsHeard);
+    private bool isOpen;
+
+    private DecisionBoard Board => Node.Board.Decisions;
+
+    public static Props Props(GroupContext group, DataDirectory directory, ChosenStore store, KnownValues known) =>
+        Akka.Actor.Props.Create(() => new LearnerActor(group, directory, store, known)).WithDispatcher("paxos.journal-dispatcher");
+
+    protected override void Recover(Event @event) => learner.Recover(@event);
+
+    protected override void Recovered() => Run(() =>
+    {
+        directory.MarkStore();
+        store.Open(mayCreate: LastSequenceNr == 0);
+        isOpen = true;
+        learner.Start(Effects);
+        foreach (var voter in group.Configuration.Voters)
+        {
+            if (Board.Announced.TryGetValue(voter.Id, out var announced))
+                Self.Tell(new StoreAnnounced(announced));
+        }
+    });
+
+    protected override void On(object message)
+    {
+        if (isOpen)
+            Run(() => Dispatch(message));
+    }
+
+    protected override void Noted(Event @event)
+    {
+        base.Noted(@event);
+        if (@event is StoreMarked)
+            KeepLastEvent();
+    }
+
+    // After an orderly restart, the node knows what it knew before. The next start writes the mark.
+    protected override void PostStop()
+    {
+        try
+        {
+            if (isOpen && Node.Board.Refusal is null)
+                Commit();
+        }
+        catch (Exception e) when (known.ReportIfFatal(e) || e is IOException or DbException)
+        {
+            // The votes for these values are still in the journals of the acceptors.
+        }
+        base.PostStop();
+    }
+
+    private void Dispatch(object message)
+    {
+        switch (message)
+        {
+            case CommitDue:
+                Commit();
+                break;
+            case StoreAnnounced { Head: var (voter, position) } when group.Configuration.Voters.Contains(voter):
+                learner.Hear(voter, position, Effects);
+                break;
+            // A migration without room must not get the same rows from the others.
+            case Delivery { Message: Rows } when Board.IsImporting && Node.Board.Disk.RoomBytes <= 0:
+                break;
+            case Delivery delivery:
+                learner.On(delivery.From, delivery.Message, Effects);
+                break;
+            case Relayed { Told: InstancesTaken taken }:
+                learner.Await(taken.Page, Effects);
+                break;
+            case TakeInstances take:
+                learner.Learn([.. take.Items.Select(copy => new ChosenRow(copy.Name, copy.Chosen!.Value))], Effects);
+                Effects.Tell(new Answered(Sender, take));
+                break;
+        }
+    }
+
+    private void Commit()
+    {
+        var rows = known.Waiting();
+        if (rows.Count > 0 && (!group.Configuration.Joining.Contains(Node.Self.Id) || learner.WantsValues(group.Configuration)))
+            learner.Learn(rows, Effects);
+        known.Remove(rows);
+    }
+
+    private void Run(Action step)
+    {
+        try
+        {
+            step();
+        }
+        catch (Exception e)
+        {
+            OnStoreFailed(e);
+            return;
+        }
+        CarryOut(this);
+        Board.Lags = learner.Lags(group.Configuration);
+        // A node without a vote has no other record of these values, and no other syncs.
+        if (known.IsCommitDue || (known.HasWaiting && group.Configuration.IndexOfVoter(Node.Self.Id) < 0))
+            Self.Tell(CommitDue.Instance);
+        else if (known.HasWaiting && !Timers.IsTimerActive(CommitDue.Instance))
+            Timers.StartSingleTimer(CommitDue.Instance, CommitDue.Instance, CommitDelay);
+    }
+
+    // Nobody knows what a failed commit has left in the file. The next actor syncs it, and reads it again.
+    private void OnStoreFailed(Exception failure)
+    {
+        isOpen = false;
+        Context.Stop(Self);
+        if (known.ReportIfFatal(failure))
+            return;
+        var cause = StorageFault.IsDiskFull(failure) ? "The disk is full. Free some space." : failure.Message;
+        var trouble = $"The file {store.Path} cannot be used. {cause}";
+        if (Board.Trouble != trouble)
+            Log.Warning("{0}", Board.Trouble = trouble);
+        Context.System.EventStream.Publish(new JournalFailed(store.Path, failure));
+    }
+
+    void IHost.Persist(Event @event) => Write(@event);
+
+    void IHost.Send(NodeId to, Message message) => group.Send(to, "", message);
+
+    void IHost.Tell(Effect.Told told)
+    {
+        switch (told)
+        {
+            case RowsLost lost:
+                isOpen = false;
+                known.ReportDamage($"it ends with row {lost.Head}, but was durable up to row {lost.Marked}. It may be an older copy");
+                return;
+            case Answered answered:
+                answered.To.Tell(answered.Answer);
+                return;
+            case RowsMarked marked:
+                if (marked.Items.Count > 0 || !known.HasWaiting)
+                    Board.Trouble = null;
+                known.Marked = marked.Through;
+                break;
+        }
+        Context.Parent.Tell(new Relayed(told));
+    }
+
+    private sealed record CommitDue : INoSerializationVerificationNeeded
+    {
+        public static readonly CommitDue Instance = new();
+    }
+}

@@ -1,0 +1,24 @@
+using Akka.Actor;
+using Akka.Event;
+using Paxos.Actors.Roles;
+using Paxos.Actors.State;
+using Paxos.Protocol;
+
+namespace Paxos.Actors.SingleDecree;
+
+/// <summary>Decides what happens to a child of <see cref="RoleSupervisor"/> that throws.</summary>
+internal sealed class RoleFailures(KnownValues known, ILoggingAdapter log) : OneForOneStrategy(_ => Directive.Stop)
+{
+    protected override Directive Handle(IActorRef child, Exception exception)
+    {
+        if (child.Path.Name is not (RoleNames.Proposer or RoleNames.Acceptor or RoleNames.Learner or RoleNames.Epochs))
+        {
+            log.Error(exception, "A message could not be handled, and was dropped.");
+            return Directive.Resume;
+        }
+        // The state of a failed role may be ahead of its journal, so a new actor reads the journal.
+        if (exception is not InvariantException || !known.ReportIfFatal(exception))
+            log.Error(exception, "A role failed and starts again from its journal.");
+        return Directive.Stop;
+    }
+}

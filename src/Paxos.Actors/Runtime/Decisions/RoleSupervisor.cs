@@ -1,0 +1,272 @@
+using System.Diagnostics.CodeAnalysis;
+using Akka.Actor;
+using Akka.Event;
+using Paxos.Actors.Decisions;
+using Paxos.Actors.Roles;
+using Paxos.Actors.Settings;
+using Paxos.Actors.State;
+using Paxos.Actors.Storage;
+using Paxos.Actors.Wire;
+using Paxos.Protocol;
+using Paxos.Protocol.SingleDecree;
+
+namespace Paxos.Actors.SingleDecree;
+
+/// <summary>Runs the proposer, the acceptor and the learner of this node's decisions, and routes their messages.</summary>
+/// <remarks>
+/// Invariant: the acceptor gets a request only while the node votes in its epoch. The request for a page takes the same way after the
+/// seal, so the page has all votes.
+/// </remarks>
+[SuppressMessage("Design", "CA1001", Justification = "PostStop closes the store, when all roles have stopped.")]
+internal sealed class RoleSupervisor : UntypedActor, IWithTimers
+{
+    private const long MaxBatchBytes = 1024 * 1024;
+
+    private readonly ILoggingAdapter log = Context.GetLogger();
+    private readonly GroupContext group;
+    private readonly DataDirectory directory;
+    private readonly ChosenStore store;
+    private readonly KnownValues known;
+    private readonly HeldRequests held;
+    private readonly HashSet<IActorRef> listers = [];
+
+    // All configurations from the log, in order, because EpochsActor needs each one.
+    private readonly List<ConfigurationInForce> comeThrough = [];
+
+    // Null: the node has no records of the old format, or has imported them.
+    private OldFormat? old;
+    private SupervisedRole? proposer, acceptor, learner, epochs;
+    private IActorRef? inquiries;
+    private VotesIn votes = new(0);
+
+    public RoleSupervisor(GroupContext group, DataDirectory directory)
+    {
+        (this.group, this.directory) = (group, directory);
+        var loadedBytes = Settings.Buffers.DecisionsLoaded;
+        var batchBytes = Math.Clamp(loadedBytes / 4, 1, MaxBatchBytes);
+        store = new ChosenStore(directory.StoreFile, group.Node.Self.Incarnation, Math.Min(loadedBytes / 2, ChosenStore.MaxRecentBytes));
+        known = new KnownValues(store, Self, (Settings.MaxLoaded, batchBytes), 2 * Settings.Buffers.DecisionsOpen);
+        held = new HeldRequests(Math.Min(Settings.Buffers.DecisionsOpen / 2, 16 * MaxBatchBytes));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private PaxosSettings Settings => group.Node.Settings;
+
+    private DecisionBoard Board => group.Node.Board.Decisions;
+
+    public static Props Props(GroupContext group, DataDirectory directory) =>
+        Akka.Actor.Props.Create(() => new RoleSupervisor(group, directory));
+
+    protected override void PreStart()
+    {
+        old = group.Configuration.HasStore ? null : new OldFormat(group, known, Context);
+        StartRoles();
+    }
+
+    protected override void PostStop() => store.Dispose();
+
+    protected override SupervisorStrategy SupervisorStrategy() => new RoleFailures(known, log);
+
+    protected override void OnReceive(object message)
+    {
+        if (old?.Takes(message, Sender, isAcceptor: epochs is not null) == true)
+            return;
+        switch (message)
+        {
+            case Delivery delivery:
+                OnDelivery(delivery);
+                break;
+            case Call call:
+                OnCall(call);
+                break;
+            case CallEnded:
+                inquiries?.Tell(message);
+                break;
+            case Relayed relayed:
+                OnRelayed(relayed);
+                break;
+            case ValuesWait or StoreAnnounced or TakeInstances { By: Role.Learner }:
+                learner?.Child?.Forward(message);
+                break;
+            case TakeInstances:
+                acceptor?.Child?.Forward(message);
+                break;
+            case VotesIn now:
+                votes = now;
+                StartRoles();
+                break;
+            case OldFormatProgress progress:
+                old = progress.IsImported ? null : old;
+                StartRoles();
+                break;
+            case ConfigurationInForce next when next.Configuration.Epoch > group.Configuration.Epoch:
+                OnConfiguration(next);
+                break;
+            case FindNames find:
+                listers.Add(Context.Watch(Context.ActorOf(NameLister.Props(group, find))));
+                break;
+            case CollectNames collect:
+                collect.Done.TrySetResult(null);
+                break;
+            case Terminated terminated when !listers.Remove(terminated.ActorRef):
+                OnStopped(terminated.ActorRef);
+                break;
+            case SupervisedRole down:
+                Start(down);
+                break;
+            case Damaged:
+                Context.Parent.Forward(message);
+                break;
+        }
+    }
+
+    private void OnCall(Call call)
+    {
+        if (Has(NodeRoles.Proposer))
+        {
+            proposer ??= Start(RoleNames.Proposer, ProposerActor.Props(group));
+            if (proposer.Child is { } running)
+                running.Forward(call);
+            else
+                Sender.Tell(new CallEnded(call.Id, Unavailable(call)));
+        }
+        if (group.Configuration.HasStore && Has(NodeRoles.Learner) && !(Has(NodeRoles.Proposer) && epochs is not null))
+            (inquiries ??= Context.ActorOf(InquiryActor.Props(group), nameof(inquiries))).Forward(call);
+    }
+
+    private void OnDelivery(Delivery delivery)
+    {
+        switch (delivery.Message)
+        {
+            case Prepare m:
+                OnRequest(delivery, Epoch.Of(m.Ballot));
+                break;
+            case Accept m:
+                OnRequest(delivery, Epoch.Of(m.Ballot));
+                break;
+            case Query m:
+                OnRequest(delivery, Epoch.Of(m.Ballot));
+                break;
+            case ListNames m:
+                OnRequest(delivery, m.Epoch);
+                break;
+            case Promise or Accepted or Nack or Report:
+                proposer?.Child?.Tell(delivery);
+                break;
+            case Learn:
+                TryAnswer(delivery);
+                break;
+            case Chosen chosen:
+                if (learner is not null)
+                    known.Offer(new ChosenRow(delivery.Name, chosen.Value));
+                proposer?.Child?.Tell(delivery);
+                acceptor?.Child?.Tell(delivery);
+                inquiries?.Tell(delivery);
+                break;
+            case FetchRows or Rows:
+                learner?.Child?.Tell(delivery);
+                break;
+            case Copy or Copies:
+                epochs?.Tell(delivery, Self);
+                break;
+            case NamesListed:
+                foreach (var lister in listers)
+                    lister.Tell(delivery);
+                break;
+        }
+    }
+
+    private void OnRequest(Delivery request, uint epoch)
+    {
+        if (epoch == votes.Epoch && votes.HasStore && old is null && acceptor is not null)
+            acceptor.Tell(request, Self);
+        else if (!TryAnswer(request) && learner is not null && epoch >= Math.Max(votes.Epoch, group.Configuration.VoterEpoch))
+            held.Add(request);
+    }
+
+    // A chosen value is no vote, so it is a valid answer in every epoch.
+    private bool TryAnswer(Delivery request)
+    {
+        if (request.Message is not InstanceMessage || Board.Known?.TryFind(request.Name) is not { } value)
+            return false;
+        group.Send(request.From, request.Name, new Chosen(value));
+        return true;
+    }
+
+    // The node that moves repeats its requests, so a role that is down may miss them.
+    private void OnRelayed(Relayed relayed)
+    {
+        switch (relayed.Told)
+        {
+            case RowsMarked when Board.Known is null:
+                (Board.Known, Board.WhyNotReady) = (known, null);
+                StartRoles();
+                break;
+            case RowsMarked or PageWanted { HasStore: true } or CopiesArrived { HasStore: true }:
+                acceptor?.Child?.Tell(relayed);
+                break;
+            case InstancesTaken:
+                learner?.Child?.Tell(relayed);
+                break;
+            case InstancesRead or RowsTaken:
+                epochs?.Child?.Tell(relayed);
+                break;
+            case Abandoned when votes.HasStore && old is null:
+                Context.Parent.Tell(relayed);
+                break;
+        }
+    }
+
+    private void OnConfiguration(ConfigurationInForce next)
+    {
+        group.Adopt(next.Configuration);
+        comeThrough.Add(next);
+        foreach (var child in listers.Concat([proposer?.Child, learner?.Child, epochs?.Child]))
+            child?.Tell(next);
+        StartRoles();
+    }
+
+    private void StartRoles()
+    {
+        Board.HasStore = group.Configuration.HasStore;
+        if (old?.NeedsStore != false || directory.HasStore)
+            learner ??= Start(RoleNames.Learner, LearnerActor.Props(group, directory, store, known));
+        // The settings or the configuration make a node an acceptor. It stays one until it restarts.
+        if (Has(NodeRoles.Acceptor) || group.Configuration.IndexOfVoter(group.Node.Self.Id) >= 0)
+            epochs ??= Start(RoleNames.Epochs, EpochsActor.Props(group, directory));
+        // The acceptor has dropped what the store holds, so it must not run before the learner has checked the store.
+        if (epochs is not null && Board.Known is not null)
+            acceptor ??= Start(RoleNames.Acceptor, AcceptorActor.Props(group, known));
+        if (votes.HasStore)
+            held.TakeAll().ForEach(OnDelivery);
+    }
+
+    private SupervisedRole Start(string name, Props props) => Start(new SupervisedRole(name, props, Settings));
+
+    private SupervisedRole Start(SupervisedRole role)
+    {
+        role.Start(Context);
+        if (role.Name == RoleNames.Epochs)
+            comeThrough.ForEach(each => role.Tell(each, Self));
+        return role;
+    }
+
+    private void OnStopped(IActorRef child)
+    {
+        var role = Array.Find([proposer, acceptor, learner, epochs], role => child.Equals(role?.Child))!;
+        // The node must not vote until this role has read its journal again.
+        if (role == epochs)
+            OnReceive(new VotesIn(0));
+        var delay = role.OnStopped(Context.System.Scheduler.MonotonicClock);
+        log.Warning("The {0} of this node stopped; it starts again in {1:F1} s.", role.Name, delay.TotalSeconds);
+        Timers.StartSingleTimer(role, role, delay);
+    }
+
+    private bool Has(NodeRoles role) => Settings.Self.Roles.HasFlag(role);
+
+    private static Decision.Failed Unavailable(Call call) => new(
+        call.Request.Name,
+        Decision.Failure.NoQuorum,
+        "Nothing was proposed, because this node's proposer failed. It starts again in a moment. The node's log file says what failed.");
+}

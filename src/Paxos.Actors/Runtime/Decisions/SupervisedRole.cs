@@ -1,0 +1,42 @@
+using Akka.Actor;
+using Paxos.Actors.Roles;
+using Paxos.Actors.Settings;
+
+namespace Paxos.Actors.SingleDecree;
+
+/// <summary>A child of <see cref="RoleSupervisor"/> that starts again after a failure. Its messages keep their order meanwhile.</summary>
+internal sealed class SupervisedRole(string name, Props props, PaxosSettings settings) : INoSerializationVerificationNeeded
+{
+    // Further messages are dropped, and the senders repeat them.
+    private const int MaxHeld = 64;
+
+    private readonly Queue<(object Message, IActorRef Sender)> held = new();
+    private readonly RestartDelay restarts = new(settings);
+
+    public string Name => name;
+
+    /// <summary>Null while the role is down.</summary>
+    public IActorRef? Child { get; private set; }
+
+    public void Start(IActorContext context)
+    {
+        Child = context.Watch(context.ActorOf(props, name));
+        while (held.TryDequeue(out var next))
+            Child.Tell(next.Message, next.Sender);
+    }
+
+    public void Tell(object message, IActorRef sender)
+    {
+        if (Child is not null)
+            Child.Tell(message, sender);
+        else if (held.Count < MaxHeld)
+            held.Enqueue((message, sender));
+    }
+
+    /// <summary>Returns the delay before the next start.</summary>
+    public TimeSpan OnStopped(TimeSpan now)
+    {
+        Child = null;
+        return restarts.Next(now);
+    }
+}

@@ -1,0 +1,47 @@
+using System.Collections.Concurrent;
+using Paxos.Protocol;
+using Paxos.Protocol.SingleDecree;
+
+namespace Paxos.Actors.State;
+
+/// <summary>Publishes what the actors of decisions know to the other threads of the node. It decides nothing.</summary>
+internal sealed class DecisionBoard
+{
+    private volatile KnownValues? known;
+    private volatile bool hasStore;
+    private volatile bool lags = true;
+    private volatile bool isImporting;
+    private volatile string? whyNotReady;
+    private volatile string? trouble;
+    private volatile string? importNotice;
+    private long openBytes;
+
+    /// <summary>Null until the learner has checked the store against its last mark.</summary>
+    public KnownValues? Known { get => known; set => known = value; }
+
+    /// <inheritdoc cref="Configuration.HasStore"/>
+    public bool HasStore { get => hasStore; set => hasStore = value; }
+
+    /// <inheritdoc cref="StoreLearner.Lags"/>
+    public bool Lags { get => lags; set => lags = value; }
+
+    /// <summary>True until nearly all decisions of the old format are in the store.</summary>
+    public bool IsImporting { get => isImporting; set => isImporting = value; }
+
+    public string? WhyNotReady { get => whyNotReady; set => whyNotReady = value; }
+
+    /// <summary>Why the store cannot be written, or null.</summary>
+    public string? Trouble { get => trouble; set => trouble = value; }
+
+    /// <summary>What the import waits for, or null.</summary>
+    public string? ImportNotice { get => importNotice; set => importNotice = value; }
+
+    /// <inheritdoc cref="OpenInstances.Bytes"/>
+    public long OpenBytes { get => Volatile.Read(ref openBytes); set => Volatile.Write(ref openBytes, value); }
+
+    /// <summary>The marked position in the last heartbeat of each node.</summary>
+    public ConcurrentDictionary<NodeId, Cursor> Announced { get; } = new();
+
+    /// <inheritdoc cref="Pong.LacksDecisions"/>
+    public bool Lacks(Configuration current, NodeId self) => !(current.HasStore && current.IndexOfVoter(self) >= 0) && (lags || isImporting);
+}
