@@ -1,0 +1,129 @@
+using Paxos.Actors.Storage;
+using Paxos.Protocol.SingleDecree;
+using Paxos.TestKit.Clusters;
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.Actors.Tests;
+
+/// <summary>Decisions move from a journal for each name to the store when all members support log rules 8.</summary>
+public sealed class MigrationSpec
+{
+    private const string Old = Simulated.OldFormat + "\npaxos.decisions.page-names = 4";
+    private const string Upgraded = "paxos.log.newest-rules = 8";
+
+    [Theory]
+    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    public Task No_node_changes_its_format_before_all_are_upgraded(string journal) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync($"{Old}\n{journal}");
+        var names = await cluster.DecideManyAsync(10, new string('n', 400));
+        await UpgradeAsync(cluster, "a", "b");
+        names.AddRange(await cluster.DecideManyAsync(10));
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(3));
+        Assert.DoesNotContain(cluster.Names, node => IsMarked(cluster, node) || File.Exists(cluster.StoreOf(node)));
+
+        await UpgradeAsync(cluster, "c");
+        while (!cluster.Names.All(node => HasMigrated(cluster, node)))
+        {
+            names.AddRange(await cluster.DecideManyAsync(1, $"during/{names.Count}"));
+            await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(30));
+        }
+        await cluster.StoresHaveAsync(names.Count, "a", "b", "c");
+        Assert.All(cluster.Names, node => Assert.True(IsMarked(cluster, node)));
+        await cluster.RestartTogetherAsync();
+        await cluster.AssertDecidedAsync("b", [.. names, .. await cluster.DecideManyAsync(1, "after")]);
+    });
+
+    [Fact]
+    public Task A_decision_that_no_acceptor_has_learned_is_imported_after_the_seal() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Old);
+        var (names, untold) = (await cluster.DecideManyAsync(10, "before"), cluster.Network.Lose<Chosen>());
+        names.AddRange(await cluster.DecideManyAsync(30));
+        await untold.FiredAsync(90);
+        untold.Stop();
+        names.AddRange(await cluster.DecideManyAsync(10, "then"));
+        var sealing = cluster.Network.Watch(envelope => envelope.Message is Copy { HasStore: true });
+        foreach (var node in cluster.Names)
+            cluster.DiskOf(node).Slow(TimeSpan.FromMilliseconds(5));
+        await UpgradeAsync(cluster, "a", "b", "c");
+        await sealing.FiredAsync();
+        await cluster.AssertDecidedAsync("b", names);
+    });
+
+    [Fact]
+    public Task A_single_voter_does_not_vote_before_its_import_has_ended() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Old, nodes: 1);
+        var names = await DecideHalfUnlearnedAsync(cluster);
+        await UpgradeAsync(cluster, "a");
+        cluster.DiskOf("a").Slow(TimeSpan.FromMilliseconds(100));
+        await cluster.UntilAsync(() => cluster["a"].DecisionBoard.HasStore, "the new epoch has begun");
+        Assert.False(HasMigrated(cluster, "a"));
+        await cluster.AssertDecidedAsync("a", names);
+    });
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public async Task A_power_loss_at_any_sync_of_the_migration_loses_nothing()
+    {
+        var (syncs, isCut) = (0, true);
+        while (isCut)
+        {
+            var left = ++syncs;
+            await VirtualTime.RunAsync(async () =>
+            {
+                await using var cluster = await Simulated.StartAsync(Old, nodes: 1);
+                var names = await DecideHalfUnlearnedAsync(cluster);
+                await cluster.RestartAsync("a", more: Upgraded);
+                VirtualDisk.Of(cluster.DirectoryOf("a"))!.FailsSync = _ => --left <= 0;
+                await cluster.UntilAsync(() => left <= 0 || HasMigrated(cluster, "a"), "the disk fails, or the migration ends");
+                isCut = !HasMigrated(cluster, "a");
+                await cluster.LosePowerAsync("a");
+                cluster.DiskOf("a").Heal();
+                await cluster.Start("a", Upgraded).ReadyAsync();
+                await cluster.UntilAsync(() => cluster["a"].DecisionBoard is { HasStore: true, IsImporting: false }, "the migration ends");
+                await cluster.AssertDecidedAsync("a", names);
+            });
+        }
+        Assert.InRange(syncs, 20, 100);
+    }
+
+    [Fact]
+    public Task A_migration_without_room_waits_and_says_so() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Old);
+        var names = await cluster.DecideManyAsync(10);
+        await cluster.SetFreeSpaceAsync("c", mebibytes: 1000);
+        await UpgradeAsync(cluster, "a", "b", "c");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
+        Assert.Contains("migration of the decisions waits", Assert.Single(cluster["c"].Status.Notices), StringComparison.Ordinal);
+        Assert.Equal((false, 0UL), (cluster["a"].DecisionBoard.HasStore, cluster["c"].DecisionBoard.Known!.Marked));
+        await cluster.AssertDecidedAsync("c", names);
+
+        await cluster.SetFreeSpaceAsync("c", mebibytes: 10_000);
+        await cluster.UntilAsync(() => HasMigrated(cluster, "c"), "the migration ends");
+        await cluster.StoresHaveAsync(10, "c");
+        Assert.Empty(cluster["c"].Status.Notices);
+    });
+
+    private static async Task<List<string>> DecideHalfUnlearnedAsync(SimulatedCluster cluster)
+    {
+        var untold = cluster.Network.Lose<Chosen>(times: 6);
+        var names = await cluster.DecideManyAsync(12);
+        await untold.FiredAsync(6);
+        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(50));
+        return names;
+    }
+
+    private static async Task UpgradeAsync(SimulatedCluster cluster, params string[] nodes)
+    {
+        foreach (var node in nodes)
+            await (await cluster.RestartAsync(node, more: Upgraded)).ReadyAsync();
+    }
+
+    private static bool HasMigrated(SimulatedCluster cluster, string node) => cluster.CountLines(node, "the migration has ended") > 0;
+
+    private static bool IsMarked(SimulatedCluster cluster, string node) =>
+        IdentityFile.HasStore(File.ReadAllBytes(Path.Combine(cluster.DirectoryOf(node), "identity")));
+}

@@ -1,0 +1,123 @@
+using Microsoft.Data.Sqlite;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
+using Paxos.Actors.Offline;
+using Paxos.Actors.Tests.Storage;
+using Paxos.Protocol.SingleDecree;
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.Actors.Tests;
+
+/// <summary>A store that is lost or damaged counts as a lost journal. A disk that fails or fills up loses nothing.</summary>
+public sealed class StoreFaultSpec
+{
+    [Theory]
+    [InlineData("missing", "missing or empty")]
+    [InlineData("older", "was durable up to row 40")]
+    [InlineData("foreign", "belongs to incarnation")]
+    [InlineData("DELETE FROM buckets", "index")]
+    [InlineData("UPDATE buckets SET content = substr(content, 1, 2)", "index")]
+    [InlineData("DELETE FROM chosen WHERE position = 3", "row 3")]
+    [InlineData("UPDATE chosen SET value = x'41' WHERE position = 3", "row 3")]
+    public Task A_node_with_a_damaged_store_does_not_vote(string damage, string reason) => VirtualTime.RunAsync(async () =>
+    {
+        using var folder = new TemporaryDirectory();
+        await using var cluster = await Simulated.StartAsync("paxos.decisions.max-loaded-bytes = 1000");
+        await cluster.StopAsync("b");
+        File.Copy(cluster.StoreOf("b"), folder["older"]);
+        await cluster.Start("b").ReadyAsync();
+        var ignorant = cluster.KeepIgnorant("c");
+        var names = await cluster.DecideManyAsync(40);
+        await cluster.StoresHaveAsync(40, "a", "b");
+        await Task.WhenAll(cluster.StopAsync("a"), cluster.StopAsync("b"));
+        File.Copy(cluster.StoreOf("a"), folder["foreign"]);
+        if (damage is "missing")
+            File.Delete(cluster.StoreOf("b"));
+        else if (damage is "older" or "foreign")
+            File.Copy(folder[damage], cluster.StoreOf("b"), overwrite: true);
+        else
+            NodeJournals.Alter(new SqliteConnection($"Data Source={cluster.StoreOf("b")};Pooling=False"), damage);
+        using (var offline = OfflineNode.Open(cluster.DirectoryOf("b"), folder.Path))
+            Assert.Contains(reason, Assert.Single(offline.Problems).What, StringComparison.Ordinal);
+
+        // b and c are a quorum, and c knows nothing.
+        var promises = cluster.Network.Watch<Promise>(from: "b");
+        cluster.Network.Lose<FetchRows>();
+        ignorant.Stop();
+        cluster.Start("b");
+        await Assert.ThrowsAsync<NotAppliedException>(() => cluster.AssertDecidedAsync("c", names));
+        Assert.Equal((NodeState.Failed, 0), (cluster["b"].Status.State, promises.Fired));
+        Assert.Contains($"{cluster.StoreOf("b")} is damaged", cluster["b"].Status.Reason, StringComparison.Ordinal);
+        Assert.Contains(reason, cluster["b"].Status.Reason, StringComparison.Ordinal);
+        await cluster.Start("a").ReadyAsync();
+        await cluster.AssertDecidedAsync("c", names);
+    });
+
+    [Theory]
+    [InlineData("UPDATE journal SET message = @bytes")]
+    [InlineData("DELETE FROM journal")]
+    public Task A_damaged_record_of_the_acceptor_stops_the_node(string damage) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        await cluster.DecideManyAsync(1);
+        await cluster.CrashAsync("a");
+        cluster.Alter("a", $"{damage} WHERE persistence_id LIKE '%/acceptor' AND sequence_number = 1");
+        cluster.Start("a");
+        await cluster.UntilAsync(() => cluster["a"].Status.State == NodeState.Failed, "the node has failed");
+        Assert.Contains($"{cluster.JournalFileOf("a")} is damaged", cluster["a"].Status.Reason, StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task The_acceptor_keeps_what_the_store_cannot_sync() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync("paxos.decisions.max-loaded-bytes = 1000", nodes: 1);
+        cluster.DiskOf("a").FailSyncs(file: "decisions.db");
+        var names = await cluster.DecideManyAsync(60);
+        await cluster.UntilAsync(() => cluster.DiskOf("a").Failures >= 3, "three syncs have failed");
+        Assert.Contains(cluster["a"].Status.Notices, notice => notice.Contains("decisions.db cannot be used", StringComparison.Ordinal));
+        await cluster.LosePowerAsync("a");
+        cluster.DiskOf("a").Heal();
+        await cluster.Start("a").ReadyAsync();
+        await cluster.AssertDecidedAsync("a", names);
+        await cluster.StoresHaveAsync(60, "a");
+    });
+
+    [Fact]
+    public Task A_node_whose_store_fails_takes_only_its_share_of_new_names_and_catches_up_later() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync("paxos.memory-bytes = 128MiB");
+        cluster.DiskOf("c").FailSyncs(file: "decisions.db");
+        for (var i = 0; i < 40; i++)
+            await cluster["a"].DecideAsync($"large/{i}", new string('v', 60_000));
+        var share = cluster["c"].Settings.Buffers.DecisionsOpen;
+        Assert.InRange(cluster["c"].DecisionBoard.OpenBytes, share, 1.5 * share);
+        cluster.DiskOf("c").Heal();
+        await cluster.StoresHaveAsync(40, "c");
+        Assert.Empty(cluster["c"].Status.Notices);
+    });
+
+    [Theory]
+    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
+    public Task At_the_reserve_of_one_voter_only_new_decisions_are_refused(string format) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(format);
+        await cluster.SetFreeSpaceAsync("c", mebibytes: 1500);
+        Assert.Equal(1, cluster.CountLines("c", "is near its reserve"));
+        var rows = cluster.Network.Lose<Rows>(to: "b");
+        var ignorant = cluster.KeepIgnorant("b");
+        var names = await cluster.DecideManyAsync(3);
+        await cluster.SetFreeSpaceAsync("c", mebibytes: 1000);
+        ignorant.Stop();
+
+        var refused = await Assert.ThrowsAsync<NotAppliedException>(() => cluster.StartApp().DecideAsync("color", "blue"));
+        Assert.Equal(NotAppliedReason.QuotaExceeded, refused.Reason);
+        Assert.Contains("the disk of node c has reached its reserve", refused.Message, StringComparison.Ordinal);
+        await cluster.AssertDecidedAsync("b", names);
+        await cluster["c"].Register<string>("lamp").WriteAsync("on");
+        await cluster["c"].BackupAsync(Stream.Null);
+
+        rows.Stop();
+        await cluster["a"].Members.RemoveAsync(new("c"));
+        Assert.Equal("red", await cluster["a"].DecideAsync("color", "red"));
+    });
+}
