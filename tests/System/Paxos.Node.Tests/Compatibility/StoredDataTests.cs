@@ -102,6 +102,9 @@ public sealed class StoredDataTests : IDisposable
             later = await app.ReadAsync(Later);
             var old = (await app.Paxos.Registers.RangeAsync($"{SampleApp.InJournal}/")).Items.Max(item => item.Version);
             Assert.True((await app.Paxos.Registers.ReadAsync($"{Later}/changed"))!.Version > old, "A new write has an old version.");
+            await Eventually.HoldsAsync(
+                () => Task.FromResult(app.Paxos.DecisionBoard is { HasStore: true, Known.Marked: > 0 }),
+                () => "the decisions do not migrate");
         }
 
         await using var restarted = await SampleApp.StartAsync(Data, settings, AllKinds());
