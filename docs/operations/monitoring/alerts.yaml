@@ -134,6 +134,14 @@ groups:
           summary: "The disk of node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} is almost full"
           description: "There is less than 1 GiB left, or the disk will be full within four hours. A node with a full disk does not vote."
 
+      - alert: PaxosDecisionsNearDiskReserve
+        expr: paxos_decisions_disk_room_bytes <= paxos_decisions_disk_reserve_bytes / 2
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} has little or no room for decisions"
+          description: "New decisions are refused when a voter's free space reaches its reserve. Enlarge the volume."
+
       - alert: PaxosQuotaAlmostReached
         expr: |
           max by (paxos_cluster) (

@@ -21,6 +21,10 @@ tests:
         values: '0x60'
       - series: 'paxos_disk_free_space_bytes{paxos_cluster="shop", paxos_node="a"}'
         values: '9000000000x60'
+      - series: 'paxos_decisions_disk_room_bytes{paxos_cluster="shop", paxos_node="a"}'
+        values: '8000000000x60'
+      - series: 'paxos_decisions_disk_reserve_bytes{paxos_cluster="shop", paxos_node="a"}'
+        values: '1000000000x60'
       - series: 'paxos_port_refusals_total{paxos_cluster="shop", paxos_node="a", paxos_port="http", paxos_limit="max-connections"}'
         values: '0x60'
     promql_expr_test:
@@ -148,6 +152,10 @@ tests:
         values: '1x60'
       - series: 'paxos_disk_free_space_bytes{paxos_cluster="shop", paxos_node="a"}'
         values: '1000x60'
+      - series: 'paxos_decisions_disk_room_bytes{paxos_cluster="shop", paxos_node="a"}'
+        values: '0x60'
+      - series: 'paxos_decisions_disk_reserve_bytes{paxos_cluster="shop", paxos_node="a"}'
+        values: '1000000000x60'
       - series: 'paxos_snapshot_failures_total{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
         values: '0+1x60'
       - series: 'paxos_log_applied_slot{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
@@ -159,6 +167,7 @@ tests:
         eval_time: 30m
         exp_samples:
           - { labels: '{alertname="PaxosProblem", paxos_cluster="shop"}', value: 1 }
+          - { labels: '{alertname="PaxosDecisionsNearDiskReserve", paxos_cluster="shop"}', value: 1 }
           - { labels: '{alertname="PaxosDiskAlmostFull", paxos_cluster="shop"}', value: 1 }
           - { labels: '{alertname="PaxosSnapshotFails", paxos_cluster="shop"}', value: 1 }
           - { labels: '{alertname="PaxosJournalNotTrimmed", paxos_cluster="shop"}', value: 1 }
