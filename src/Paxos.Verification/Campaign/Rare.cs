@@ -22,6 +22,7 @@ internal static class Rare
     public const string SegmentsLostEnd = "damage took acknowledged records from the end of the segments";
     public const string SqliteLostEnd = "damage took acknowledged records from the end of a SQLite file";
     public const string SnapshotDamaged = "a snapshot was damaged";
+    public const string StoreDamaged = "damage took rows from a store of decisions";
     public const string DamageRefused = "a damaged node refused to take part";
     public const string DamageSurvived = "a damaged node went on";
     public const string Cut = "a cut lost a message";
@@ -36,6 +37,7 @@ internal static class Rare
     public const string Removed = "a member was removed";
     public const string Transferred = "the leadership was transferred";
     public const string Rolled = "the nodes restarted one by one";
+    public const string Migrated = "a node migrated its decisions to the store";
     public const string GroupAdded = "a group was added later";
     public const string GroupAddedWithoutFounders = "a group was added when most founders were gone";
     public const string BackedUp = "a backup was taken";

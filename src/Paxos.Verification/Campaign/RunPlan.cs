@@ -36,7 +36,11 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
     /// <summary>True: all nodes have the same settings, and only self-healing changes the members.</summary>
     public bool Heals { get; private init; }
 
-    public RunPlan WithHealing() => this with { Heals = true, Founders = Fleet.Voters, Late = LateGroup.None, Disaster = Disaster.None };
+    /// <summary>True: the decisions begin in the old format, and the operator upgrades the nodes.</summary>
+    public bool Migrates { get; private init; }
+
+    public RunPlan WithHealing() =>
+        this with { Heals = true, Migrates = false, Founders = Fleet.Voters, Late = LateGroup.None, Disaster = Disaster.None };
 
     /// <param name="protocol">Null: the seed chooses.</param>
     public static RunPlan Draw(SeededRandom random, string? protocol)
@@ -68,7 +72,13 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
             paxos.segment-journal.compaction-bytes = {random.Pick([500, 1048576])}
             """;
         var memory = groups > 1 && snapshotEvery >= 30 ? LittleMemory : "";
-        return new RunPlan(protocol ?? drawn, founders, groups, late, disaster, forgetsKeys, $"{settings}\n{journal}\n{memory}");
+        // With the small size, the acceptor writes checkpoints, and the store merges its index.
+        var decisions = $"paxos.decisions {{ page-names = {random.Pick([1, 256])}, max-loaded-bytes = {random.Pick([700, 1048576])} }}";
+        var all = string.Join('\n', settings, journal, memory, decisions);
+        return new RunPlan(protocol ?? drawn, founders, groups, late, disaster, forgetsKeys, all)
+        {
+            Migrates = random.Chance(0.25),
+        };
     }
 
     public override string ToString() =>

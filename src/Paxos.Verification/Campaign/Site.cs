@@ -53,6 +53,9 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
     /// <summary>True from the moment when the operator begins to add the late group.</summary>
     public bool HasLateGroup { get; set; } = world.Plan.Late == LateGroup.None;
 
+    /// <summary>False: nodes start with the last log rules of the old format of decisions.</summary>
+    public bool IsUpgraded { get; set; } = !world.Plan.Migrates;
+
     public static string MembersSetting(IEnumerable<string> names) =>
         string.Concat(names.Select(name => $"paxos.members.{name}.address = \"{VirtualCluster.AddressOf(name)}\"\n"));
 
@@ -82,6 +85,8 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
     {
         var (hasLedger, hasLeases) = (node.HasLateGroup || world.Plan.Late != LateGroup.Ledger, node.HasLateGroup || world.Plan.Late != LateGroup.Leases);
         var settings = $"{world.Plan.Settings}\n{node.Settings}\npaxos.address = \"{VirtualCluster.AddressOf(node.Name)}\"\npaxos.leases = {(hasLeases ? "on" : "off")}";
+        if (!IsUpgraded)
+            settings += $"\npaxos.log.newest-rules = {Protocol.Log.LogRules.DecisionsHaveStore - 1}";
         var setup = hasLedger ? PaxosSetup.Empty.WithMachine(Ledger.Name, () => new Ledger()) : PaxosSetup.Empty;
         await node.Machine.Ended;
         while (node.Machine.Running is null)
@@ -125,6 +130,7 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
         foreach (var line in Nodes.SelectMany(node => node.Machine.Log).Select(entry => $"{entry.Message}"))
         {
             world.Count(Rare.SnapshotInstalled, line.Contains("restored from another node's snapshot", StringComparison.Ordinal));
+            world.Count(Rare.Migrated, line.Contains("the migration has ended", StringComparison.Ordinal));
             world.Count(Rare.KeysForgotten, line.Contains("idempotency", StringComparison.Ordinal));
         }
     }

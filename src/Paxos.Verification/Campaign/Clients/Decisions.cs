@@ -7,7 +7,7 @@ namespace Paxos.TestKit.Campaign;
 internal sealed class Decisions(World world)
 {
     // Each name is in use for this long.
-    private const int SecondsOfAName = 4;
+    private const int SecondsOfAName = 2;
 
     private readonly SortedDictionary<string, (string Value, TimeSpan At)> decided = new(StringComparer.Ordinal);
     private readonly HashSet<string> refused = [];
@@ -15,7 +15,9 @@ internal sealed class Decisions(World world)
 
     public async Task CallAsync(Client client)
     {
-        var name = $"decision/{Math.Max(0, (int)world.Now.TotalSeconds / SecondsOfAName - client.Random.Next(2))}";
+        // Some calls come back to a name that the acceptors have dropped, or that earlier voters have decided.
+        var newest = (int)world.Now.TotalSeconds / SecondsOfAName;
+        var name = $"decision/{Math.Max(0, newest - client.Random.Next(client.Random.Chance(0.2) ? newest + 1 : 2))}";
         var (value, began) = (client.Random.Chance(0.7) ? $"{name} by call {++last}" : null, world.Now);
         var (outcome, answer) = await client.CallAsync(async ct =>
             value is null ? await client.Paxos.ReadDecisionAsync(name, ct) : await client.Paxos.DecideAsync(name, value, ct));

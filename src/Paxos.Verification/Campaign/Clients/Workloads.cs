@@ -40,7 +40,7 @@ internal sealed class Workloads
     public void Start(Client client)
     {
         Repeat(client, 0.6, () => writes.CallAsync(client));
-        Repeat(client, 1.0, () => client.Random.Chance(0.2) ? decisions.CallAsync(client) : registers.CallAsync(client));
+        Repeat(client, 1.0, () => client.Random.Chance(0.3) ? decisions.CallAsync(client) : registers.CallAsync(client));
         Repeat(client, 3, () => client.HasLeases && client.Random.Chance(0.3) ? locks.ObserveAsync(client) : registers.WatchAsync(client));
         Repeat(client, 2, () => client.Random.Chance(0.1) ? decisions.ListAsync(client) : CallKeySetAsync(client));
         Repeat(client, 1.5, order.Start(client));

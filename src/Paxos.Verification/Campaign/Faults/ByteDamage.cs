@@ -52,6 +52,8 @@ internal static class ByteDamage
     {
         var journal = Path.Combine(directory, DataDirectory.JournalName);
         List<(string Path, long Used)> files = [Whole(journal), Whole($"{journal}-wal"), Whole($"{journal}-wal")];
+        var store = Path.Combine(directory, DataDirectory.StoreName);
+        files.AddRange([Whole(store), Whole($"{store}-wal")]);
         if (Directory.Exists(Path.Combine(directory, DataDirectory.Segments)))
         {
             using var reader = new SegmentReader(Path.Combine(directory, DataDirectory.Segments));

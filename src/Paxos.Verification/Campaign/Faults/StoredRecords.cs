@@ -2,6 +2,7 @@ using Microsoft.Data.Sqlite;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.TestKit.Campaign;
 
@@ -32,6 +33,7 @@ internal sealed class StoredRecords
             var copy = SqliteFiles.ConnectionString(Path.Combine(scratch, DataDirectory.JournalName));
             using var table = JournalTable.Open(copy, mayInitialize: false, Platform.Real);
             Read(table, before?.InSqlite ?? table.PersistenceIds(), InSqlite);
+            ReadStore(directory, scratch);
         }
         catch (SqliteException) when (before is not null)
         {
@@ -46,6 +48,12 @@ internal sealed class StoredRecords
     /// <summary>True if a role would get an error. The role of a decision reads its records only when it is needed.</summary>
     public bool HasErrors { get; private set; }
 
+    /// <summary>The position of the learner's last mark.</summary>
+    private ulong Marked { get; set; }
+
+    /// <summary>True if the store of decisions lacks a marked row.</summary>
+    public bool HasLostRows { get; private set; }
+
     private List<string> InSegments { get; } = [];
 
     private List<string> InSqlite { get; } = [];
@@ -57,12 +65,20 @@ internal sealed class StoredRecords
             ? (role, before.InSegments.Contains(role))
             : null;
 
+    private void ReadStore(string directory, string scratch)
+    {
+        var (identity, _) = IdentityFile.Decode(File.ReadAllBytes(Path.Combine(directory, DataDirectory.IdentityName)))!.Value;
+        var store = new OfflineStore(Path.Combine(directory, DataDirectory.StoreName), scratch, identity.Incarnation, Marked);
+        HasLostRows = (ulong)store.Rows().Count() < Marked;
+        HasErrors |= (store.Loss ?? store.Mistake()) is not null;
+    }
+
     private void Read(IJournalReader reader, IReadOnlyList<string> roles, List<string> found)
     {
         var journal = new OfflineJournal(reader);
         foreach (var role in roles)
         {
-            if (journal.Read(role, _ => { }) is not null)
+            if (journal.Read(role, @event => Marked = (@event as StoreMarked)?.Through ?? Marked) is not null)
             {
                 HasErrors = true;
                 continue;

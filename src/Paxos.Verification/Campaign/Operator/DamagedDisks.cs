@@ -41,6 +41,7 @@ internal sealed class DamagedDisks(World world, Site site, SeededRandom random)
         world.Count(Rare.SnapshotDamaged, file.StartsWith(DataDirectory.Snapshots, StringComparison.Ordinal));
 
         var left = Read(node, all);
+        world.Count(Rare.StoreDamaged, left.HasLostRows);
         var loss = left.SilentLoss(certain ?? all);
         // The node need not notice this, and would then break the guarantees.
         if (loss is null && left.SilentLoss(all) is not null)
