@@ -30,18 +30,17 @@ internal sealed class OpenInstances(IKnownValues known)
     /// <summary>Handles a message for one name. The host gives each <see cref="Chosen"/> to the learner too.</summary>
     public void On(NodeId from, string name, Message message, Effects effects)
     {
-        if (!instances.TryGetValue(name, out var instance))
+        var instance = instances.GetValueOrDefault(name);
+        if (instance is null && message is Chosen)
+            return;
+        // A missing instance may have been dropped, and a new acceptor would vote as if it had accepted nothing. An open instance must not
+        // hide a row either, because a move may have brought the value only as that row.
+        if ((instance is null || message is not (Accept or Chosen)) && known.Find(name) is { } value)
         {
-            if (message is Chosen)
-                return;
-            // The instance may have been dropped. A new acceptor would vote as if it had accepted nothing.
-            if (known.Find(name) is { } value)
-            {
-                effects.Send(from, new Chosen(value));
-                return;
-            }
-            instance = new Instance(name);
+            effects.Send(from, new Chosen(value));
+            return;
         }
+        instance ??= new Instance(name);
         var ballot = (message as Prepare)?.Ballot ?? (message as Accept)?.Ballot;
         if (ballot < floor && !instance.Acceptor.IsChosen)
         {
