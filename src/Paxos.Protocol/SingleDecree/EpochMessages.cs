@@ -55,6 +55,12 @@ public sealed record CopiesArrived(uint Epoch, Member Source, ulong After, Equat
 
     /// <inheritdoc cref="Copies.StoredThrough"/>
     internal ulong StoredThrough { get; init; }
+
+    /// <summary>Tells this page from one that arrived before <see cref="Epochs"/> restarted, and that covers less.</summary>
+    internal PageExtent Extent { get; init; }
 }
+
+/// <summary>Where a page ends, and which epoch its source had opened.</summary>
+internal readonly record struct PageExtent(uint OpenEpoch, ulong Next, bool IsLast);
 
 public sealed record EpochIsOpen(uint Epoch) : Effect.Told;

@@ -19,6 +19,8 @@ internal sealed class EpochSource(Member member, uint openEpoch)
 
     public bool IsComplete { get; set; }
 
+    public PageExtent Extent => new(openEpoch, Next, IsLast);
+
     public void Write(CanonicalWriter writer)
     {
         writer.Node(member.Id);

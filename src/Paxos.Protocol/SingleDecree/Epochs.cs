@@ -89,7 +89,7 @@ internal sealed class Epochs
     /// <summary>Returns true if the move waits for <see cref="OnTaken"/> with this page.</summary>
     public bool IsTaking(CopiesArrived page) => page.Epoch == target?.VoterEpoch
         && sources.TryGetValue(page.Source.Id, out var source)
-        && source.Member == page.Source && source.IsTaking && source.After == page.After;
+        && source.Member == page.Source && source.IsTaking && source.After == page.After && source.Extent == page.Extent;
 
     /// <summary>A request for a vote in another epoch becomes a <see cref="Learn"/>, which is answered only with a chosen value.</summary>
     public static Message Admit(Message message, uint votingEpoch) => message switch
@@ -212,6 +212,9 @@ internal sealed class Epochs
         {
             return;
         }
+        // This answers a request from before a restart. The source had not opened its epoch yet, so the page may lack decisions.
+        if ((copies.Opened?.VoterEpoch ?? 0) < source.OpenEpoch)
+            return;
         source.IsTaking = true;
         source.Next = copies.Next;
         source.IsLast = copies.IsLast;
@@ -225,6 +228,7 @@ internal sealed class Epochs
         {
             HasStore = next.HasStore,
             StoredThrough = copies.StoredThrough,
+            Extent = source.Extent,
         });
     }
 

@@ -90,8 +90,9 @@ internal sealed class OpenInstances(IKnownValues known)
             items.Add(instance.Acceptor.Copy(instance.Name)!);
             (next, bytes) = (instance.Rank, bytes + instance.Bytes);
         }
-        // The position comes with the last page, so that it covers the instances that have moved to the store since the first one.
-        effects.Tell(new InstancesRead(page, next, isLast, new([.. items]), isLast ? known.Marked : 0));
+        // The position covers the instances that have left this page for the store. Each page has it, because a receiver that restarts may
+        // combine a fresh page with a last page that was read earlier.
+        effects.Tell(new InstancesRead(page, next, isLast, new([.. items]), known.Marked));
     }
 
     public void OnMarked(RowsMarked marked)

@@ -9,6 +9,8 @@ public sealed class EpochsTests
     private static readonly Configuration Next = new(2, [Three.Member(Three.B), Three.Member(Three.C), Three.Member(D)], []);
     private static readonly InstanceCopy Blue = new("color", new Proposal(new Ballot(1, Three.A), Three.Blue), null);
 
+    private readonly Dictionary<NodeId, CopiesArrived> arrived = [];
+
     [Fact]
     public void An_old_voter_seals_its_epoch_before_it_hands_over()
     {
@@ -96,7 +98,7 @@ public sealed class EpochsTests
         Taken(d, Three.B);
         var wiped = new Copies(2, new Member(Three.C, new Incarnation(9)), null, 0, 1, true, default);
         On(d, Three.C, wiped);
-        Three.Effects(effects => d.OnTaken(new CopiesArrived(2, wiped.Source, 0, default), effects));
+        Taken(d, wiped.Source.Id);
         Assert.Equal(0U, d.VotingEpoch);
     }
 
@@ -115,7 +117,7 @@ public sealed class EpochsTests
         On(d, Three.B, new Copies(2, Three.Member(Three.B), Three.Voters, 0, 5, false, new([Blue])));
         Assert.Equal(["send Copy(epoch 2, after 5, preceded) to b"], Taken(d, Three.B));
         On(d, Three.B, new Copies(2, Three.Member(Three.B), Next, 5, 9, true, default));
-        Assert.Empty(Three.Effects(effects => d.OnTaken(new CopiesArrived(2, Three.Member(Three.B), 5, default), effects)));
+        Assert.Empty(Three.Effects(effects => d.OnTaken(arrived[Three.B] with { After = 5 }, effects)));
         Assert.Equal(0U, d.VotingEpoch);
     }
 
@@ -366,6 +368,29 @@ public sealed class EpochsTests
         Assert.Equal("Copies(epoch 2, open in 1, after 0)", (Page(Three.B, Three.Voters) with { Items = default }).ToString());
     }
 
+    [Fact]
+    public void A_page_from_before_the_source_opened_does_not_continue_a_later_one()
+    {
+        var d = Moving(D);
+        On(d, Three.B, Page(Three.B, Next) with { IsLast = false });
+        Taken(d, Three.B);
+        Assert.Empty(On(d, Three.B, Page(Three.B, Three.Voters) with { After = 1 }));
+        Assert.Equal(["take over 1 of b"], On(d, Three.B, Page(Three.B, Next) with { After = 1 }));
+    }
+
+    [Theory]
+    [InlineData(false, 1UL, true)]
+    [InlineData(true, 0UL, true)]
+    [InlineData(true, 1UL, false)]
+    public void A_page_from_before_a_restart_does_not_stand_for_one_that_covers_more(bool wasOpen, ulong next, bool isLast)
+    {
+        On(Moving(D), Three.B, Page(Three.B, wasOpen ? Next : Three.Voters) with { Next = next, IsLast = isLast });
+        var (earlier, restarted) = (arrived[Three.B], Moving(D));
+        On(restarted, Three.B, Page(Three.B, Next));
+        Assert.Empty(Three.Effects(effects => restarted.OnTaken(earlier, effects)));
+        Assert.Contains("open in 2", Taken(restarted, Three.B));
+    }
+
     private static Epochs At(NodeId node) => new(Three.Member(node), Three.Voters, RetryDelays.Default);
 
     private static Epochs Moving(NodeId node)
@@ -375,10 +400,15 @@ public sealed class EpochsTests
         return epochs;
     }
 
-    private static string[] On(Epochs epochs, NodeId from, Message message) => Three.Effects(effects => epochs.On(from, message, effects));
+    private string[] On(Epochs epochs, NodeId from, Message message) => Three.Effects(effects =>
+    {
+        epochs.On(from, message, effects);
+        foreach (var page in effects.OfType<CopiesArrived>())
+            arrived[from] = page;
+    });
 
     private static Copies Page(NodeId source, Configuration opened) => new(2, Three.Member(source), opened, 0, 1, true, new([Blue]));
 
-    private static string[] Taken(Epochs epochs, NodeId source) =>
-        Three.Effects(effects => epochs.OnTaken(new CopiesArrived(2, Three.Member(source), 0, default), effects));
+    private string[] Taken(Epochs epochs, NodeId source) => Three.Effects(effects =>
+        epochs.OnTaken(arrived.GetValueOrDefault(source) ?? new CopiesArrived(2, Three.Member(source), 0, default), effects));
 }
