@@ -32,5 +32,8 @@ internal sealed class BenchKeys
     // No other run uses this prefix.
     public static string NewPrefix() => $"bench/{Guid.NewGuid().ToString("N")[..12]}/";
 
+    // 22 bytes. With 63 random bits, a repeated name is too rare to change a result.
+    public static string RandomName() => string.Create(CultureInfo.InvariantCulture, $"bench/{Random.Shared.NextInt64():x16}");
+
     private string Name(long number) => string.Create(CultureInfo.InvariantCulture, $"{prefix}{number}");
 }

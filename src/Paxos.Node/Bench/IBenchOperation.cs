@@ -29,7 +29,7 @@ internal interface IWriteOperation : IBenchOperation
 }
 
 /// <summary>Proposes a value for a new name each time. With old names, the run would only measure reads.</summary>
-internal sealed class DecideOperation(IBenchTarget target, BenchValues values) : IBenchOperation
+internal sealed class DecideOperation(IBenchTarget target, BenchValues values, bool hasRandomNames) : IBenchOperation
 {
     private readonly string prefix = BenchKeys.NewPrefix();
 
@@ -38,9 +38,12 @@ internal sealed class DecideOperation(IBenchTarget target, BenchValues values) :
     public Task<Answer> PrepareAsync(BenchTurn turn, CancellationToken ct) => throw new NotSupportedException("Decisions need no preparation.");
 
     public Task<Answer> RunAsync(BenchTurn turn, CancellationToken ct) =>
-        target.DecideAsync(turn.Endpoint, string.Create(CultureInfo.InvariantCulture, $"{prefix}{turn.Number}"), values.Next(turn.Started), ct);
+        target.DecideAsync(turn.Endpoint, NameOf(turn), values.Next(turn.Started), ct);
 
     public bool IsSuccess(Answer answer) => answer is Answer.Decided { Mine: true };
+
+    private string NameOf(BenchTurn turn) =>
+        hasRandomNames ? BenchKeys.RandomName() : string.Create(CultureInfo.InvariantCulture, $"{prefix}{turn.Number}");
 }
 
 internal sealed class WriteOperation(IBenchTarget target, BenchValues values, BenchKeys keys) : IWriteOperation

@@ -40,15 +40,18 @@ internal static class BenchCommand
         var keys = NumberOption.Create("--keys", "Number of registers to write or read", 1000, 1, 10_000_000);
         var groups = NumberOption.CreateOptional("--groups", "Use only the first N of paxos.registers.groups [default: all]", 1, RegisterGroups.Max);
         var watches = NumberOption.Create("--watches", "Number of watches on the registers. Also measures their events", 0, 0, 100_000);
+        var randomNames = new Option<bool>("--random-names") { Description = "Decide random names of 22 bytes instead of numbered ones" };
         return ClientCommand.Create(
             "bench",
             "Measure a running cluster: operations a second and latency in milliseconds",
-            [op, over, clients, size, total, rate, keys, groups, watches],
+            [op, over, clients, size, total, rate, keys, groups, watches, randomNames],
             async (parsed, run, ct) =>
             {
                 var what = parsed.GetRequiredValue(op)!;
                 if (what is Decide or Lease)
                     ParseProblems.WarnUnused(parsed, $"with --op {what}", keys);
+                if (what != Decide)
+                    ParseProblems.WarnUnused(parsed, $"with --op {what}", randomNames);
                 var sizeBytes = parsed.GetRequiredValue(size);
                 if (what == Decide && sizeBytes > PaxosExtension.MaxDecisionBytes)
                     throw new UsageException($"--size: a decision has at most {PaxosExtension.MaxDecisionBytes} bytes.");
@@ -90,7 +93,7 @@ internal static class BenchCommand
                     : new BenchKeys("bench/", parsed.GetRequiredValue(keys), what == Transaction ? 1 : parsed.GetValue(groups), groupsInCluster);
                 IBenchOperation operation = what switch
                 {
-                    Decide => new DecideOperation(target, values),
+                    Decide => new DecideOperation(target, values, parsed.GetValue(randomNames)),
                     Write => new WriteOperation(target, values, registers),
                     Transaction => new TransactionOperation(target, values, registers),
                     Lease => new LeaseOperation(target, values, registers, LeaseTtl),
