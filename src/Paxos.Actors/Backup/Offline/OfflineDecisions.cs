@@ -30,20 +30,19 @@ internal sealed class OfflineDecisions
         Read(ofRoles, RoleNames.Acceptor, @event => Recover((AcceptorBatch)@event));
         Read(journal, RoleNames.Import, _ => isImported = true);
         var isWhole = damages.Count == 0 && (!File.Exists(storeFile) || ofRoles is { MayLackLastRecords: false });
-        if (journal is not null && !isImported)
+        Store = new OfflineStore(storeFile, scratch, owner.Incarnation, marked);
+        Count = Store.Rows().Count();
+        // After the import, the old records matter only as a spare copy.
+        if (journal is not null && (!isImported || Store.Loss is not null))
         {
             var old = new OldFormatDecisions(owner, journal, ids, copy => Of(copy.Name).Take(copy, uint.MaxValue, new Effects()));
             damages.AddRange(old.Damages);
             Unnamed = old.Unnamed;
         }
 
-        Store = new OfflineStore(storeFile, scratch, owner.Incarnation, marked);
         foreach (var row in Store.Rows())
-        {
             unstored.Remove(row.Name);
-            Count++;
-        }
-        // A record or a row that is lost may replace an accepted value.
+        // A record or a row that is lost may have replaced an accepted value.
         foreach (var (name, acceptor) in unstored)
         {
             if (acceptor.Held is null || !(acceptor.IsChosen || (isWhole && Store.Loss is null)))

@@ -186,7 +186,7 @@ internal sealed class OfflineNode : IDisposable
     {
         var reader = new SegmentReader(folder);
         foreach (var damage in reader.Damages)
-            Add($"The journal {folder} is damaged: {damage}", StorageFault.WayBack("that directory"), "the entries in that part of the file, and those that are not known to be chosen");
+            Add($"The journal {folder} is damaged: {damage}", StorageFault.WayBack("that directory"), "the entries in that part of the file, and the entries and decisions that are not known to be chosen");
         return new OfflineJournal(reader);
     }
 

@@ -24,9 +24,10 @@ internal sealed class OfflineStore
             return;
         }
         var made = OfflineJournal.Copy(file, scratch);
+        ChosenTables? tables = null;
         try
         {
-            using var tables = new ChosenTables(made, owner);
+            tables = new ChosenTables(made, owner);
             if (tables.IsBlank && marked == 0)
                 return;
             (var state, indexedThrough) = tables.ReadState();
@@ -35,8 +36,12 @@ internal sealed class OfflineStore
         }
         catch (Exception e) when (IsDamage(e))
         {
-            // The rows may be those of another cluster.
-            Loss = e.Message;
+            // Each row has a checksum of its own. But the rows under an intact state of another node may be those of another cluster.
+            (copy, Loss) = (tables is { HasIntactState: false } ? made : null, e.Message);
+        }
+        finally
+        {
+            tables?.Dispose();
         }
     }
 

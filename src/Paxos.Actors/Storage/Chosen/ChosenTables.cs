@@ -40,6 +40,9 @@ internal sealed class ChosenTables : IDisposable
 
     public bool IsBlank => SqliteFiles.Ask(Connection, "SELECT COUNT(*) FROM sqlite_master") is 0L;
 
+    /// <summary>True if the last <see cref="ReadState"/> has found a state with a valid checksum, even one of another node.</summary>
+    public bool HasIntactState { get; private set; }
+
     public static bool IsDamage(Exception failure) =>
         StorageFault.IsDamage(failure) || failure is SqliteException { SqliteErrorCode: WrongSchema or Constraint };
 
@@ -71,6 +74,7 @@ internal sealed class ChosenTables : IDisposable
     {
         var reader = new CanonicalReader(ReadChecked(Command("SELECT checksum, content FROM state"))
             ?? throw new DamagedRecordException("its state is missing, or does not match its checksum"));
+        HasIntactState = true;
         if (reader.Number() is not Format and var format)
             throw new DamagedRecordException($"it has format {format}, which a newer version has written");
         if (reader.Incarnation() is var found && found != owner)
