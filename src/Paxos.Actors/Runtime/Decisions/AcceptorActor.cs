@@ -91,9 +91,10 @@ internal sealed class AcceptorActor(GroupContext group, KnownValues known)
     protected override void Noted(Event @event)
     {
         base.Noted(@event);
-        if (@event is not AcceptorBatch || --writes > 0)
+        if (@event is not AcceptorBatch)
             return;
-        Flush();
+        if (--writes == 0)
+            Flush();
         var isLong = keptBytes >= Math.Min(CheckpointAfterBytes, Node.Settings.Buffers.DecisionsLoaded)
             || KeptRecords >= CheckpointAfterRecords;
         // A checkpoint is never larger than half of what it replaces.
