@@ -48,7 +48,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
             case Decision.Request request:
                 Begin(request, node.Settings.OperationTimeout, new Caller.Local(Sender));
                 break;
-            // The outcome of the first call was unknown, so its value may still be chosen. This leaves room for the calls of users.
+            // The outcome of the first call was unknown, so its value may still be chosen. Half of each limit stays free for users.
             case Relayed { Told: Abandoned instance } when pending.Count <= node.Settings.MaxInFlight / 2
                 && pendingBytes <= node.Settings.Buffers.DecisionsInFlight / 2:
                 Propose(new Decision.Decide(instance.Name, instance.Value.ToString()), node.Settings.OperationTimeout, new Caller.Nobody());

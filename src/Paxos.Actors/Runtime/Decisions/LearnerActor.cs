@@ -24,6 +24,10 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
 
     private DecisionBoard Board => Node.Board.Decisions;
 
+    private bool IsVoter => group.Configuration.IndexOfVoter(Node.Self.Id) >= 0;
+
+    private bool IsJoining => group.Configuration.Joining.Contains(Node.Self.Id);
+
     public static Props Props(GroupContext group, DataDirectory directory, ChosenStore store, KnownValues known) =>
         Akka.Actor.Props.Create(() => new LearnerActor(group, directory, store, known)).WithDispatcher("paxos.journal-dispatcher");
 
@@ -80,8 +84,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
             case StoreAnnounced { Head: var (voter, position) } when group.Configuration.Voters.Contains(voter):
                 learner.Hear(voter, position, Effects);
                 break;
-            // A migration without room must not get the same rows from the others.
-            case Delivery { Message: Rows } when Board.IsImporting && Node.Board.Disk.RoomBytes <= 0:
+            case Delivery { Message: Rows } when !HasRoomForCopies():
                 break;
             case Delivery delivery:
                 learner.On(delivery.From, delivery.Message, Effects);
@@ -96,10 +99,15 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         }
     }
 
+    // Calls are refused only for the disks of voters. So the other members, and a migration, must stop by themselves.
+    private bool HasRoomForCopies() => group.Configuration.HasStore
+        ? IsVoter || IsJoining || Node.Board.Disk.RoomBytes is not <= 0
+        : !Node.Board.Disk.IsNear;
+
     private void Commit()
     {
         var rows = known.Waiting();
-        if (rows.Count > 0 && (!group.Configuration.Joining.Contains(Node.Self.Id) || learner.WantsValues(group.Configuration)))
+        if (rows.Count > 0 && (IsVoter || (IsJoining ? learner.WantsValues(group.Configuration) : HasRoomForCopies())))
             learner.Learn(rows, Effects);
         known.Remove(rows);
     }
@@ -117,8 +125,8 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         }
         CarryOut(this);
         Board.Lags = learner.Lags(group.Configuration);
-        // A node without a vote has no other record of these values, and no other syncs.
-        if (known.IsCommitDue || (known.HasWaiting && group.Configuration.IndexOfVoter(Node.Self.Id) < 0))
+        // A node without a vote commits at once, because it has no acceptor whose syncs would have to wait.
+        if (known.IsCommitDue || (known.HasWaiting && !IsVoter))
             Self.Tell(CommitDue.Instance);
         else if (known.HasWaiting && !Timers.IsTimerActive(CommitDue.Instance))
             Timers.StartSingleTimer(CommitDue.Instance, CommitDue.Instance, CommitDelay);

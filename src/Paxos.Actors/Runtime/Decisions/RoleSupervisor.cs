@@ -229,7 +229,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
 
     private void StartRoles()
     {
-        Board.HasStore = group.Configuration.HasStore;
+        (Board.HasStore, Board.IsVoteDelayed) = (group.Configuration.HasStore, votes.HasStore && old is not null);
         if (old?.NeedsStore != false || directory.HasStore)
             learner ??= Start(RoleNames.Learner, LearnerActor.Props(group, directory, store, known));
         // The settings or the configuration make a node an acceptor. It stays one until it restarts.

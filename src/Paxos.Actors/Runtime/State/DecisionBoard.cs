@@ -11,6 +11,7 @@ internal sealed class DecisionBoard
     private volatile bool hasStore;
     private volatile bool lags = true;
     private volatile bool isImporting;
+    private volatile bool isVoteDelayed;
     private volatile string? whyNotReady;
     private volatile string? trouble;
     private volatile string? importNotice;
@@ -28,6 +29,9 @@ internal sealed class DecisionBoard
     /// <summary>True until nearly all decisions of the old format are in the store.</summary>
     public bool IsImporting { get => isImporting; set => isImporting = value; }
 
+    /// <summary>True if the node has opened its epoch, but cannot vote before its import has ended.</summary>
+    public bool IsVoteDelayed { get => isVoteDelayed; set => isVoteDelayed = value; }
+
     public string? WhyNotReady { get => whyNotReady; set => whyNotReady = value; }
 
     /// <summary>Why the store cannot be written, or null.</summary>
@@ -43,5 +47,6 @@ internal sealed class DecisionBoard
     public ConcurrentDictionary<NodeId, Cursor> Announced { get; } = new();
 
     /// <inheritdoc cref="Pong.LacksDecisions"/>
-    public bool Lacks(Configuration current, NodeId self) => !(current.HasStore && current.IndexOfVoter(self) >= 0) && (lags || isImporting);
+    public bool Lacks(Configuration current, NodeId self) =>
+        !(current.HasStore && current.IndexOfVoter(self) >= 0) && (lags || isImporting);
 }

@@ -17,7 +17,7 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
     private const long MinAutoBytes = 256L * 1024 * 1024;
     private const long MaxAutoBytes = 1024L * 1024 * 1024;
 
-    // Besides, each heartbeat measures the space.
+    // The space is measured after so many admitted bytes, and at each heartbeat.
     private const long MeasureAfterBytes = 1024 * 1024;
 
     private readonly Lock gate = new();
@@ -45,10 +45,13 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
         }
     }
 
+    /// <summary>True if the room that is left must be kept for new decisions.</summary>
+    public bool IsNear => LevelOf(RoomBytes) != Level.Ample;
+
     /// <summary>For the status. Null: there is ample room.</summary>
     public string? Notice => level switch
     {
-        Level.Near => $"The disk of node {self} is near its reserve of {Bytes} free bytes, at which new decisions are refused. {WayOut}",
+        Level.Near => $"The disk of node {self} is near its reserve of {Bytes} free bytes, at which it takes no more decisions. {WayOut}",
         Level.Reached => $"The disk of node {self} has reached its reserve of {Bytes} free bytes, and has no room for decisions. {WayOut}",
         _ => null,
     };

@@ -89,7 +89,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
             formed = new Phase(state, reason);
     }
 
-    public uint OpenEpoch => openEpoch;
+    public uint OpenEpoch => Decisions.IsVoteDelayed ? 0 : openEpoch;
 
     public void DecisionsOpenIn(uint epoch) => openEpoch = epoch;
 
@@ -100,7 +100,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
     {
         return configuration.HasQuorum(voter => OpenEpochOf(voter) >= configuration.VoterEpoch);
 
-        uint OpenEpochOf(Member voter) => voter == self ? openEpoch
+        uint OpenEpochOf(Member voter) => voter == self ? OpenEpoch
             : heard.TryGetValue(voter.Id, out var known) && known.Incarnation == voter.Incarnation ? known.OpenEpoch
             : 0;
     }

@@ -52,8 +52,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
             throw new IOException($"{file} cannot have a write-ahead log. Put the data directory on a local disk.");
         SqliteFiles.Ask(
             writer.Connection, $"PRAGMA synchronous = FULL; PRAGMA cache_size = -{CacheKiB}; PRAGMA journal_size_limit = {KeptLogBytes}");
-        lock (gate)
-            SqliteFiles.SyncLog(writer.Connection);
+        SqliteFiles.SyncLog(writer.Connection);
         if (mayCreate && writer.IsBlank)
             writer.Create();
         SqliteFiles.SyncName(writer.Connection);

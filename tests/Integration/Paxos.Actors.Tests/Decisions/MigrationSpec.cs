@@ -94,17 +94,33 @@ public sealed class MigrationSpec
     {
         await using var cluster = await Simulated.StartAsync(Old);
         var names = await cluster.DecideManyAsync(10);
-        await cluster.SetFreeSpaceAsync("c", mebibytes: 1000);
+        await cluster.SetFreeSpaceAsync("c", mebibytes: 1200);
         await UpgradeAsync(cluster, "a", "b", "c");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
         Assert.Contains("migration of the decisions waits", Assert.Single(cluster["c"].Status.Notices), StringComparison.Ordinal);
         Assert.Equal((false, 0UL), (cluster["a"].DecisionBoard.HasStore, cluster["c"].DecisionBoard.Known!.Marked));
-        await cluster.AssertDecidedAsync("c", names);
+        await cluster.AssertDecidedAsync("c", [.. names, .. await cluster.DecideManyAsync(1, "meanwhile")]);
 
         await cluster.SetFreeSpaceAsync("c", mebibytes: 10_000);
         await cluster.UntilAsync(() => HasMigrated(cluster, "c"), "the migration ends");
-        await cluster.StoresHaveAsync(10, "c");
+        await cluster.StoresHaveAsync(11, "c");
         Assert.Empty(cluster["c"].Status.Notices);
+    });
+
+    [Fact]
+    public Task A_partial_recovery_uses_the_old_records_if_the_store_is_lost() => VirtualTime.RunAsync(async () =>
+    {
+        using var scratch = new Storage.TemporaryDirectory();
+        await using var cluster = await Simulated.StartAsync(Old, nodes: 1);
+        var names = await cluster.DecideManyAsync(5);
+        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(50));
+        await UpgradeAsync(cluster, "a");
+        await cluster.UntilAsync(() => HasMigrated(cluster, "a"), "the migration ends");
+        await cluster.StopAsync("a");
+        File.Delete(cluster.StoreOf("a"));
+        using var node = Offline.OfflineNode.Open(cluster.DirectoryOf("a"), scratch.Path);
+        Assert.NotNull(Assert.Single(node.Problems).Loses);
+        Assert.Equal(names, node.Decisions!.Read().Select(decision => decision.Value).Order());
     });
 
     private static async Task<List<string>> DecideHalfUnlearnedAsync(SimulatedCluster cluster)

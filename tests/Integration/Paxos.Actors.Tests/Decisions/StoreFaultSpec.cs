@@ -15,6 +15,7 @@ public sealed class StoreFaultSpec
     [InlineData("missing", "missing or empty")]
     [InlineData("older", "was durable up to row 40")]
     [InlineData("foreign", "belongs to incarnation")]
+    [InlineData("UPDATE state SET checksum = 0", "its state")]
     [InlineData("DELETE FROM buckets", "index")]
     [InlineData("UPDATE buckets SET content = substr(content, 1, 2)", "index")]
     [InlineData("DELETE FROM chosen WHERE position = 3", "row 3")]
@@ -38,7 +39,11 @@ public sealed class StoreFaultSpec
         else
             NodeJournals.Alter(new SqliteConnection($"Data Source={cluster.StoreOf("b")};Pooling=False"), damage);
         using (var offline = OfflineNode.Open(cluster.DirectoryOf("b"), folder.Path))
+        {
             Assert.Contains(reason, Assert.Single(offline.Problems).What, StringComparison.Ordinal);
+            if (damage is not ("missing" or "older" or "foreign"))
+                Assert.InRange(offline.Decisions!.Count, 39, 40);
+        }
 
         // b and c are a quorum, and c knows nothing.
         var promises = cluster.Network.Watch<Promise>(from: "b");
@@ -94,6 +99,18 @@ public sealed class StoreFaultSpec
         cluster.DiskOf("c").Heal();
         await cluster.StoresHaveAsync(40, "c");
         Assert.Empty(cluster["c"].Status.Notices);
+    });
+
+    [Fact]
+    public Task A_member_without_a_vote_stops_storing_at_its_reserve() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync("paxos.members.b.roles = [learner]", nodes: 2);
+        await cluster.SetFreeSpaceAsync("b", mebibytes: 1000);
+        await cluster.AssertDecidedAsync("b", await cluster.DecideManyAsync(3));
+        await cluster.Network.Watch<Rows>(to: "b").FiredAsync(2);
+        Assert.Equal(0UL, cluster["b"].DecisionBoard.Known!.Marked);
+        await cluster.SetFreeSpaceAsync("b", mebibytes: 10_000);
+        await cluster.StoresHaveAsync(3, "b");
     });
 
     [Theory]

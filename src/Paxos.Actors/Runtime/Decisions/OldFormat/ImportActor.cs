@@ -22,11 +22,16 @@ internal sealed record FinishImport : INoSerializationVerificationNeeded
 internal sealed class ImportActor(GroupContext group, KnownValues known)
     : JournaledActor(group.Node, group.PersistenceId(RoleNames.Import, ""))
 {
-    private const string NoRoom = $"The migration of the decisions waits, because the disk has reached its reserve. {DiskReserve.WayOut}";
+    private const string NoRoom = $"The migration of the decisions waits, because the disk is near its reserve. {DiskReserve.WayOut}";
 
-    // The ranges of the names' records that had open instances. The final pass reads them again.
-    private readonly Queue<(ulong After, ulong Through)> unsettled = new();
-    private ulong position;
+    private const int TicksBetweenPasses = 10;
+
+    // Ranges of the names' records, in order. This pass has yet to read the first list, whose last range has no end. The next pass also
+    // reads the second list, because those ranges had open instances.
+    private readonly List<(ulong After, ulong Through)> unread = [(0, ulong.MaxValue)];
+    private readonly List<(ulong After, ulong Through)> unsettled = [];
+    private int pauseTicks;
+    private long finalBytes;
     private bool hasBegun;
     private bool isFinal;
     private bool hasEnded;
@@ -35,7 +40,12 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
 
     private DecisionBoard Board => Node.Board.Decisions;
 
+    private PageWanted NextPage => new(Node.Self.Id, Epoch: 0, Opened: null, unread[0].After);
+
     public static Props Props(GroupContext group, KnownValues known) => Akka.Actor.Props.Create(() => new ImportActor(group, known));
+
+    // The next tick starts another reader.
+    protected override SupervisorStrategy SupervisorStrategy() => Akka.Actor.SupervisorStrategy.StoppingStrategy;
 
     protected override void Recover(Event @event) => hasEnded = true;
 
@@ -59,21 +69,23 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
             return;
         switch (message)
         {
-            // Without a vote, a node gets no more records of the old format, and may never be asked to finish.
-            case Tick when isFinal || Board.IsImporting || !Board.HasStore:
+            // After the switch, one pass is enough until the final one. A node without a vote may never need that.
+            case Tick when isFinal || Board.IsImporting || (!Board.HasStore && --pauseTicks <= 0):
                 GoOn();
                 break;
             // A page that was read before this moment may lack a vote.
             case FinishImport when !isFinal:
-                unsettled.Enqueue((position, ulong.MaxValue));
-                (isFinal, position, reader, taking) = (true, unsettled.Peek().After, null, null);
+                (isFinal, reader, taking) = (true, null, null);
+                Rewind();
                 GoOn();
                 break;
-            case PageFailed when Sender.Equals(reader):
+            case Terminated failed when failed.ActorRef.Equals(reader):
                 reader = null;
                 break;
             case PageRead page when Sender.Equals(reader):
                 reader = null;
+                if (isFinal)
+                    finalBytes += page.Items.Sum(copy => new ChosenRow(copy.Name, copy.Chosen ?? copy.Accepted!.Value.Value).Bytes);
                 taking = (page, isFinal
                     ? new TakeInstances(Role.Acceptor, page.Items)
                     : new TakeInstances(Role.Learner, [.. page.Items.Where(copy => copy.Chosen is not null)]));
@@ -96,18 +108,18 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
         if (!hasBegun || Board.Known is null || reader is not null)
             return;
         if (taking is not var (page, request))
-            reader = Context.ActorOf(PageReader.Props(group, Context.Parent, new PageWanted(Node.Self.Id, 0, null, position), known));
+            reader = Context.Watch(Context.ActorOf(PageReader.Props(group, Context.Parent, NextPage, known)));
         else if (request.Items.Count == 0)
             OnTaken(page);
         else if (HasRoom())
             Context.Parent.Tell(request);
     }
 
-    // After the seal, a node that had caught up goes on regardless, because it has little left, and its vote is needed.
+    // The import leaves room for new decisions. After the seal, a small rest may use the reserve, because the vote of this node is needed.
     private bool HasRoom()
     {
         Node.Board.Disk.Measure(Log);
-        var hasRoom = Node.Board.Disk.RoomBytes is not <= 0 || (isFinal && !Board.IsImporting);
+        var hasRoom = !Node.Board.Disk.IsNear || (isFinal && finalBytes <= Node.Board.Disk.Bytes / 16);
         if (!hasRoom && Board.ImportNotice is null)
             Log.Warning(NoRoom);
         Board.ImportNotice = hasRoom ? null : NoRoom;
@@ -117,20 +129,30 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
     private void OnTaken(PageRead page)
     {
         if (!isFinal && !page.IsSettled)
-            unsettled.Enqueue((position, page.Next));
-        (position, taking) = (page.Next, null);
-        while (isFinal && position >= unsettled.Peek().Through)
+            unsettled.Add((unread[0].After, page.Next));
+        unread.RemoveAll(range => range.Through <= page.Next);
+        unread[0] = unread[0] with { After = Math.Max(unread[0].After, page.Next) };
+        taking = null;
+        if (!page.IsLast)
         {
-            unsettled.Dequeue();
-            position = Math.Max(position, unsettled.Peek().After);
-        }
-        hasEnded = isFinal && page.IsLast;
-        if (hasEnded)
-            Write(new ImportEnded());
-        else if (page.IsLast)
-            Board.IsImporting = false;
-        else
             GoOn();
+        }
+        else if (isFinal)
+        {
+            hasEnded = true;
+            Write(new ImportEnded());
+        }
+        else
+        {
+            (Board.IsImporting, Board.ImportNotice, pauseTicks) = (false, null, TicksBetweenPasses);
+            Rewind();
+        }
+    }
+
+    private void Rewind()
+    {
+        unread.InsertRange(0, unsettled);
+        unsettled.Clear();
     }
 
     private void ReportEnd()

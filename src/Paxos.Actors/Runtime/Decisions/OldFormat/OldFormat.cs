@@ -101,7 +101,7 @@ internal sealed class OldFormat(GroupContext group, KnownValues known, IActorCon
 
     private void End()
     {
-        // Behind the requests that it still has, because each must get an answer.
+        // Not Stop, because the requests in its mailbox must get their answers.
         roles.Tell(PoisonPill.Instance);
         foreach (var page in pages.Values)
             context.Self.Tell(page);
