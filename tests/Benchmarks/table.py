@@ -84,6 +84,10 @@ def main(rounds, path):
     print()
     print(f"Medians of {rounds} round{'' if rounds == 1 else 's'}; the ratios are those of the medians. `read` is linearizable. `local-read` is not: "
           "ZooKeeper's servers answer it from their own state.")
+    if (decide := rows.get(("decide", 1))) and (write := rows.get(("write", 1))):
+        relative = (f"{SYSTEMS[system]} {ratio(median(decide[system], 1), median(write[system], 1))}"
+                    for system in systems if decide[system])
+        print(f"p50 of one client's `decide` relative to its `write`: {'; '.join(relative)}.")
     short = {f"{SYSTEMS[system]}: {op} by {clients:,} clients {len(of_row[system])}"
              for (op, clients), of_row in rows.items() for system in SYSTEMS if 0 < len(of_row[system]) < rounds}
     if short:

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"log"
+	"math/rand"
 	"sort"
 	"strings"
 	"sync"
@@ -28,7 +29,7 @@ func key(n int64) string { return fmt.Sprintf("k%d", n%keys) }
 
 func main() {
 	log.SetFlags(0)
-	op := flag.String("op", "write", "operation to measure: write, txn or read (linearizable)")
+	op := flag.String("op", "write", "operation to measure: write, txn, decide or read (linearizable)")
 	endpoints := flag.String("endpoints", "", "client URLs of the members, separated by commas")
 	clients := flag.Int("clients", 1, "number of clients; each one waits for an answer before its next operation")
 	connections := flag.Int("connections", 1, "number of connections that the clients share")
@@ -59,7 +60,22 @@ func main() {
 		}
 		return err
 	}
-	measured, known := map[string]operation{"write": write, "read": read, "txn": txn}[*op]
+	// Before Go 1.20, each run would repeat the names of the run before it.
+	rand.Seed(time.Now().UnixNano())
+	// Like a decision, the transaction creates a key if it is absent, and otherwise returns its value.
+	decide := func(ctx context.Context, client *clientv3.Client, _ int64) error {
+		name := fmt.Sprintf("bench/%016x", rand.Int63())
+		answer, err := client.Txn(ctx).
+			If(clientv3.Compare(clientv3.CreateRevision(name), "=", 0)).
+			Then(clientv3.OpPut(name, value)).
+			Else(clientv3.OpGet(name)).
+			Commit()
+		if err == nil && !answer.Succeeded {
+			err = fmt.Errorf("key %s exists already", name)
+		}
+		return err
+	}
+	measured, known := map[string]operation{"write": write, "read": read, "txn": txn, "decide": decide}[*op]
 	if !known || *clients < 1 || *connections < 1 || *total < 1 {
 		log.Fatalf("etcdbench: invalid arguments: op=%s clients=%d connections=%d total=%d", *op, *clients, *connections, *total)
 	}
@@ -72,7 +88,7 @@ func main() {
 		}
 		opened = append(opened, client)
 	}
-	if *op != "write" {
+	if *op == "read" || *op == "txn" {
 		run(opened, *clients, keys, write)
 	}
 	warmUp := *clients * warmUpOfEach
