@@ -116,14 +116,18 @@ eventually() { # FAILURE COMMAND...
 
 wipe() { kill_hard "$1"; rm -r "${work:?}/$1" "$work/$1.log"; } # ID
 
+current_epoch() { status a 'configuration":\{"epoch'; }
+
 # Sets began and epoch. The members refuse a change until they are connected to the new node.
 request_change() { # ARGUMENTS...
   local deadline=$((SECONDS + 60))
+  epoch=$(($(current_epoch) + 1))
   until began=$(now_ms); "${paxos[@]}" members "$@" --endpoints "$(endpoints a b)" >"$work/members.log" 2>&1; do
+    # On a busy machine, the command can give up on a change that was made.
+    (($(current_epoch) < epoch)) || break
     ((SECONDS < deadline)) || fail "members $*: $(cat "$work/members.log")"
     sleep 0.2
   done
-  epoch=$(sed -n 's/^configuration //p' "$work/members.log")
 }
 
 has_settled() { # ID EPOCH
