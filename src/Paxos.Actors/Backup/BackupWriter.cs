@@ -65,7 +65,8 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
     }
 
     /// <summary>Returns the number of decisions.</summary>
-    private async Task<int> WriteAsync(ZipArchive archive, IAsyncEnumerator<Decision.Decided> decisions, bool hasCurrent, CancellationToken ct)
+    private async Task<int> WriteAsync(
+        ZipArchive archive, IAsyncEnumerator<Decision.Decided> decisions, bool hasCurrent, CancellationToken ct)
     {
         using var entry = archive.CreateEntry(BackupContents.DecisionsEntry, CompressionLevel.Fastest).Open();
         using var writer = Checksummed(entry, GroupId.Default, slot: 0, ct);

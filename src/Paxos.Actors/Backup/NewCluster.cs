@@ -16,7 +16,8 @@ namespace Paxos.Actors;
 
 /// <param name="Node">The first node.</param>
 /// <param name="Old">The last configuration of the old cluster. Null: its members never changed.</param>
-internal sealed record ClusterStart(string Cluster, NodeId Node, string Protocol, KeyLayout RegisterGroups, Succession Succession, Configuration? Old)
+internal sealed record ClusterStart(
+    string Cluster, NodeId Node, string Protocol, KeyLayout RegisterGroups, Succession Succession, Configuration? Old)
 {
     /// <summary>False: the decisions get the old format, so that the version that wrote the data can still run the new cluster.</summary>
     public bool HasStore { get; init; }

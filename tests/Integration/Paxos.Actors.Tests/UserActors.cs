@@ -10,5 +10,6 @@ internal static class UserActors
 
     /// <summary>The number of decisions for which the node has an actor of this role.</summary>
     public static int CountRole(ActorSystem system, string role) =>
-        Find(system, "paxos", "roles", "old-format").Children.Count(child => child.Path.Name.StartsWith($"{role}-", StringComparison.Ordinal));
+        Find(system, "paxos", "roles", "old-format")
+            .Children.Count(child => child.Path.Name.StartsWith($"{role}-", StringComparison.Ordinal));
 }

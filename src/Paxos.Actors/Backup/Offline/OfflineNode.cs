@@ -184,9 +184,10 @@ internal sealed class OfflineNode : IDisposable
 
     private OfflineJournal OpenSegments(string folder)
     {
+        const string Loses = "the entries in that part of the file, and the entries and decisions that are not known to be chosen";
         var reader = new SegmentReader(folder);
         foreach (var damage in reader.Damages)
-            Add($"The journal {folder} is damaged: {damage}", StorageFault.WayBack("that directory"), "the entries in that part of the file, and the entries and decisions that are not known to be chosen");
+            Add($"The journal {folder} is damaged: {damage}", StorageFault.WayBack("that directory"), Loses);
         return new OfflineJournal(reader);
     }
 

@@ -24,7 +24,7 @@ internal sealed class InquiryActor(GroupContext group) : UntypedActor, IWithTime
         {
             case Call { Request.Name: var name } call:
                 if (!inquiries.TryGetValue(name, out var joined))
-                    inquiries.Add(name, joined = new Inquiry(name, new(group.Node.Self.Id, group.Configuration, group.Node.Settings.Retry)));
+                    inquiries.Add(name, joined = new(name, new(group.Node.Self.Id, group.Configuration, group.Node.Settings.Retry)));
                 joined.Calls[call.Id] = Sender;
                 joined.Learner.Ask(effects);
                 CarryOut(joined);

@@ -75,7 +75,10 @@ public sealed class HandOverSpec
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
         await cluster.LosePowerAsync("a");
         foreach (var role in (string[])["acceptor", "proposer"])
-            Assert.InRange((long)cluster.RunSql("a", $"SELECT MIN(sequence_number) FROM journal WHERE persistence_id LIKE '%/{role}'")!, 5, 400);
+        {
+            var first = cluster.RunSql("a", $"SELECT MIN(sequence_number) FROM journal WHERE persistence_id LIKE '%/{role}'");
+            Assert.InRange((long)first!, 5, 400);
+        }
 
         lost.Stop();
         await cluster.Start("a").ReadyAsync();

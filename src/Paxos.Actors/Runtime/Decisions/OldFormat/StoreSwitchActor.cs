@@ -19,7 +19,7 @@ internal sealed class StoreSwitchActor(NodeContext node) : UntypedActor, IWithTi
     protected override void OnReceive(object message)
     {
         var log = node.Board.Logs.Membership.State;
-        if (change is { IsCompleted: false } || log.Leader != node.Self.Id || log.InForce?.Configuration is not { } current || !IsDue(current))
+        if (change is { IsCompleted: false } || log.Leader != node.Self.Id || log.InForce is not { } now || !IsDue(now.Configuration))
             return;
         // A change that has failed is only repeated.
         _ = change?.Exception;
