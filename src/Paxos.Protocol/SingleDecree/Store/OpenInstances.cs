@@ -164,6 +164,31 @@ internal sealed class OpenInstances(IKnownValues known)
             Settle(instance, effects);
     }
 
+    public void Write(CanonicalWriter writer)
+    {
+        writer.Ballot(floor);
+        writer.Number((ulong)instances.Count);
+        foreach (var instance in Sorted())
+        {
+            writer.Text(instance.Name);
+            instance.Acceptor.Write(writer);
+            writer.Number((ulong)instance.IdleSweeps);
+        }
+    }
+
+    public void Read(ref CanonicalReader reader)
+    {
+        Sorted().ForEach(Drop);
+        floor = reader.Ballot();
+        for (var count = reader.Number(); count > 0; count--)
+        {
+            var instance = new Instance(reader.Text());
+            instance.Acceptor.Read(ref reader);
+            Keep(instance);
+            instance.IdleSweeps = (int)reader.Number();
+        }
+    }
+
     // Returns true if the instance needs no proposer.
     private bool Settle(Instance instance, Effects effects)
     {

@@ -1,0 +1,59 @@
+using System.Globalization;
+
+namespace Paxos.TestKit.Checking.Stores;
+
+/// <summary>The bounds of an exhaustive check of the store of decisions. Each limit counts the events of one run on all nodes.</summary>
+internal sealed record StoreCheckOptions
+{
+    /// <summary>1: the hand-over on one node (<see cref="HandOverSearch"/>). 2 or 3: copies (<see cref="CopySearch"/>).</summary>
+    public int Nodes { get; init; } = 1;
+
+    /// <summary>1: the voters change. 0: the stores only replicate each other.</summary>
+    public int Changes { get; init; } = 1;
+
+    /// <summary>1: each node copies only from the one before it, and only the last one restarts.</summary>
+    public int Relays { get; init; }
+
+    /// <summary>The restarts of one role or of a whole node.</summary>
+    public int Crashes { get; init; }
+
+    /// <summary>Only for one node.</summary>
+    public int Sweeps { get; init; }
+
+    /// <summary>Only for one node.</summary>
+    public int Checkpoints { get; init; }
+
+    /// <summary>How often a learner gets a chosen value directly, and not from another store. One node has no such limit.</summary>
+    public int Learns { get; init; }
+
+    public int Heartbeats { get; init; }
+
+    /// <summary>The messages or marks that are put aside for any length of time, one after the other.</summary>
+    public int Delays { get; init; }
+
+    /// <summary>The check gives up after this many states.</summary>
+    public int MaxStates { get; init; } = 10_000_000;
+}
+
+/// <param name="Goals">The number of states in which the hand-over or the copy is complete. 0: the check proves nothing.</param>
+internal sealed record StoreCheckResult(
+    StoreCheckOptions Options, int States, int Depth, int Goals, TimeSpan Elapsed, bool IsComplete, LogViolation? Violation)
+{
+    public override string ToString() => CheckResult.Describe(
+        Options,
+        string.Create(CultureInfo.InvariantCulture, $"{States:N0} states, {Goals:N0} goals, depth {Depth}, {Elapsed.TotalSeconds:F1} s"),
+        Violation,
+        IsComplete,
+        Options.MaxStates);
+}
+
+/// <summary>Visits every state that the production classes of the store of decisions can reach within a bound.</summary>
+internal static class StoreCheck
+{
+    public static StoreCheckResult Run(StoreCheckOptions options, IProgress<CheckProgress>? progress = null) => options.Nodes switch
+    {
+        1 => new HandOverSearch(options, progress).Run(),
+        2 or 3 => new CopySearch(options, progress).Run(),
+        _ => throw new ArgumentException($"The exhaustive check of the store takes 1 to 3 nodes, not {options.Nodes}.", nameof(options)),
+    };
+}

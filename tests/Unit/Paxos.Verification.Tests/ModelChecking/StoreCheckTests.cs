@@ -1,0 +1,39 @@
+using Paxos.TestKit.Checking.Stores;
+using Xunit.Abstractions;
+
+namespace Paxos.Verification.Tests.ModelChecking;
+
+/// <summary>Checks the store of decisions. The numbers are approved, as in <see cref="ExhaustiveCheckTests"/>.</summary>
+[Trait("Tier", "ci")]
+public sealed class StoreCheckTests(ITestOutputHelper output)
+{
+    [Fact]
+    public void No_hand_over_forgets_a_vote() => Check(new() { Crashes = 1, Sweeps = 1, Checkpoints = 1 }, 220_271, 17);
+
+    [Fact]
+    public void A_voter_that_stays_gets_every_decision() => Check(new() { Nodes = 2, Learns = 2, Crashes = 1, Delays = 1 }, 488_063, 54);
+
+    [Fact]
+    public void A_new_voter_gets_every_decision() => Check(new() { Nodes = 3 }, 52_474, 62);
+
+    [Fact]
+    public void Rows_reach_a_new_voter_through_another_one() => Check(new() { Nodes = 3, Relays = 1, Learns = 2 }, 480_213, 69);
+
+    [Fact]
+    public void No_late_page_completes_a_restarted_copy() =>
+        Check(new() { Nodes = 3, Relays = 1, Crashes = 1, Delays = 1 }, 77_667, 55);
+
+    [Fact]
+    public void No_cursor_passes_a_missing_row() =>
+        Check(new() { Nodes = 3, Changes = 0, Learns = 2, Heartbeats = 5 }, 408_853, 27);
+
+    private void Check(StoreCheckOptions options, int states, int depth)
+    {
+        var result = StoreCheck.Run(options);
+        output.WriteLine(result.ToString());
+        Assert.Null(result.Violation);
+        Assert.True(result.IsComplete);
+        Assert.True(result.Goals > 0);
+        Assert.Equal((states, depth), (result.States, result.Depth));
+    }
+}
