@@ -55,7 +55,7 @@ public sealed class LogSimulation
     internal static IReadOnlyList<string> RareThingsOf(TestedProtocol tested) =>
     [
         .. LogMarks.All.Where(mark => tested.HasLateEntries || mark != LogMarks.TooLate),
-        .. tested.RareEvents, .. DecisionMarks.All, .. Storm.KindsFor(tested.Protocol), .. LeaseMarks.All,
+        .. tested.RareEvents, .. DecisionMarks.All, .. Storm.KindsFor(tested.Protocol), .. LeaseMarks.All, .. StoreMarks.All,
     ];
 
     internal SimulationOptions Options { get; }
@@ -151,7 +151,10 @@ public sealed class LogSimulation
             Decisions.Durable(role.Member.Id, written);
             return;
         }
-        role.Group.Invariants.Durable(role.Member, @event);
+        if (@event is Paxos.Protocol.SingleDecree.InstanceChanged changed)
+            Decisions.Durable(role.Member.Id, new InstanceEvent(changed.Name, changed.Change));
+        else
+            role.Group.Invariants.Durable(role.Member, @event);
     }
 
     internal void Send(SimulatedRole from, NodeId to, Message message)
@@ -247,6 +250,8 @@ public sealed class LogSimulation
             Owners.Add(new SimulatedOwner(number, Groups[0].Leases!, this));
         Owners.ForEach(owner => owner.Begin());
         Service?.Begin();
+        if (Options.StoreFrom is { Ticks: > 0 } storeFrom)
+            Schedule.At((long)storeFrom.TotalMicroseconds, Administrator.UseStore);
         var endUs = (long)Options.Storm.TotalMicroseconds;
         if (!RunUntil(endUs, () => false))
             return;

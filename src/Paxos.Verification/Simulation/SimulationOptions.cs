@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -129,7 +130,14 @@ public sealed record SimulationOptions
     public int KeySetCallers { get; init; }
 
     /// <summary>The log rules of the new cluster. If this is not 0, <see cref="NewVersionFrom"/> must be zero.</summary>
-    internal ulong FirstRules { get => Heals ? LogRules.Newest : field; init; }
+    internal ulong FirstRules { get => Heals || StoreFrom == TimeSpan.Zero ? LogRules.Newest : field; init; }
+
+    /// <summary>
+    /// The time at which the decisions switch to the store. Zero: the cluster is founded with it. Null: <see cref="FirstRules"/> decides.
+    /// If it is set, <see cref="NewVersionFrom"/> must be zero.
+    /// </summary>
+    [JsonInclude]
+    internal TimeSpan? StoreFrom { get; init; }
 
     /// <summary>True: nodes come and go, and only self-healing changes the members. <see cref="NewVersionFrom"/> must be zero.</summary>
     public bool Heals { get; init; }
@@ -226,13 +234,27 @@ public sealed record SimulationOptions
     }
 
     /// <summary>Draws a storm for a campaign. Every fifth cluster stores leases, every tenth runs transactions, and every fifth heals itself.</summary>
+    /// <remarks>Three of ten clusters keep their decisions in the store from the start, and one switches to it.</remarks>
     public static SimulationOptions DrawAny(int seed) => (seed % 10) switch
     {
         0 or 5 or -5 => DrawWithLeases(seed),
         3 or 8 => DrawWithHealing(seed),
         7 => DrawWithTransactions(seed),
+        6 or 9 => DrawWithStore(seed),
         _ => Draw(seed),
     };
+
+    /// <summary>Draws a cluster that keeps its decisions in the store. With an odd seed, it begins with the old format.</summary>
+    internal static SimulationOptions DrawWithStore(int seed)
+    {
+        var drawn = Draw(seed);
+        return drawn with
+        {
+            NewVersionFrom = TimeSpan.Zero,
+            StoreFrom = TimeSpan.FromMilliseconds(seed % 2 == 0 ? 0 : new Random(unchecked(~seed * 191)).Next(500, 4000)),
+            Deciders = Math.Max(drawn.Deciders, 2),
+        };
+    }
 
     /// <summary>Draws a cluster that heals itself. Its timeouts are so short that ordinary faults also cause evictions.</summary>
     public static SimulationOptions DrawWithHealing(int seed)

@@ -1,16 +1,19 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.TestKit.Protocols;
 using Timer = Paxos.Protocol.Timer;
 
 namespace Paxos.TestKit.Simulation;
 
 /// <summary>
 /// Runs the acceptors of all decisions of a node. They share a journal, so their messages leave in the order of their writes.
+/// In an epoch with a store, it runs only <see cref="Epochs"/>, and passes votes and pages to the <see cref="SimulatedStore"/>.
 /// </summary>
 internal sealed class Voting : IRunning
 {
     // Small, so that a move to another epoch needs several pages.
     private const int PageNames = 3;
+    private const int MaxHeldVotes = 8;
 
     private readonly SimulatedRole role;
     private readonly LogSimulation world;
@@ -24,13 +27,23 @@ internal sealed class Voting : IRunning
     // The acceptors begin to vote when the epoch is durably open, and stop at once when the node seals it. 0: they do not vote.
     private uint votingEpoch;
 
+    private readonly List<(NodeId From, OfInstance Vote)> held = [];
+    private readonly List<CopiesArrived> taking = [];
+    private bool isImported;
+
+    // An epoch with a store, before which all epochs are durably sealed. 0: the import must not begin yet.
+    private uint importEpoch;
+
     public Voting(SimulatedRole role, Configuration first, Action<Configuration> remember, LogSimulation world)
     {
         this.role = role;
         this.remember = remember;
         this.world = world;
         epochs = new Epochs(role.Member, first, RetryDelays.Default);
+        isImported = first.HasStore;
     }
+
+    private SimulatedStore? Store => role.Node.Decisions!.Store;
 
     public uint OpenEpoch => epochs.OpenEpoch;
 
@@ -42,14 +55,62 @@ internal sealed class Voting : IRunning
 
     public void On(NodeId from, Message message, Now now, Effects effects)
     {
-        if (message is OfInstance { Name: var name, Message: var inner })
+        if (message is OfInstance vote && (isImported || epochs.HasStore))
+            Vote(from, vote);
+        else if (message is OfInstance { Name: var name, Message: var inner })
             Find(name).On(from, Epochs.Admit(inner, votingEpoch));
         else
             epochs.On(from, message, effects);
         Seal();
     }
 
-    public void OnTimer(Timer timer, Now now, Effects effects) => epochs.OnRetry(effects);
+    public void OnTimer(Timer timer, Now now, Effects effects)
+    {
+        epochs.OnRetry(effects);
+        taking.RemoveAll(page => !epochs.IsTaking(page));
+        world.Marks.Hit(taking.Count > 0, StoreMarks.PageRepeated);
+        taking.ForEach(page => Store!.Take(page));
+    }
+
+    public void On(InstancesRead read) =>
+        Act(effects => epochs.OnPage(read.Page, read.Next, read.IsLast, read.Items, effects, read.StoredThrough));
+
+    public void On(RowsTaken taken) => Act(effects => epochs.OnTaken(taken.Page, effects));
+
+    /// <summary>Begins the import of the old format if it is due. It is repeated, because each role may crash in the middle.</summary>
+    public void Import()
+    {
+        if (isImported || importEpoch == 0)
+            return;
+        var life = role.Life;
+        Store!.Import([.. names.Select(name => Find(name).Acceptor.Copy(name)!)], importEpoch, () =>
+        {
+            if (role.Life != life || isImported)
+                return;
+            isImported = true;
+            Act(effects => effects.Persist(new OldFormatImported()));
+            BeginToVote();
+        });
+    }
+
+    private void Vote(NodeId from, OfInstance vote)
+    {
+        var epoch = isImported ? votingEpoch : 0;
+        if (vote.Message.BallotOf() is { } ballot && Epoch.Of(ballot) > epoch && held.Count < MaxHeldVotes)
+            held.Add((from, vote));
+        Store!.Acceptor.Take(from, vote with { Message = (InstanceMessage)Epochs.Admit(vote.Message, epoch) });
+    }
+
+    private void BeginToVote()
+    {
+        if (!isImported || votingEpoch == 0)
+            return;
+        Store!.CheckOpened(votingEpoch);
+        var votes = held.ToList();
+        held.Clear();
+        world.Marks.Hit(votes.Count > 0, StoreMarks.VoteHeld);
+        votes.ForEach(each => Vote(each.From, each.Vote));
+    }
 
     public void Recover(Event @event)
     {
@@ -59,6 +120,7 @@ internal sealed class Voting : IRunning
             epochs.Recover(@event);
         if (@event is EpochOpened { Configuration: var opened })
             remember(opened);
+        isImported |= @event is OldFormatImported;
     }
 
     public void Told(Effect.Told told)
@@ -67,6 +129,17 @@ internal sealed class Voting : IRunning
         {
             case EpochIsOpen m when m.Epoch == epochs.VotingEpoch:
                 votingEpoch = m.Epoch;
+                importEpoch = epochs.HasStore ? m.Epoch : 0;
+                BeginToVote();
+                break;
+            case PageWanted { HasStore: true } m:
+                importEpoch = m.Epoch;
+                if (isImported)
+                    Store!.Read(m);
+                break;
+            case CopiesArrived { HasStore: true } m:
+                taking.Add(m);
+                Store!.Take(m);
                 break;
             case PageWanted m:
                 Later(() => Read(m));

@@ -33,6 +33,18 @@ internal sealed class DecisionChecker(LogInvariants invariants, Configuration fi
 
     public bool IsChosen(string name) => Find(name).IsChosen;
 
+    /// <summary>Checks that a voter would report each value that was chosen before the epoch that it has opened.</summary>
+    public void Opened(NodeId node, uint epoch, Func<string, Message?> answerToQuery)
+    {
+        foreach (var name in Names)
+        {
+            if (Find(name).Decision is not { } chosen || Epoch.Of(chosen.Ballot) >= epoch)
+                continue;
+            if (answerToQuery(name) is Report report && (report.Accepted?.Ballot ?? Ballot.None) < chosen.Ballot)
+                invariants.Break(LogInvariant.ChosenStaysChosen, $"{name}: {node} votes in epoch {epoch}, and lacks the chosen {chosen}");
+        }
+    }
+
     public void Told(NodeId node, string name, Value? wish, bool wasChosen, Answer answer)
     {
         switch (answer)

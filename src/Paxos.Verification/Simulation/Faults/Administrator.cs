@@ -12,6 +12,7 @@ internal sealed class Administrator(LogSimulation world)
 {
     private const int MaxVoters = 5;
     private const int MaxNodes = 9;
+    private const long AskAgainUs = 300_000;
     private readonly Random random = world.Random;
     private readonly Autoscaler? autoscaler = world.Options.Heals ? new(world) : null;
 
@@ -73,6 +74,15 @@ internal sealed class Administrator(LogSimulation world)
                 Lose(everyone[random.Next(everyone.Count)]);
                 break;
         }
+    }
+
+    /// <summary>Asks for the switch to the store until it is made, or the storm is over.</summary>
+    public void UseStore()
+    {
+        if (Current.HasStore || world.IsCalm)
+            return;
+        Ask(default, current => current.HasStore ? throw new ArgumentException("The store is in use.") : current.UseStore());
+        world.Schedule.In(AskAgainUs, UseStore);
     }
 
     public void Finish()

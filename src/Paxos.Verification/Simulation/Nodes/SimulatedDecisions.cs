@@ -25,7 +25,19 @@ internal sealed class SimulatedDecisions
         Acceptors = new SimulatedRole(Role.Acceptor, node, world);
         Proposers = new SimulatedRole(Role.Proposer, node, world);
         calls = new SimulatedDecisionCalls(Proposers, world);
+        Store = first.HasStore || world.Options.StoreFrom is not null ? new SimulatedStore(node, world) : null;
+        Roles = Store is null ? [Acceptors, Proposers] : [Acceptors, Proposers, Store.Learner, Store.Acceptor];
     }
+
+    // Null: the run has only the old format.
+    public SimulatedStore? Store { get; }
+
+    public IReadOnlyList<SimulatedRole> Roles { get; }
+
+    public Configuration InForce => inForce;
+
+    // Null while the role is down.
+    public Voting? Voting => voting;
 
     public SimulatedRole Acceptors { get; }
 
@@ -39,7 +51,13 @@ internal sealed class SimulatedDecisions
 
     public void Ask(string name, Value? value, Action<Answer> ended) => calls.Ask(name, value, inForce, attempts, ended);
 
-    public bool Owns(SimulatedRole role) => role == Acceptors || role == Proposers;
+    public bool Owns(SimulatedRole role) => Roles.Contains(role);
+
+    public void OnRound()
+    {
+        Store?.OnRound();
+        voting?.Import();
+    }
 
     public void Start(SimulatedRole role)
     {
@@ -50,15 +68,20 @@ internal sealed class SimulatedDecisions
             role.Start(voting, voting.Start);
             comeThrough.ForEach(voting.Move);
         }
-        else
+        else if (role == Proposers)
         {
             attempts = new Attempts(role, inForce, world);
             role.Start(attempts, _ => { });
+        }
+        else
+        {
+            Store!.Start(role);
         }
     }
 
     public void Crashed(SimulatedRole role)
     {
+        Store?.Crashed(role);
         if (role == Acceptors)
             voting = null;
         if (role != Proposers)
@@ -98,6 +121,7 @@ internal sealed class SimulatedDecisions
         if (told is EpochIsOpen open)
             OpenEpoch = Math.Max(OpenEpoch, open.Epoch);
         voting?.Told(told);
+        Store?.Told(told);
     }
 
     public Member? Find(NodeId id) => inForce.Find(id) ?? former.Find(id);
@@ -120,12 +144,20 @@ internal sealed class SimulatedDecisions
             return;
         }
         // The proposers answer their callers, and the acceptors remember the value.
-        if (message is OfInstance { Message: Chosen })
+        if (message is OfInstance { Message: Chosen chosen } instance)
+        {
             Proposers.Take(from, message);
+            Store?.Offer(new ChosenRow(instance.Name, chosen.Value));
+        }
         ReceiverOf(message).Take(from, message);
     }
 
-    public SimulatedRole ReceiverOf(Message message) => message is OfInstance { Message: Promise or Accepted or Nack or Report } ? Proposers : Acceptors;
+    public SimulatedRole ReceiverOf(Message message) => message switch
+    {
+        OfInstance { Message: Promise or Accepted or Nack or Report } => Proposers,
+        StoreHeartbeat or FetchRows or Rows => Store!.Learner,
+        _ => Acceptors,
+    };
 
     private void Remember(Configuration earlier) => former = former.With(earlier);
 }

@@ -60,8 +60,8 @@ internal sealed class SimulatedNode
             }
             if (Decisions is null)
                 yield break;
-            yield return Decisions.Acceptors;
-            yield return Decisions.Proposers;
+            foreach (var role in Decisions.Roles)
+                yield return role;
         }
     }
 
@@ -197,11 +197,12 @@ internal sealed class SimulatedNode
         foreach (var log in Logs)
             putBack += log.Copy();
         if (Decisions is not null)
-            putBack += Decisions.Acceptors.Journal.Copy() + Decisions.Proposers.Journal.Copy();
+            putBack += Decisions.Acceptors.Journal.Copy() + Decisions.Proposers.Journal.Copy() + Decisions.Store?.Copy();
         return new DiskCopy(written, () =>
         {
             Decisions?.Acceptors.Journal.Clear();
             Decisions?.Proposers.Journal.Clear();
+            Decisions?.Store?.Clear();
             putBack();
             Disk.Written = written;
         });
@@ -345,6 +346,11 @@ internal sealed class SimulatedNode
         if (Front is not null)
             Hear(detector!.OnRound);
         Members?.OnRound();
+        if (Front is not null && Decisions?.Store is { } store)
+        {
+            Decisions.OnRound();
+            detector!.LacksDecisions = store.Lags;
+        }
         var everyUs = (long)world.Options.HeartbeatEvery.TotalMicroseconds;
         At(world.Schedule.NowUs + everyUs + world.Random.NextInt64(everyUs / 10), () => BeginRound(began));
     }

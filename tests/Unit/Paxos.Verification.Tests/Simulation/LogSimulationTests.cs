@@ -17,7 +17,7 @@ public sealed class LogSimulationTests(ITestOutputHelper output)
     [Fact]
     public void The_invariants_hold_in_any_weather_and_everything_rare_has_happened()
     {
-        var sometimes = LogSimulation.RareThings.Except(LeaseMarks.All).ToDictionary(what => what, _ => 0);
+        var sometimes = LogSimulation.RareThings.Except(LeaseMarks.All).Except(StoreMarks.All).ToDictionary(what => what, _ => 0);
         var broken = new List<SimulationResult>();
         for (var seed = Seeds.First; seed <= Seeds.Last; seed++)
         {
