@@ -201,6 +201,15 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
+    public void The_store_begins_with_a_voter_epoch_and_stays()
+    {
+        var next = Three.Voters.UseStore();
+        Assert.Equal((false, true, 2U), (Three.Voters.HasStore, next.HasStore, next.VoterEpoch));
+        Configuration[] later = [Configuration.Decode(next.Encode()), next.Remove(Three.A), next.PauseHealing(true), next.After(next)];
+        Assert.All(later, each => Assert.True(each.HasStore));
+    }
+
+    [Fact]
     public void Of_a_replaced_node_the_newer_member_is_remembered_in_whatever_order_the_configurations_come()
     {
         var node = new NodeId("d");

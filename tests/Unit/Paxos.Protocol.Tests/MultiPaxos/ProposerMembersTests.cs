@@ -115,6 +115,20 @@ public sealed class ProposerMembersTests : ProposerRig
     }
 
     [Fact]
+    public void A_learner_is_promoted_when_it_has_copied_the_decisions()
+    {
+        var joining = new Configuration(1, WithD.Voters, WithD.Learners) { HasStore = true }.WithJoining([D]);
+        var promotion = $"send Accept(1.a, 2: {joining.Promote(D)}, chosen 1-1) to b";
+        (proposer, lacksDecisions) = (new Proposer(Three.A, joining, new Rounds(10), LogOptions.Default), D);
+        Lead();
+        Hear(Three.B, Three.C, D);
+        Learned(1);
+        Assert.DoesNotContain(promotion, On(D, new Learned(1)));
+        lacksDecisions = default;
+        Assert.Contains(promotion, Hear(Three.B, Three.C, D));
+    }
+
+    [Fact]
     public void Of_two_that_have_caught_up_one_is_promoted_after_the_other()
     {
         var joining = LogCluster.Of(1, "a b c", "d e").WithJoining([D, new NodeId("e")]);

@@ -15,6 +15,7 @@ public abstract class ProposerRig
 
     private protected readonly SortedDictionary<NodeId, ulong> boots = [];
     private protected readonly SortedDictionary<NodeId, ulong> hearsMe = [];
+    private protected NodeId lacksDecisions;
     private protected Proposer proposer = new(Three.A, First, new Rounds(10), LogOptions.Default);
     private protected ulong clock = 1000;
     private protected Effects last = new();
@@ -64,7 +65,10 @@ public abstract class ProposerRig
             1,
             boots.GetValueOrDefault(node, 1UL),
             First.Everyone.Where(other => other != node).ToImmutableArray(),
-            ImmutableArray.Create(new HeardNode(Three.A, hearsMe.GetValueOrDefault(node, 1UL), default)));
+            ImmutableArray.Create(new HeardNode(Three.A, hearsMe.GetValueOrDefault(node, 1UL), default)))
+        {
+            LacksDecisions = node == lacksDecisions,
+        };
         var view = new Connectivity(nodes.ToImmutableSortedDictionary(node => node, PongOf));
         return Do(effects => proposer.On(view, Now, effects));
     }

@@ -11,6 +11,7 @@ public abstract class RaftRig
     private protected Configuration first = Three.Voters;
     private protected Server server;
     private protected Now now;
+    private protected NodeId lacksDecisions;
     private Effects last = new();
 
     protected RaftRig() => server = new Server(Three.A, first, LogOptions.Default);
@@ -45,7 +46,8 @@ public abstract class RaftRig
     private protected void Hear(params NodeId[] nodes)
     {
         var pong = new Pong(0, 1, 1, first.Everyone, default);
-        Do(effects => server.On(new Connectivity(nodes.ToImmutableSortedDictionary(node => node, _ => pong)), now, effects));
+        var heard = nodes.ToImmutableSortedDictionary(node => node, node => pong with { LacksDecisions = node == lacksDecisions });
+        Do(effects => server.On(new Connectivity(heard), now, effects));
     }
 
     /// <summary>Returns the messages to other nodes.</summary>

@@ -170,6 +170,23 @@ public sealed class ServerTests : RaftRig
     }
 
     [Fact]
+    public void A_learner_is_promoted_when_it_has_copied_the_decisions()
+    {
+        first = new Configuration(1, first.Voters, Three.WithLearner.Learners) { HasStore = true }.WithJoining([Three.Learner]);
+        lacksDecisions = Three.Learner;
+        Start(term: 1, 1);
+        Lead();
+        Hear(Three.B, Three.C, Three.Learner);
+        On(Three.B, new Appended(2, IsMatch: true, 2, 0, 0, 0));
+        On(Three.A, new Applied(2, 0));
+        On(Three.Learner, new Appended(2, IsMatch: true, 2, 0, 0, 2));
+        Assert.Equal(first, server.Configuration);
+        lacksDecisions = default;
+        Hear(Three.B, Three.C, Three.Learner);
+        Assert.Equal(first.Promote(Three.Learner), server.Configuration);
+    }
+
+    [Fact]
     public void A_deleted_configuration_is_not_in_force_any_more()
     {
         Start(term: 1, 1);
