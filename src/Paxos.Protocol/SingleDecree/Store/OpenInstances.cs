@@ -1,3 +1,5 @@
+// A hash function does no I/O.
+#pragma warning disable RS0030
 using System.IO.Hashing;
 using System.Text;
 
