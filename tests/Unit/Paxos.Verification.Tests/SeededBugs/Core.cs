@@ -12,6 +12,7 @@ using Paxos.TestKit.Charts;
 using Paxos.TestKit.Checking;
 using Paxos.TestKit.Checking.Log;
 using Paxos.TestKit.Checking.Moves;
+using Paxos.TestKit.Checking.Stores;
 using Paxos.TestKit.Scenarios;
 using Paxos.TestKit.Simulation;
 
@@ -55,11 +56,18 @@ internal sealed class Core : IDisposable
         Check(typeof(LogCheckOptions), typeof(LogCheck), options, (nameof(LogCheckOptions.Protocol), protocol));
 
     /// <returns>The first <see cref="SimulationResult"/> that breaks an invariant, from the patched assemblies.</returns>
-    public dynamic? Simulate(int first, int last, bool hasLeases)
+    public dynamic? Simulate(int first, int last, string? storms)
     {
+        var draw = storms switch
+        {
+            null => nameof(SimulationOptions.Draw),
+            "leases" => nameof(SimulationOptions.DrawWithLeases),
+            "a store" => nameof(SimulationOptions.DrawWithStore),
+            _ => throw new InvalidDataException($"The simulator has no runs with '{storms}'."),
+        };
         for (var seed = first; seed <= last; seed++)
         {
-            var options = hasLeases ? Call(typeof(SimulationOptions), nameof(SimulationOptions.DrawWithLeases), seed) : null;
+            var options = Call(typeof(SimulationOptions), draw, seed);
             dynamic result = Call(typeof(LogSimulation), nameof(LogSimulation.Run), seed, options);
             if (result.Broken is not null)
                 return result;
@@ -69,6 +77,9 @@ internal sealed class Core : IDisposable
 
     /// <returns>A <see cref="MoveCheckResult"/> from the patched assemblies.</returns>
     public dynamic CheckMove(IReadOnlyDictionary<string, int> options) => Check(typeof(MoveCheckOptions), typeof(MoveCheck), options);
+
+    /// <returns>A <see cref="StoreCheckResult"/> from the patched assemblies.</returns>
+    public dynamic CheckStore(IReadOnlyDictionary<string, int> options) => Check(typeof(StoreCheckOptions), typeof(StoreCheck), options);
 
     private object Check(Type optionsType, Type check, IReadOnlyDictionary<string, int> options, params (string Name, object Value)[] others)
     {
@@ -113,7 +124,9 @@ internal sealed class Core : IDisposable
     {
         try
         {
-            return verification.GetType(type.FullName!)!.GetMethod(method)!.Invoke(null, arguments)!;
+            var patched = verification.GetType(type.FullName!)!;
+            var found = patched.GetMethod(method) ?? patched.GetMethod(method, BindingFlags.NonPublic | BindingFlags.Static);
+            return found!.Invoke(null, arguments)!;
         }
         catch (TargetInvocationException e) when (e.InnerException is not null)
         {

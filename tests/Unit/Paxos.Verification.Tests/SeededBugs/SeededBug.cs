@@ -7,7 +7,7 @@ namespace Paxos.Verification.Tests.SeededBugs;
 /// <param name="Breaks">The invariant that the mistake breaks first.</param>
 /// <param name="Options">The bounds within which the exhaustive check finds the mistake.</param>
 /// <param name="Seeds">The seeds with which the simulator finds it.</param>
-/// <param name="HasLeases">True: the simulator needs storms with leases.</param>
+/// <param name="Storms">What the simulated clusters need: "leases", "a store", or null.</param>
 /// <param name="Spec">The spec that finds it, as CLASS.METHOD.</param>
 /// <param name="Scenario">The built-in scenario that finds it.</param>
 /// <param name="Source">Who has made this mistake before, or the rule that it violates.</param>
@@ -19,7 +19,7 @@ internal sealed record SeededBug(
     string Breaks,
     IReadOnlyDictionary<string, int> Options,
     (int First, int Last)? Seeds,
-    bool HasLeases,
+    string? Storms,
     string? Spec,
     string? Scenario,
     string Source,
@@ -58,10 +58,8 @@ internal sealed record SeededBug(
 
     private static SeededBug Parse(string name, string[] lines)
     {
-        const string WithLeases = " with leases";
-        var storms = Find(lines, "Seeds");
-        var hasLeases = storms?.EndsWith(WithLeases, StringComparison.Ordinal) == true;
-        var seeds = (hasLeases ? storms![..^WithLeases.Length] : storms)?.Split("..") is [var first, var last]
+        var storms = Find(lines, "Seeds")?.Split(" with ");
+        var seeds = storms?[0].Split("..") is [var first, var last]
             ? (int.Parse(first, CultureInfo.InvariantCulture), int.Parse(last, CultureInfo.InvariantCulture))
             : ((int First, int Last)?)null;
         var spec = Find(lines, "Spec");
@@ -75,7 +73,7 @@ internal sealed record SeededBug(
             Header(lines, "Breaks"),
             ParseOptions(options),
             seeds,
-            hasLeases,
+            storms?.ElementAtOrDefault(1),
             spec,
             scenario,
             Find(lines, "Source") ?? "",

@@ -40,6 +40,6 @@ public sealed class SeededBugTableTests
     private static string Number(SeededBug bug) => bug.Name[..bug.Name.IndexOf('-', StringComparison.Ordinal)];
 
     private static string FoundBy(SeededBug bug) => bug.Seeds is var (first, last)
-        ? $"simulator, seed{(first == last ? $" {first}" : $"s {first} to {last}")}{(bug.HasLeases ? " with leases" : "")}"
+        ? $"simulator, seed{(first == last ? $" {first}" : $"s {first} to {last}")}{(bug.Storms is null ? "" : $" with {bug.Storms}")}"
         : $"model checker, {string.Join(", ", bug.Options.Select(option => $"{option.Key.ToLowerInvariant()} {option.Value}"))}";
 }

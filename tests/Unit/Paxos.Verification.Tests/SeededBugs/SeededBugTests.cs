@@ -10,13 +10,15 @@ namespace Paxos.Verification.Tests.SeededBugs;
 [Trait("Tier", "ci")]
 public sealed class SeededBugTests(ITestOutputHelper output)
 {
-    private static readonly string[] Kinds = ["log", "epoch"];
+    private static readonly string[] Kinds = ["log", "epoch", "store"];
 
     public static TheoryData<string> Bugs => [.. Names(null)];
 
     public static TheoryData<string> LogBugs => [.. Names("log")];
 
     public static TheoryData<string> EpochBugs => [.. Names("epoch")];
+
+    public static TheoryData<string> StoreBugs => [.. Names("store")];
 
     private static IEnumerable<SeededBug> All => SeededBug.All.Where(bug => bug is { Spec: null, Scenario: null, IsForCampaign: false });
 
@@ -61,6 +63,18 @@ public sealed class SeededBugTests(ITestOutputHelper output)
         var bug = SeededBug.Read(name);
         using var core = new Core(bug);
         var result = core.CheckMove(bug.Options);
+        output.WriteLine($"{bug.Mistake}\n{result}");
+        Assert.NotNull(result.Violation);
+        Assert.Equal(bug.Breaks, result.Violation.Invariant.ToString());
+    }
+
+    [Theory]
+    [MemberData(nameof(StoreBugs))]
+    public void A_mistake_in_the_store_of_decisions_is_found_by_name(string name)
+    {
+        var bug = SeededBug.Read(name);
+        using var core = new Core(bug);
+        var result = core.CheckStore(bug.Options);
         output.WriteLine($"{bug.Mistake}\n{result}");
         Assert.NotNull(result.Violation);
         Assert.Equal(bug.Breaks, result.Violation.Invariant.ToString());

@@ -14,7 +14,7 @@ public sealed class SimulatedBugTests(ITestOutputHelper output)
     {
         var bug = SeededBug.Read(name);
         using var core = new Core(bug);
-        var result = core.Simulate(bug.Seeds!.Value.First, bug.Seeds.Value.Last, bug.HasLeases);
+        var result = core.Simulate(bug.Seeds!.Value.First, bug.Seeds.Value.Last, bug.Storms);
         Assert.NotNull(result);
         output.WriteLine($"{bug.Mistake}\n{result}");
         Assert.Equal(bug.Breaks, result!.Broken.Invariant.ToString());
