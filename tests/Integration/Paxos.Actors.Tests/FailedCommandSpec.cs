@@ -148,7 +148,7 @@ public sealed class FailedCommandSpec
         disk.FailsSync = path =>
         {
             // An exception cannot pass through SQLite.
-            if ((fault == Fault.OtherException && path.Contains(DataDirectory.JournalName, StringComparison.Ordinal)) || syncs++ != step)
+            if ((fault == Fault.OtherException && Path.GetFileName(path).Contains(".db", StringComparison.Ordinal)) || syncs++ != step)
                 return false;
             (disk.IsFull, disk.IsDetached) = (fault == Fault.DiskFills, fault == Fault.ProcessDies);
             return fault == Fault.OtherException ? throw new InvalidOperationException(Unexpected) : fault != Fault.DiskFills;
