@@ -48,7 +48,10 @@ internal static class EpochFormat
     {
         ValueCopied e => ("value-copied", new Proto.ValueCopied { Ballot = e.Ballot.ToProto(), Value = e.Value.ToProto() }),
         EpochSealed e => ("epoch-sealed", new Proto.EpochSealed { Epoch = e.Epoch }),
-        EpochOpened e => ("epoch-opened", new Proto.EpochOpened { Configuration = e.Configuration.Encode().ToProto() }),
+        // An earlier version stops at the unknown manifest. So it does not vote even if somebody puts back the old identity file.
+        EpochOpened e => (
+            e.Configuration.HasStore ? "store-epoch-opened" : "epoch-opened",
+            new Proto.EpochOpened { Configuration = e.Configuration.Encode().ToProto() }),
         InstanceNamed e => ("instance-named", new Proto.InstanceNamed { Name = e.Name }),
         _ => throw new ArgumentException($"{@event.GetType()} is no event of a change of voters.", nameof(@event)),
     };
@@ -62,7 +65,7 @@ internal static class EpochFormat
                 return new ValueCopied(copied.Ballot.FromProto(), copied.Value.FromProto());
             case "epoch-sealed":
                 return new EpochSealed(Proto.EpochSealed.Parser.ParseFrom(bytes).Epoch);
-            case "epoch-opened":
+            case "epoch-opened" or "store-epoch-opened":
                 return new EpochOpened(Configuration.Decode(Proto.EpochOpened.Parser.ParseFrom(bytes).Configuration.FromProto()));
             default:
                 return Proto.InstanceNamed.Parser.ParseFrom(bytes).Name is { Length: > 0 } name

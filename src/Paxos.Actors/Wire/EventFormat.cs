@@ -48,7 +48,8 @@ internal static class EventFormat
                 "promised" => new Promised(Proto.Promised.Parser.ParseFrom(bytes).Ballot.FromProto()),
                 "value-accepted" => FromProto(Proto.ValueAccepted.Parser.ParseFrom(bytes)),
                 "value-chosen" => new ValueChosen(Proto.ValueChosen.Parser.ParseFrom(bytes).Value.FromProto()),
-                "value-copied" or "epoch-sealed" or "epoch-opened" or "instance-named" => EpochFormat.FromProto(stored.Manifest, bytes),
+                "value-copied" or "epoch-sealed" or "epoch-opened" or "store-epoch-opened" or "instance-named" =>
+                    EpochFormat.FromProto(stored.Manifest, bytes),
                 "acceptor-batch" => StoreFormat.FromProto(Proto.AcceptorBatch.Parser.ParseFrom(bytes)),
                 "store-marked" => new StoreMarked(Proto.StoreMarked.Parser.ParseFrom(bytes).Through),
                 "import-ended" => new ImportEnded(),

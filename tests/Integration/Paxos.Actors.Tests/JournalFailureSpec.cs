@@ -121,7 +121,7 @@ public sealed class JournalFailureSpec
         cluster.Start("a");
         cluster.Start("b");
         await Eventually.HoldsAsync(() => cluster["b"].Status.State == NodeState.Forming, () => cluster["b"].Status.ToString());
-        var unwritten = await FailingWrites.BeginAsync(cluster, "b", "epoch-opened");
+        var unwritten = await FailingWrites.BeginAsync(cluster, "b", "store-epoch-opened");
         var promises = cluster.Network.Watch<Promise>(from: "b");
         cluster.Start("c");
         await unwritten.FiredAsync();

@@ -31,6 +31,7 @@ public sealed class EpochFormatTests
         new EpochSealed(4),
         new EpochOpened(Two),
         new InstanceNamed("y/ü"),
+        new EpochOpened(Two.UseStore()),
         new StoreMarked(7),
         new ImportEnded(),
         new AcceptorBatch(new(

@@ -23,6 +23,8 @@ public sealed class DecisionUpgradeTests
         await RestartAsync("a", NodeProcess.Built);
         Assert.DoesNotContain(cluster.Ids, id => File.Exists(Path.Combine(cluster.DataOf(id), "decisions.db")));
 
+        var identity = Path.Combine(cluster.DataOf("b"), "identity");
+        var oldIdentity = await File.ReadAllBytesAsync(identity);
         await cluster.KillAsync("c");
         cluster.Start("c");
         await cluster["a"].WaitForLineAsync("this node migrates its decisions");
@@ -34,7 +36,16 @@ public sealed class DecisionUpgradeTests
         cluster.Program = earlier;
         cluster.Start("b");
         await cluster["b"].WaitForLineAsync("identity is damaged");
-        await ReplaceAsync("b", NodeProcess.Built);
+        await cluster["b"].DisposeAsync();
+        // That message advises this, but the node must still not vote.
+        await File.WriteAllBytesAsync(identity, oldIdentity);
+        cluster.Start("b");
+        await cluster["b"].WaitForLineAsync("'store-epoch-opened' is unknown");
+        await cluster["b"].DisposeAsync();
+        cluster.Program = NodeProcess.Built;
+        cluster.Start("b");
+        await DecideAsync();
+        await ReplaceAsync("c", NodeProcess.Built);
         foreach (var (id, name) in cluster.Ids.SelectMany(id => names.Select(name => (id, name))))
             Assert.Equal((HttpStatusCode.OK, name), await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync(id, name, "other")));
 
