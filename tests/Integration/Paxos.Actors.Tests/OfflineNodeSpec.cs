@@ -43,6 +43,7 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
         var (node, _, _) = Read(killed);
         Assert.Empty(node.Problems);
         Assert.True(node.Records > 50);
+        Assert.Equal(2, node.Format);
         Assert.Equal((1, 5), (node.Logs.Count, node.Decisions!.Count));
         Assert.Equal(before, Describe());
 

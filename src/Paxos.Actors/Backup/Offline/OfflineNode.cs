@@ -31,6 +31,9 @@ internal sealed class OfflineNode : IDisposable
     /// <summary>False: the node has never taken part in a cluster.</summary>
     public bool IsFormed { get; private set; }
 
+    /// <summary>The format of the directory, as its identity file states it.</summary>
+    public int Format { get; private set; } = 1;
+
     /// <summary>False: the logs are in the SQLite file.</summary>
     public bool HasSegments { get; private set; }
 
@@ -216,6 +219,7 @@ internal sealed class OfflineNode : IDisposable
         var bytes = File.Exists(file) ? File.ReadAllBytes(file) : [];
         if (IdentityFile.IsNewer(bytes))
             throw new PaxosConfigurationException($"A newer version of paxos has made the data directory {directory}. Use that version, or a newer one.");
+        Format = IdentityFile.HasStore(bytes) ? 2 : 1;
         if (IdentityFile.Decode(bytes) is var (identity, isFormed))
         {
             (Identity, IsFormed) = (identity, isFormed);

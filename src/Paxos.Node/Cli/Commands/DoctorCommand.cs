@@ -51,7 +51,7 @@ internal static class DoctorCommand
             using var node = OfflineNode.Open(directory, scratch.FullName);
             return new DoctorReport(
                 Path.GetFullPath(directory),
-                Format: 1,
+                node.Format,
                 node.Identity.Cluster,
                 node.Identity.Node.ToString(),
                 node.Identity.Incarnation.ToString(),
