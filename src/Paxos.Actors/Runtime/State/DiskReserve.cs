@@ -51,10 +51,12 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
     /// <summary>For the status. Null: there is ample room.</summary>
     public string? Notice => level switch
     {
-        Level.Near => $"The disk of node {self} is near its reserve of {Bytes} free bytes, at which it takes no more decisions. {WayOut}",
-        Level.Reached => $"The disk of node {self} has reached its reserve of {Bytes} free bytes, and has no room for decisions. {WayOut}",
+        Level.Near => $"The disk of node {self} is near its reserve. {Figures} {WayOut}",
+        Level.Reached => $"The disk of node {self} has reached its reserve. {Figures} {WayOut}",
         _ => null,
     };
+
+    private string Figures => $"The node takes no new decisions with less than {Bytes / (1024 * 1024)} MiB of free space.";
 
     /// <summary>Measures the free space, and logs if it has passed a threshold.</summary>
     public void Measure(ILoggingAdapter log)
