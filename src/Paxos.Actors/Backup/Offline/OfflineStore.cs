@@ -10,6 +10,7 @@ namespace Paxos.Actors.Offline;
 internal sealed class OfflineStore
 {
     private readonly string? copy;
+    private readonly string? refusal;
     private readonly Incarnation owner;
     private readonly ulong head;
     private readonly ulong indexedThrough;
@@ -24,6 +25,8 @@ internal sealed class OfflineStore
             return;
         }
         var made = OfflineJournal.Copy(file, scratch);
+        if (marked > 0 && (refusal = RefusalOf(made)) is not null)
+            StoreHeader.Repair(made);
         ChosenTables? tables = null;
         try
         {
@@ -65,8 +68,8 @@ internal sealed class OfflineStore
     /// <summary>Compares the index with the rows, and checks all pages. Returns the first mistake, or null.</summary>
     public string? Mistake()
     {
-        if (copy is null)
-            return null;
+        if (copy is null || refusal is not null)
+            return refusal;
         try
         {
             using var tables = new ChosenTables(copy, owner);
@@ -81,6 +84,22 @@ internal sealed class OfflineStore
         }
 
         static long Sum(IEnumerable<(string, ulong)> entries) => entries.Sum(entry => (long)entry.GetHashCode());
+    }
+
+    // Returns why a node could not open the file at all, or null.
+    private string? RefusalOf(string file)
+    {
+        if (!StoreHeader.IsIntact(file))
+            return StoreHeader.Mistake;
+        try
+        {
+            using var tables = new ChosenTables(file, owner);
+            return tables.IsBlank ? "it has no tables" : null;
+        }
+        catch (SqliteException e)
+        {
+            return e.Message;
+        }
     }
 
     private static bool IsDamage(Exception failure) => failure is DamagedRecordException or SqliteException;

@@ -45,10 +45,12 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
         writer = null;
         if (!mayCreate && new FileInfo(file) is not { Exists: true, Length: > 0 })
             throw new DamagedRecordException("it is missing or empty, although this node has stored decisions in it");
+        if (!mayCreate && reader is null && !StoreHeader.IsIntact(file))
+            throw new DamagedRecordException(StoreHeader.Mistake);
         if (!File.Exists(file))
             PrivateFiles.Open(file, FileMode.CreateNew).Dispose();
         writer = new ChosenTables(file, owner);
-        if (SqliteFiles.Ask(writer.Connection, "PRAGMA journal_mode = WAL") is not "wal")
+        if (SqliteFiles.Ask(writer.Connection, "PRAGMA page_size = 4096; PRAGMA journal_mode = WAL") is not "wal")
             throw new IOException($"{file} cannot have a write-ahead log. Put the data directory on a local disk.");
         SqliteFiles.Ask(
             writer.Connection, $"PRAGMA synchronous = FULL; PRAGMA cache_size = -{CacheKiB}; PRAGMA journal_size_limit = {KeptLogBytes}");

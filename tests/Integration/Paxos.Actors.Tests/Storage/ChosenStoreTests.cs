@@ -1,4 +1,4 @@
-using Microsoft.Data.Sqlite;
+using Paxos.Actors.Offline;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
@@ -60,12 +60,32 @@ public sealed class ChosenStoreTests : IDisposable
                 Assert.Equal(names, store.Names(new NameRange("", "", 1000)));
                 Assert.Equal(names, names.Select(name => store.Find(name).ToString()).ToList());
             }
-            catch (Exception e) when (ChosenTables.IsDamage(e) || e is SqliteException)
+            catch (Exception e) when (ChosenTables.IsDamage(e))
             {
                 noticed++;
             }
         }
         Assert.InRange(noticed, 50, 150);
+    }
+
+    [Theory]
+    [InlineData(16, 0)]
+    [InlineData(18, 0)]
+    [InlineData(47, 0)]
+    [InlineData(99, 4096)]
+    public void A_wrong_header_or_length_is_damage_and_costs_no_intact_row(int flipped, int cutBytes)
+    {
+        using (var store = Open())
+            Add(store, 300, maxLetters: 60);
+        var bytes = File.ReadAllBytes(folder["store"]);
+        bytes[flipped] ^= 1;
+        File.WriteAllBytes(folder["store"], bytes[..^cutBytes]);
+
+        var offline = new OfflineStore(folder["store"], Directory.CreateDirectory(folder["scratch"]).FullName, default, (ulong)names.Count);
+        Assert.InRange(offline.Rows().Count(), names.Count - (cutBytes / 100), names.Count);
+        Assert.NotNull(offline.Loss ?? offline.Mistake());
+        using var damaged = new ChosenStore(folder["store"], default);
+        Assert.True(ChosenTables.IsDamage(Assert.ThrowsAny<Exception>(() => damaged.Open(mayCreate: false))));
     }
 
     private ChosenStore Open()
