@@ -95,8 +95,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
         };
     }
 
-    private IEnumerable<string> NoticesOfDecisions() =>
-        new[] { board.Decisions.Trouble, board.Decisions.ImportNotice ?? board.Disk.Notice }.OfType<string>();
+    private IEnumerable<string> NoticesOfDecisions() => (board.Decisions.ImportNotice ?? board.Disk.Notice) is { } notice ? [notice] : [];
 
     private string? AwaitedStore(GroupId group) => group == GroupId.Default ? board.Decisions.WhyNotReady : null;
 

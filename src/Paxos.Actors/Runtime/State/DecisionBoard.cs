@@ -32,9 +32,9 @@ internal sealed class DecisionBoard
     /// <summary>True if the node has opened its epoch, but cannot vote before its import has ended.</summary>
     public bool IsVoteDelayed { get => isVoteDelayed; set => isVoteDelayed = value; }
 
-    public string? WhyNotReady { get => whyNotReady; set => whyNotReady = value; }
+    public string? WhyNotReady { get => trouble ?? whyNotReady; set => whyNotReady = value; }
 
-    /// <summary>Why the store cannot be written, or null.</summary>
+    /// <summary>Why the store cannot be written, or null. The acceptor then soon takes no new names.</summary>
     public string? Trouble { get => trouble; set => trouble = value; }
 
     /// <summary>What the import waits for, or null.</summary>

@@ -79,7 +79,7 @@ public sealed class StoreFaultSpec
         cluster.DiskOf("a").FailSyncs(file: "decisions.db");
         var names = await cluster.DecideManyAsync(60);
         await cluster.UntilAsync(() => cluster.DiskOf("a").Failures >= 3, "three syncs have failed");
-        Assert.Contains(cluster["a"].Status.Notices, notice => notice.Contains("decisions.db cannot be used", StringComparison.Ordinal));
+        Assert.Contains("decisions.db cannot be used", cluster["a"].Status.Missing, StringComparison.Ordinal);
         await cluster.LosePowerAsync("a");
         cluster.DiskOf("a").Heal();
         await cluster.Start("a").ReadyAsync();
@@ -98,7 +98,7 @@ public sealed class StoreFaultSpec
         Assert.InRange(cluster["c"].DecisionBoard.OpenBytes, share, 1.5 * share);
         cluster.DiskOf("c").Heal();
         await cluster.StoresHaveAsync(40, "c");
-        Assert.Empty(cluster["c"].Status.Notices);
+        Assert.True(cluster["c"].Status.IsReady);
     });
 
     [Fact]
