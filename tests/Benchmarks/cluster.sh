@@ -1,7 +1,6 @@
 # Starts and stops `paxos node` processes on this machine. Other scripts source this file.
 # Environment:
 #   PAXOS    the command to run; default: publish and run the program of this repository
-#   CLIENT   the build whose `paxos bench` makes decisions, if PAXOS is too old for --random-names; default: PAXOS
 #   PORT     the first HTTP port; default 8500
 #   CONFIG   a HOCON file with more settings for each node, for example ../External/Faults/sqlite-journal.conf
 #   QUICK    1: tiny sizes, only to prove that a script works
@@ -62,19 +61,6 @@ remoting() { echo "127.0.0.1:$((http_port[$1] + 100))"; }
 endpoints() { local all=(); for id in "$@"; do all+=("$(http "$id")"); done; (IFS=,; echo "${all[*]}"); }
 bench() { "${paxos[@]}" bench --endpoints "$(endpoints "${ids[@]}")" "$@"; } # FLAGS...
 now_ms() { echo $((${EPOCHREALTIME/[.,]/} / 1000)); }
-
-value_bytes() { if [[ $1 == decide ]]; then echo 8; else echo 256; fi; } # OP: a decision has 30 bytes with its name
-
-# Sets the array decider to the command that makes new decisions. Returns 1 if that build cannot make random names.
-choose_decider() {
-  read -ra decider <<<"${CLIENT:-${paxos[*]}}"
-  command -v "${decider[0]}" >/dev/null || fail "the program ${decider[0]} does not exist. Check CLIENT."
-  local help
-  help=$("${decider[@]}" bench --help)
-  decider+=(bench --op decide --size "$(value_bytes decide)")
-  [[ $help == *--random-names* ]] && decider+=(--random-names)
-}
-numbered_names="Our decisions have numbered names, because this build lacks --random-names. Set CLIENT to a later build."
 
 run_at() { exec "${@:2}"; } # ID COMMAND...: replaces this process; some fault tests override this function
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures what depends on the number of stored decisions: disk, memory, lists, backup, restore, throughput, restart and member changes.
 # A decision has a random name, and 30 bytes with its value. Some measurements add decisions, so each line begins with their number.
-# usage: [CONFIG=FILE] [CLIENT=COMMAND] decisions.sh [DECISIONS=100000 1000000]...    see cluster.sh
+# usage: [CONFIG=FILE] [CLIENT=COMMAND] decisions.sh [DECISIONS=100000 1000000]...    see cluster.sh and decider.sh
 # shellcheck source-path=SCRIPTDIR
 . "$(dirname "$0")/probe.sh"
 (($# > 0)) || if is_quick; then set -- 240; else set -- 100000 1000000; fi

@@ -1,6 +1,7 @@
 # shellcheck shell=bash source-path=SCRIPTDIR
 # Adds to cluster.sh what the benchmarks of decisions share: a probe for the longest wait, and medians. Other scripts source this file.
 . "$(dirname "${BASH_SOURCE[0]}")/cluster.sh"
+. "$here/decider.sh"
 require python3 python3
 
 start_probe() { # KINDS ID...: see probe.py
