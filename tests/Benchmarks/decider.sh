@@ -2,7 +2,6 @@
 # Chooses the client that makes decisions. Other scripts source this file after cluster.sh.
 # Environment:
 #   CLIENT   the build whose `paxos bench` makes decisions, if PAXOS is too old for --random-names; default: PAXOS
-value_bytes() { if [[ $1 == decide ]]; then echo 8; else echo 256; fi; } # OP: a decision has 30 bytes with its name
 
 # Sets the array decider to the command that makes new decisions. Returns 1 if that build cannot make random names.
 choose_decider() {
@@ -10,7 +9,7 @@ choose_decider() {
   command -v "${decider[0]}" >/dev/null || fail "the program ${decider[0]} does not exist. Check CLIENT."
   local help
   help=$("${decider[@]}" bench --help)
-  decider+=(bench --op decide --size "$(value_bytes decide)")
+  decider+=(bench --op decide --size 8) # a decision has 30 bytes with its name
   [[ $help == *--random-names* ]] && decider+=(--random-names)
 }
 numbered_names="Our decisions have numbered names, because this build lacks --random-names. Set CLIENT to a later build."

@@ -49,6 +49,8 @@ start_etcd() { launch_etcd && wait_etcd; }
 
 bench_etcd() { # OP CLIENTS TOTAL
   local connections=$(($2 == 1 ? 1 : $2 == 16 ? 4 : $2 == 256 ? 16 : 32)) # several clients share a connection
-  exec "$work/etcdbench" -op "$1" -clients "$2" -connections $connections -size "$(value_bytes "$1")" -total "$3" \
+  local size=256
+  [[ $1 != decide ]] || size=8
+  exec "$work/etcdbench" -op "$1" -clients "$2" -connections $connections -size $size -total "$3" \
     -endpoints "$(etcd_client 1),$(etcd_client 2),$(etcd_client 3)"
 }
