@@ -30,7 +30,7 @@ public sealed record Copy(uint Epoch, ulong After, bool IsPreceded) : EpochMessa
 public sealed record Copies(
     uint Epoch, Member Source, Configuration? Opened, ulong After, ulong Next, bool IsLast, EquatableArray<InstanceCopy> Items) : EpochMessage
 {
-    /// <summary>The page also consists of the rows that the sender's store has up to this position.</summary>
+    /// <summary>Besides the items, the receiver must copy the sender's store up to this position.</summary>
     internal ulong StoredThrough { get; init; }
 
     public override string ToString()

@@ -72,7 +72,7 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
             paxos.segment-journal.compaction-bytes = {random.Pick([500, 1048576])}
             """;
         var memory = groups > 1 && snapshotEvery >= 30 ? LittleMemory : "";
-        // With the small size, the acceptor writes checkpoints, and the store merges its index.
+        // A small max-loaded-bytes makes the acceptor write checkpoints, and the store merge its index.
         var decisions = $"paxos.decisions {{ page-names = {random.Pick([1, 256])}, max-loaded-bytes = {random.Pick([700, 1048576])} }}";
         var all = string.Join('\n', settings, journal, memory, decisions);
         return new RunPlan(protocol ?? drawn, founders, groups, late, disaster, forgetsKeys, all)

@@ -48,7 +48,7 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
     /// <summary>True if the room that is left must be kept for new decisions.</summary>
     public bool IsNear => LevelOf(RoomBytes) != Level.Ample;
 
-    /// <summary>For the status. Null: there is ample room.</summary>
+    /// <summary>The warning that the status shows. Null: there is ample room.</summary>
     public string? Notice => level switch
     {
         Level.Near => $"The disk of node {self} is near its reserve. {Figures} {WayOut}",

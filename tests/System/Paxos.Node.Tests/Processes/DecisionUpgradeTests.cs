@@ -37,7 +37,7 @@ public sealed class DecisionUpgradeTests
         cluster.Start("b");
         await cluster["b"].WaitForLineAsync("identity is damaged");
         await cluster["b"].DisposeAsync();
-        // That message advises this, but the node must still not vote.
+        // The error advises restoring the identity file. The old version must not vote even then.
         await File.WriteAllBytesAsync(identity, oldIdentity);
         cluster.Start("b");
         await cluster["b"].WaitForLineAsync("'store-epoch-opened' is unknown");

@@ -13,7 +13,7 @@ namespace Paxos.Actors.SingleDecree;
 internal sealed record OldFormatProgress(bool IsImported) : INoSerializationVerificationNeeded;
 
 /// <summary>
-/// Connects <see cref="RoleSupervisor"/> to this folder. Below log rules 8, each name has an acceptor and a journal of its own. These
+/// Routes messages to the actors of the old format. Below log rules 8, each name has an acceptor and a journal of its own. They
 /// serve the epochs without <see cref="Configuration.HasStore"/>, until <see cref="ImportActor"/> has moved their contents.
 /// </summary>
 /// <remarks>Invariant: in an epoch with a store, the node sends no vote and no page before the import has ended.</remarks>
