@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs the Windows program under Wine, which enforces the sharing rules of Windows: the quick start, snapshots, catch-up, backup, restore and
-# recovery. Needs Debian's wine and wine64, curl, and tests/External/Windows/publish.sh. Uses the ports 24700 to 24712.
+# recovery. Needs Debian's wine and wine64, curl, and tests/External/Windows/publish.sh. Uses the ports 21700 to 21712.
+# 'paxos up' adds 10,000 for remoting. That must stay below 32768, because a closed connection of curl blocks its own port for a minute.
 # usage: tests/External/Windows/run.sh
 # shellcheck disable=SC2317 # check and eventually call the functions.
 set -uo pipefail
@@ -17,8 +18,8 @@ unset WINEDLLOVERRIDES
 # to optimize methods, so both are put off.
 export DOTNET_GCgen0size=0x40000000 DOTNET_TC_CallCounting=0
 export PAXOS__LOG__SNAPSHOT_EVERY_SLOTS=50 PAXOS__LOG__SNAPSHOT_SOONEST_SLOTS=10 PAXOS__LOG__RETAIN_SLOTS=10 PAXOS__HEARING__PATIENCE=50
-members=a=127.0.0.1:24700,b=127.0.0.1:24701,c=127.0.0.1:24702
-declare -A url=([a]=http://127.0.0.1:24710 [b]=http://127.0.0.1:24711 [c]=http://127.0.0.1:24712) pid
+members=a=127.0.0.1:21700,b=127.0.0.1:21701,c=127.0.0.1:21702
+declare -A url=([a]=http://127.0.0.1:21710 [b]=http://127.0.0.1:21711 [c]=http://127.0.0.1:21712) pid
 passed=0
 
 paxos() { wine "$program" "$@" </dev/null; }
@@ -30,7 +31,8 @@ check() { # NAME COMMAND...
     echo "ok: $1"
   else
     echo "FAILED: $1"
-    tail -n 15 said ./*.log
+    # The newest log comes first, because a CI system may show only the first lines.
+    find . -maxdepth 1 -name '*.log' -printf '%T@ %p\n' | sort -rn | cut -d' ' -f2 | xargs tail -n 15 said
     echo "$passed passed, 1 failed"
     exit 1
   fi
@@ -60,7 +62,7 @@ write() { for n in $(seq "$2" "$3"); do eventually curl -sf -m 20 -o /dev/null -
 has_two_snapshots() { (($(find "$1/snapshots" -name 'default-*.snapshot' | wc -l) == 2)); }
 
 serves_alone() { # DIRECTORY
-  start a "$1" a=127.0.0.1:24700
+  start a "$1" a=127.0.0.1:21700
   eventually is_ready a && eventually has a k1 && has a k300 && write a 301 301
   local status=$?
   crash a
@@ -91,8 +93,8 @@ check "doctor" paxos doctor c
 check "recovery into an empty directory" paxos recover c --id a --data recovered
 check "the recovered node serves" serves_alone recovered
 
-wine "$program" up --data 'quick start' --http-port 24710 >up.log 2>&1 </dev/null &
-check "paxos up" eventually grep -q '3 nodes are ready' up.log
+wine "$program" up --data 'quick start' --http-port 21710 >up.log 2>&1 </dev/null &
+check "paxos up" eventually grep -qs '3 nodes are ready' up.log
 check "set" paxos set lamp on --endpoints "${url[a]}"
 check "get" prints on get lamp --endpoints "${url[c]}"
 

@@ -30,7 +30,8 @@ export async function paxos(...args) {
  */
 export async function freePorts(count) {
   for (;;) {
-    const first = 20_000 + Math.floor(Math.random() * 10_000);
+    // All of them stay below 32768, so no outgoing connection takes one first.
+    const first = 22_000 + Math.floor(Math.random() * 700);
     const wanted = Array.from({ length: count }, (_, i) => [first + i, first + 10_000 + i]).flat();
     if ((await Promise.all(wanted.map(isFree))).every((free) => free))
       return first;
