@@ -1,4 +1,5 @@
 using Paxos.Actors.Roles;
+using Paxos.Actors.SingleDecree;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
@@ -35,7 +36,7 @@ internal sealed class OfflineDecisions
         // After the import, the old records matter only as a spare copy.
         if (journal is not null && (!isImported || Store.Loss is not null))
         {
-            var old = new OldFormatDecisions(owner, journal, ids, copy => Of(copy.Name).Take(copy, uint.MaxValue, new Effects()));
+            var old = new OldFormatDecisions(owner, journal.Read, ids, copy => Of(copy.Name).Take(copy, uint.MaxValue, new Effects()));
             damages.AddRange(old.Damages);
             Unnamed = old.Unnamed;
         }

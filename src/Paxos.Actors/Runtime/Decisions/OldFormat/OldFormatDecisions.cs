@@ -3,17 +3,18 @@ using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.Actors.Offline;
+namespace Paxos.Actors.SingleDecree;
 
 /// <summary>Reads the decisions that have a journal for each name, from a node that is not running.</summary>
 internal sealed class OldFormatDecisions
 {
     private readonly List<(string Id, string Damage)> damages = [];
 
+    /// <param name="read">Passes on the events of a persistence id. Returns what is damaged, or null.</param>
     /// <param name="ids">The actors that have records in the journal.</param>
     /// <param name="found">Gets each instance with a value.</param>
     public OldFormatDecisions(
-        Identity owner, OfflineJournal journal, IReadOnlyDictionary<string, PersistenceId> ids, Action<InstanceCopy> found)
+        Identity owner, Func<string, Action<Event>, string?> read, IReadOnlyDictionary<string, PersistenceId> ids, Action<InstanceCopy> found)
     {
         var unread = ids.Where(id => id.Value is { Name.Length: > 0, Role: RoleNames.Acceptor or RoleNames.Learner })
             .Select(id => id.Key).ToHashSet(StringComparer.Ordinal);
@@ -36,19 +37,21 @@ internal sealed class OldFormatDecisions
         }
         // An acceptor may have made a promise without a value, before its name was written.
         foreach (var id in unread)
-            journal.Read(id, @event => Unnamed += @event is ValueAccepted or ValueCopied or ValueChosen ? 1 : 0);
+            read(id, @event => Unnamed += @event is ValueAccepted or ValueCopied or ValueChosen ? 1 : 0);
 
         bool TryRead(string role, string name, Action<Event> take)
         {
             var id = Id(role, name);
-            if (!unread.Remove(id) || journal.Read(id, take) is not { } damage)
+            if (!unread.Remove(id) || read(id, take) is not { } damage)
                 return true;
             damages.Add((id, damage));
             return false;
         }
 
         string Id(string role, string name) =>
-            PersistenceId.Of(owner.Cluster, GroupId.Default.ToString(), owner.Member, role) is var id && name.Length > 0 ? PersistenceId.WithName(id, name) : id;
+            PersistenceId.Of(owner.Cluster, GroupId.Default.ToString(), owner.Member, role) is var id && name.Length > 0
+                ? PersistenceId.WithName(id, name)
+                : id;
     }
 
     /// <summary>Above 0: there are decisions whose names are too long for the journal, and are not known elsewhere.</summary>
