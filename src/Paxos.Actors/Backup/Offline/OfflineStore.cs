@@ -41,6 +41,8 @@ internal sealed class OfflineStore
         {
             // Each row has a checksum of its own. But the rows under an intact state of another node may be those of another cluster.
             (copy, Loss) = (tables is { HasIntactState: false } ? made : null, e.Message);
+            if (copy is not null)
+                head += CountRowsAfter(tables!, marked);
         }
         finally
         {
@@ -103,6 +105,16 @@ internal sealed class OfflineStore
     }
 
     private static bool IsDamage(Exception failure) => failure is DamagedRecordException or SqliteException;
+
+    // An orderly stop leaves rows without a mark.
+    private ulong CountRowsAfter(ChosenTables tables, ulong position)
+    {
+        using var rows = tables.Rows(position, ulong.MaxValue).GetEnumerator();
+        var count = 0UL;
+        while (TryNext(rows))
+            count++;
+        return count;
+    }
 
     private bool TryNext(IEnumerator<ChosenRow> rows)
     {
