@@ -95,7 +95,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
         };
     }
 
-    private IEnumerable<string> NoticesOfDecisions() => (board.Decisions.ImportNotice ?? board.Disk.Notice) is { } notice ? [notice] : [];
+    private IEnumerable<string> NoticesOfDecisions() => (board.Decisions.Notice ?? board.Disk.Notice) is { } notice ? [notice] : [];
 
     private string? AwaitedStore(GroupId group) => group == GroupId.Default ? board.Decisions.WhyNotReady : null;
 

@@ -20,6 +20,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
     private static readonly TimeSpan CommitDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly StoreLearner learner = new(group.Node.Self, store, group.Node.Settings.DecisionPageBytes, group.Node.Board.IsHeard);
+    private readonly CopyLimit limit = new(group, Context.GetLogger());
     private bool isOpen;
 
     private DecisionBoard Board => Node.Board.Decisions;
@@ -84,7 +85,8 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
             case StoreAnnounced { Head: var (voter, position) } when group.Configuration.Voters.Contains(voter):
                 learner.Hear(voter, position, Effects);
                 break;
-            case Delivery { Message: Rows } when !HasRoomForCopies():
+            case Delivery { Message: Rows page } delivery:
+                TakePage(delivery.From, page);
                 break;
             case Delivery delivery:
                 learner.On(delivery.From, delivery.Message, Effects);
@@ -99,16 +101,23 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         }
     }
 
-    // Calls are refused only for the disks of voters. So the other members, and a migration, must stop by themselves.
-    private bool HasRoomForCopies() => group.Configuration.HasStore
-        ? IsVoter || IsJoining || Node.Board.Disk.RoomBytes is not <= 0
-        : !Node.Board.Disk.IsNear;
+    private void TakePage(NodeId from, Rows page)
+    {
+        if (!limit.AdmitsPage())
+            return;
+        learner.On(from, page, Effects);
+        limit.Count(Effects.OfType<RowsMarked>().SelectMany(marked => marked.Items).Sum(row => row.Bytes));
+    }
 
     private void Commit()
     {
         var rows = known.Waiting();
-        if (rows.Count > 0 && (IsVoter || (IsJoining ? learner.WantsValues(group.Configuration) : HasRoomForCopies())))
+        if (rows.Count == 0)
+            return;
+        if (IsVoter || (limit.HasRoom && (!IsJoining || learner.WantsValues(group.Configuration))))
             learner.Learn(rows, Effects);
+        else
+            Board.Trouble = null; // No value waits for the store any more, so no mark would end the trouble.
         known.Remove(rows);
     }
 

@@ -15,6 +15,7 @@ internal sealed class DecisionBoard
     private volatile string? whyNotReady;
     private volatile string? trouble;
     private volatile string? importNotice;
+    private volatile string? copyNotice;
     private long openBytes;
 
     /// <summary>Null until the learner has checked the store against its last mark.</summary>
@@ -39,6 +40,11 @@ internal sealed class DecisionBoard
 
     /// <summary>What the import waits for, or null.</summary>
     public string? ImportNotice { get => importNotice; set => importNotice = value; }
+
+    /// <summary>What the replication of the other stores waits for, or null.</summary>
+    public string? CopyNotice { get => copyNotice; set => copyNotice = value; }
+
+    public string? Notice => ImportNotice ?? CopyNotice;
 
     /// <inheritdoc cref="OpenInstances.Bytes"/>
     public long OpenBytes { get => Volatile.Read(ref openBytes); set => Volatile.Write(ref openBytes, value); }

@@ -13,6 +13,7 @@ namespace Paxos.Actors.State;
 internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> measure)
 {
     public const string WayOut = "Enlarge the volume, free some space, or lower paxos.decisions.disk-reserve-bytes.";
+    public const string MigrationWaits = $"The migration of the decisions waits, because the disk is near its reserve. {WayOut}";
 
     private const long MinAutoBytes = 256L * 1024 * 1024;
     private const long MaxAutoBytes = 1024L * 1024 * 1024;
@@ -34,6 +35,9 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
 
     /// <summary>This node's reserve.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>What a voter may still store without room, if its vote depends on that.</summary>
+    public long RestBytes => Bytes / 16;
 
     /// <summary>This node's room when it was last measured. Null: it is unknown.</summary>
     public long? RoomBytes

@@ -22,7 +22,6 @@ internal sealed record FinishImport : INoSerializationVerificationNeeded
 internal sealed class ImportActor(GroupContext group, KnownValues known)
     : JournaledActor(group.Node, group.PersistenceId(RoleNames.Import, ""))
 {
-    private const string NoRoom = $"The migration of the decisions waits, because the disk is near its reserve. {DiskReserve.WayOut}";
 
     private const int TicksBetweenPasses = 10;
 
@@ -119,10 +118,10 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
     private bool HasRoom()
     {
         Node.Board.Disk.Measure(Log);
-        var hasRoom = !Node.Board.Disk.IsNear || (isFinal && finalBytes <= Node.Board.Disk.Bytes / 16);
-        if (!hasRoom && Board.ImportNotice is null)
-            Log.Warning(NoRoom);
-        Board.ImportNotice = hasRoom ? null : NoRoom;
+        var hasRoom = !Node.Board.Disk.IsNear || (isFinal && finalBytes <= Node.Board.Disk.RestBytes);
+        if (!hasRoom && Board.Notice is null)
+            Log.Warning(DiskReserve.MigrationWaits);
+        Board.ImportNotice = hasRoom ? null : DiskReserve.MigrationWaits;
         return hasRoom;
     }
 

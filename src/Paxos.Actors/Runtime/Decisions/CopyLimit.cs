@@ -1,0 +1,45 @@
+using Akka.Event;
+using Paxos.Actors.Roles;
+using Paxos.Actors.State;
+
+namespace Paxos.Actors.SingleDecree;
+
+/// <summary>
+/// Keeps the learner from filling its disk with decisions that were made without this node. A call is refused only for the disks of the
+/// voters that are up, so a node that catches up must stop by itself.
+/// </summary>
+internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
+{
+    private const string NoRoom = $"The copy of the decisions to this node waits, because its disk has no room. {DiskReserve.WayOut}";
+
+    private long excessBytes;
+
+    /// <summary>Beyond its limit, a voter still takes a small rest, because each change of the members needs that.</summary>
+    public bool HasRoom => !IsReached || (group.Configuration.HasStore && NeedsAll && excessBytes <= Disk.RestBytes);
+
+    private DiskReserve Disk => group.Node.Board.Disk;
+
+    private DecisionBoard Board => group.Node.Board.Decisions;
+
+    private bool IsMigrating => !group.Configuration.HasStore || Board.IsImporting;
+
+    private bool NeedsAll =>
+        group.Configuration.IndexOfVoter(group.Node.Self.Id) >= 0 || group.Configuration.Joining.Contains(group.Node.Self.Id);
+
+    // A voter may use half of its reserve, so that a volume of the same size can replace one that has reached the reserve.
+    private bool IsReached => IsMigrating ? Disk.IsNear : Disk.RoomBytes <= (NeedsAll ? -Disk.Bytes / 2 : 0);
+
+    /// <summary>Returns true if a page of another store may be stored. If not, the log and the status say so.</summary>
+    public bool AdmitsPage()
+    {
+        Disk.Measure(log);
+        var notice = HasRoom ? null : IsMigrating ? DiskReserve.MigrationWaits : NoRoom;
+        if (notice is not null && Board.Notice is null)
+            log.Warning("{0}", notice);
+        Board.CopyNotice = notice;
+        return notice is null;
+    }
+
+    /// <summary>Counts the rows that a page has added to the store.</summary>
+    public void Count(long bytes) => excessBytes = IsReached ? excessBytes + bytes : 0;
+}
