@@ -87,6 +87,23 @@ public sealed class HandOverSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
+    public Task The_journal_is_compacted_while_a_write_is_always_in_progress() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        cluster.DiskOf("c").Slow(TimeSpan.FromMilliseconds(300));
+        // Five values fill a record, so c begins each write before the previous one has ended.
+        for (var i = 0; i < 500; i++)
+        {
+            await cluster["a"].DecideAsync($"large/{i}", new string('v', 60_000));
+            await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(8));
+        }
+        await cluster.CrashAsync("c");
+        var first = cluster.RunSql("c", "SELECT MIN(sequence_number) FROM journal WHERE persistence_id LIKE '%/acceptor'");
+        Assert.InRange((long)first!, 10, 500);
+    });
+
+    [Fact]
     public Task A_list_has_stored_and_open_decisions_that_this_node_lacks() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();

@@ -64,6 +64,32 @@ public sealed class MigrationSpec
     });
 
     [Fact]
+    public Task The_switch_is_not_settled_before_the_import_has_ended() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Old, nodes: 1);
+        await DecideHalfUnlearnedAsync(cluster);
+        await UpgradeAsync(cluster, "a");
+        cluster.DiskOf("a").Slow(TimeSpan.FromMilliseconds(100));
+        await cluster.UntilAsync(() => cluster["a"].DecisionBoard.IsVoteDelayed, "the new epoch waits for the import");
+        await cluster.UntilAsync(() => cluster["a"].Status.HasSettled, "the switch has settled");
+        Assert.True(HasMigrated(cluster, "a"));
+    });
+
+    [Fact]
+    public Task After_the_seal_the_last_decisions_may_use_the_reserve() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Old, nodes: 1);
+        var names = await DecideHalfUnlearnedAsync(cluster);
+        await UpgradeAsync(cluster, "a");
+        cluster.DiskOf("a").Slow(TimeSpan.FromMilliseconds(100));
+        await cluster.UntilAsync(() => cluster["a"].DecisionBoard.HasStore, "the new epoch has begun");
+        VirtualDisk.Of(cluster.DirectoryOf("a"))!.Space = new(1000L << 20, TotalBytes: 1L << 40);
+        await cluster.UntilAsync(() => HasMigrated(cluster, "a"), "the migration ends");
+        Assert.Equal(1, cluster.CountLines("a", "has reached its reserve"));
+        await cluster.AssertDecidedAsync("a", names);
+    });
+
+    [Fact]
     [Trait("Tier", "ci")]
     public async Task A_power_loss_at_any_sync_of_the_migration_loses_nothing()
     {
@@ -105,6 +131,41 @@ public sealed class MigrationSpec
         await cluster.UntilAsync(() => HasMigrated(cluster, "c"), "the migration ends");
         await cluster.StoresHaveAsync(11, "c");
         Assert.Empty(cluster["c"].Status.Notices);
+    });
+
+    [Fact]
+    public Task A_voter_without_room_says_so_even_if_it_has_nothing_to_import() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Old);
+        var ignorant = cluster.KeepIgnorant("c");
+        await cluster.DecideManyAsync(10);
+        // Node a delays the switch, after which c would take so few rows.
+        await cluster.SetFreeSpaceAsync("a", mebibytes: 1200);
+        await cluster.SetFreeSpaceAsync("c", mebibytes: 1200);
+        ignorant.Stop();
+        await UpgradeAsync(cluster, "a", "b", "c");
+        await cluster.Network.Watch<Rows>(to: "c").FiredAsync(6);
+        Assert.Contains("migration of the decisions waits", Assert.Single(cluster["c"].Status.Notices), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_voter_that_has_missed_the_switch_waits_for_room_too() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync($"{Old}\n{StoredDecisions.SmallReserve}");
+        var names = await cluster.DecideManyAsync(150, new string('n', 400));
+        VirtualDisk.Of(cluster.DirectoryOf("c"))!.Space = new(1200 << 10, TotalBytes: 1L << 40);
+        await UpgradeAsync(cluster, "a", "b", "c");
+        await cluster.UntilAsync(() => cluster["c"].DecisionBoard.ImportNotice is not null, "c waits");
+        await cluster.CrashAsync("c");
+        await cluster.UntilAsync(() => HasMigrated(cluster, "a") && HasMigrated(cluster, "b"), "a and b have switched");
+        await cluster.Start("c", Upgraded).ReadyAsync();
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
+        Assert.InRange(cluster["c"].DecisionBoard.Known!.Marked, 0UL, 100UL);
+        Assert.Contains("migration of the decisions waits", Assert.Single(cluster["c"].Status.Notices), StringComparison.Ordinal);
+
+        await cluster.SetFreeSpaceAsync("c", mebibytes: 10_000);
+        await cluster.UntilAsync(() => HasMigrated(cluster, "c"), "the migration ends");
+        await cluster.StoresHaveAsync(names.Count, "c");
     });
 
     [Fact]

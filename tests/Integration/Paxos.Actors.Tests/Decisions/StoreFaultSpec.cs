@@ -5,6 +5,7 @@ using Paxos.Actors.Offline;
 using Paxos.Actors.Tests.Storage;
 using Paxos.Protocol.SingleDecree;
 using Paxos.TestKit.Clusters;
+using Paxos.TestKit.Runtime;
 
 namespace Paxos.Actors.Tests;
 
@@ -73,6 +74,21 @@ public sealed class StoreFaultSpec
     });
 
     [Fact]
+    public Task Recovery_finds_the_rows_after_the_last_mark_without_the_state() => VirtualTime.RunAsync(async () =>
+    {
+        using var folder = new TemporaryDirectory();
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        var names = await cluster.DecideManyAsync(5);
+        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(10));
+        var known = cluster["a"].DecisionBoard.Known!;
+        await cluster.StopAsync("a");
+        Assert.Equal(0UL, known.Marked);
+        NodeJournals.Alter(new SqliteConnection($"Data Source={cluster.StoreOf("a")};Pooling=False"), "UPDATE state SET checksum = 0");
+        using var offline = OfflineNode.Open(cluster.DirectoryOf("a"), folder.Path);
+        Assert.Equal(names, offline.Decisions!.Read().Select(decision => decision.Name).Order());
+    });
+
+    [Fact]
     public Task The_acceptor_keeps_what_the_store_cannot_sync() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync("paxos.decisions.max-loaded-bytes = 1000", nodes: 1);
@@ -110,6 +126,61 @@ public sealed class StoreFaultSpec
         await cluster.Network.Watch<Rows>(to: "b").FiredAsync(2);
         Assert.Equal(0UL, cluster["b"].DecisionBoard.Known!.Marked);
         await cluster.SetFreeSpaceAsync("b", mebibytes: 10_000);
+        await cluster.StoresHaveAsync(3, "b");
+    });
+
+    [Fact]
+    public Task A_member_without_a_vote_is_ready_when_it_gives_up_what_it_could_not_store() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync("paxos.members.b.roles = [learner]", nodes: 2);
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
+        cluster.DiskOf("b").Fill();
+        await cluster.DecideManyAsync(3);
+        await cluster.UntilAsync(() => cluster["b"].DecisionBoard.Trouble is not null, "the store has failed");
+        await cluster.SetFreeSpaceAsync("b", mebibytes: 1000);
+        cluster.DiskOf("b").Heal();
+        await cluster.UntilAsync(() => cluster["b"].Status.IsReady, "b is ready");
+    });
+
+    [Theory]
+    [InlineData("c")]
+    [InlineData("d")]
+    public Task A_returning_or_new_voter_keeps_half_of_its_reserve(string late) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(StoredDecisions.SmallReserve);
+        await cluster.CrashAsync("c");
+        await cluster.DecideManyAsync(100, new string('n', 400));
+        var lost = cluster.Network.Lose<Rows>(to: "c");
+        await cluster.Start("c").ReadyAsync();
+        if (late == "d")
+            cluster.Join("d");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
+        var disk = VirtualDisk.Of(cluster.DirectoryOf(late))!;
+        disk.Space = new(500 << 10, TotalBytes: 1L << 40);
+        lost.Stop();
+        if (late == "d")
+            await cluster["a"].Members.AddAsync(new("d"), "d:1");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
+        Assert.InRange(cluster[late].DecisionBoard.Known!.Marked, 1UL, 50UL);
+        Assert.Contains("its disk has no room", Assert.Single(cluster[late].Status.Notices), StringComparison.Ordinal);
+        Assert.Equal(1, cluster.CountLines(late, "its disk has no room"));
+
+        disk.Space = new(600 << 10, TotalBytes: 1L << 40);
+        await cluster.StoresHaveAsync(100, late);
+        await cluster.UntilAsync(() => cluster[late].Status.HasSettled, "the node has its vote");
+        Assert.Null(cluster[late].DecisionBoard.Notice);
+    });
+
+    [Fact]
+    public Task The_members_change_although_all_disks_are_nearly_full() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        var ignorant = cluster.KeepIgnorant("b");
+        await cluster.DecideManyAsync(3);
+        foreach (var node in cluster.Names)
+            await cluster.SetFreeSpaceAsync(node, mebibytes: 100);
+        ignorant.Stop();
+        await cluster["a"].Members.RemoveAsync(new("c"));
         await cluster.StoresHaveAsync(3, "b");
     });
 

@@ -10,6 +10,9 @@ namespace Paxos.Actors.Tests;
 /// <summary>Makes decisions in a simulated cluster, and looks at the stores of its nodes. Each name has itself as its value.</summary>
 internal static class StoredDecisions
 {
+    /// <summary>Without room, a voter still takes 64 KiB, which are about 40 rows with names of 400 characters.</summary>
+    public const string SmallReserve = "paxos.decisions.disk-reserve-bytes = 1MiB\npaxos.log.page-bytes = 5000";
+
     public static string StoreOf(this SimulatedCluster cluster, string node) => Path.Combine(cluster.DirectoryOf(node), "decisions.db");
 
     public static async Task<List<string>> DecideManyAsync(this SimulatedCluster cluster, int count, string prefix = "order")
