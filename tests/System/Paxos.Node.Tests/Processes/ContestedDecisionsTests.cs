@@ -106,12 +106,7 @@ public sealed class ContestedDecisionsTests(ProcessCluster cluster) : IClassFixt
     private async Task ChangeAsync(string action, string id, string[] voters)
     {
         var before = Epoch(await cluster.StatusAsync("c"));
-        string[] command = ["members", action, id, "--endpoints", cluster.Endpoint("c")];
-        CommandLineRun? run = null;
-        // On a busy machine, the command can give up on a change that was made. Each retry would then be refused.
-        await Eventually.HoldsAsync(
-            async () => (run = await CommandLineRun.Of(command)).ExitCode == 0 || Epoch(await cluster.StatusAsync("c")) > before,
-            () => $"'{action} {id}' changed nothing: {run?.Error}");
+        await ProcessCluster.ChangeMembersAsync(cluster.Endpoint("c"), action, id);
         foreach (var voter in voters)
         {
             JsonElement status = default;

@@ -32,7 +32,7 @@ public sealed class CounterTests(ProcessCluster cluster) : IClassFixture<Process
         await cluster[lost].WaitForLineAsync("joining: Waiting to be made a member");
         // The two remaining nodes are a quorum. If one is down, nothing can be done, but nothing is lost.
         await KillLeaderAsync(counters);
-        await ProcessCluster.RunAsync(cluster.Endpoints, "members", "replace", lost);
+        await ProcessCluster.ChangeMembersAsync(cluster.Endpoints, "replace", lost);
         await KillLeaderAsync(counters);
         await cluster.ReadyAsync(lost);
         await KillLeaderAsync(counters);

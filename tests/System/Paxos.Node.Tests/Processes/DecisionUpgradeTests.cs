@@ -64,7 +64,7 @@ public sealed class DecisionUpgradeTests
             cluster.Program = program;
             cluster.Join(id);
             await cluster[id].WaitForLineAsync("joining: Waiting to be made a member");
-            await ProcessCluster.RunAsync(cluster.Endpoint("a"), "members", "replace", id);
+            await ProcessCluster.ChangeMembersAsync(cluster.Endpoint("a"), "replace", id);
             await DecideAsync();
         }
 

@@ -14,13 +14,13 @@ public sealed class MembersTests(ProcessCluster cluster) : IClassFixture<Process
 
         cluster.Join("d");
         await cluster["d"].WaitForLineAsync("joining: Waiting to be made a member: paxos members add d");
-        Assert.Matches("\nd +voter", await ProcessCluster.RunAsync(Endpoints, "members", "add", "d"));
+        Assert.Matches("\nd +voter", await ProcessCluster.ChangeMembersAsync(Endpoints, "add", "d"));
         await VotersAsync("d", "a,b,c,d");
         await cluster.ReadyAsync("d");
         await counters.MoreAnswersAsync(30);
 
         var leader = await cluster.LeaderAsync();
-        await ProcessCluster.RunAsync(Endpoints, "members", "remove", leader);
+        await ProcessCluster.ChangeMembersAsync(Endpoints, "remove", leader);
         await cluster[leader].WaitForLineAsync("refused: This node");
         await counters.MoreAnswersAsync(30);
 
@@ -30,7 +30,7 @@ public sealed class MembersTests(ProcessCluster cluster) : IClassFixture<Process
         cluster.Join(lost);
         await cluster[lost].WaitForLineAsync("joining: Waiting to be made a member");
         await counters.MoreAnswersAsync(10);
-        Assert.Matches($"\n{lost} +voter", await ProcessCluster.RunAsync(Endpoints, "members", "replace", lost));
+        Assert.Matches($"\n{lost} +voter", await ProcessCluster.ChangeMembersAsync(Endpoints, "replace", lost));
         string[] voters = [.. cluster.Ids.Where(id => id != leader), "d"];
         await VotersAsync(lost, string.Join(',', voters));
         await cluster.ReadyAsync(lost);

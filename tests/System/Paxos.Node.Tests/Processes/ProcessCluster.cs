@@ -1,7 +1,9 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Paxos.Node.Tests.Processes;
 
@@ -136,7 +138,7 @@ public class ProcessCluster : IAsyncLifetime
         return leader;
     }
 
-    // Retries, because members may not have heard a new node yet, and a node may give up on a busy machine.
+    // Retries, because a node may give up on a busy machine.
     public static async Task<string> RunAsync(string endpoints, params string[] command)
     {
         CommandLineRun run = null!;
@@ -144,6 +146,27 @@ public class ProcessCluster : IAsyncLifetime
             async () => (run = await CommandLineRun.Of([.. command, "--endpoints", endpoints])).ExitCode == 0,
             () => $"{string.Join(' ', command)}: {run.Output}{run.Error}");
         return run.Output.Trim();
+    }
+
+    // A node may give up on a change that was made, and each retry would then be refused. So this looks at the members, as the command
+    // advises. Returns their list.
+    public static async Task<string> ChangeMembersAsync(string endpoints, string action, string id)
+    {
+        var before = EpochIn(await RunAsync(endpoints, "members"));
+        var (listed, said, isUnknown) = ("", "", false);
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                if (isUnknown && EpochIn(listed = await RunAsync(endpoints, "members")) > before)
+                    return listed.Contains("The last change is done") && Regex.IsMatch(listed, $"\n{id} +voter") == (action != "remove");
+                var run = await CommandLineRun.Of("members", action, id, "--endpoints", endpoints);
+                (listed, said, isUnknown) = (run.Output, run.Error, isUnknown || run.ExitCode == ExitCode.Unknown);
+                return run.ExitCode == ExitCode.Done;
+            },
+            () => $"members {action} {id}: {said}{listed}");
+        return listed;
+
+        static long EpochIn(string list) => long.Parse(list.Split()[1], CultureInfo.InvariantCulture);
     }
 
     // On a busy machine, a node may give up before a quorum has answered.
