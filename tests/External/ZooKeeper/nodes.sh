@@ -50,9 +50,18 @@ await() { # I [MODE]
   exit 2
 }
 
+# A process id that an earlier run has recorded may belong to another program by now.
+running() {
+  local pid
+  for pid in "$dir"/*.pid; do
+    if [[ -e $pid ]] && grep -qsF "$dir/" "/proc/$(<"$pid")/cmdline"; then cat "$pid"; fi
+  done
+}
+
 start() {
   local i
-  [[ ! -e $dir ]] || { echo "$dir exists. Stop those nodes first." >&2; exit 2; }
+  [[ -z $(running) ]] || { echo "Nodes run in $dir. Stop them first." >&2; exit 2; }
+  stop # A run that was killed leaves its files behind.
   mkdir -p "$dir"
   members "$1" >"$dir/members"
   # The password of the user "super" is "test".
@@ -81,10 +90,8 @@ CONF
 
 stop() {
   local pid
-  for pid in "$dir"/*.pid; do
-    [[ ! -e $pid ]] || kill -9 "$(<"$pid")" 2>/dev/null || true
-  done
-  [[ -z ${DISK:-} ]] || umount -l "$dir"/[0-9] 2>/dev/null || true
+  for pid in $(running); do kill -9 "$pid" 2>/dev/null || true; done
+  umount -l "$dir"/[0-9] 2>/dev/null || true
   rm -rf "$dir"
 }
 

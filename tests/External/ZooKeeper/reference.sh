@@ -74,9 +74,18 @@ keep_awake() { # I
   ! grep -q '^server' "$dir/$1/zoo.cfg" || python3 -B "$here/pings.py" "127.0.0.1:$((BASE + $1))" >>"$dir/$1/log" 2>&1 </dev/null
 }
 
+# A process id that an earlier run has recorded may belong to another program by now.
+running() {
+  local pid
+  for pid in "$dir"/*/pid; do
+    if [[ -e $pid ]] && grep -qsF "$dir/" "/proc/$(<"$pid")/cmdline"; then cat "$pid"; fi
+  done
+}
+
 start() {
   local i
-  [[ ! -e $dir ]] || { echo "$dir exists. Stop those servers first." >&2; exit 2; }
+  [[ -z $(running) ]] || { echo "Servers run in $dir. Stop them first." >&2; exit 2; }
+  stop # A run that was killed leaves its files behind.
   for i in $(seq 1 "$1"); do configure "$i" "$1"; done
   # The users of kazoo's tests.
   cat >"$dir/jaas.conf" <<CONF
@@ -94,9 +103,7 @@ CONF
 
 stop() {
   local pid
-  for pid in "$dir"/*/pid; do
-    [[ ! -e $pid ]] || kill -9 "$(<"$pid")" 2>/dev/null || true
-  done
+  for pid in $(running); do kill -9 "$pid" 2>/dev/null || true; done
   rm -rf "$dir"
 }
 
