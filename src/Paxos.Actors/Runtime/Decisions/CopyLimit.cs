@@ -1,6 +1,7 @@
 using Akka.Event;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -30,10 +31,13 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
     private bool IsReached => IsMigrating ? Disk.IsNear : Disk.RoomBytes <= (NeedsAll ? -Disk.Bytes / 2 : 0);
 
     /// <summary>Returns true if a page of another store may be stored. If not, the log and the status say so.</summary>
-    public bool AdmitsPage()
+    /// <param name="head">The number of rows in this node's store.</param>
+    public bool AdmitsPage(Rows page, ulong head)
     {
         Disk.Measure(log);
-        var notice = HasRoom ? null : IsMigrating ? DiskReserve.MigrationWaits : NoRoom;
+        // The count of the excess begins anew at each start, so a node that is far behind must not use it.
+        var fits = HasRoom && (!IsReached || MissingBytes(page, head) <= Disk.RestBytes);
+        var notice = fits ? null : IsMigrating ? DiskReserve.MigrationWaits : NoRoom;
         if (notice is not null && Board.Notice is null)
             log.Warning("{0}", notice);
         Board.CopyNotice = notice;
@@ -42,4 +46,8 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
 
     /// <summary>Counts the rows that a page has added to the store.</summary>
     public void Count(long bytes) => excessBytes = IsReached ? excessBytes + bytes : 0;
+
+    // An estimate: all stores have about the same rows, and the page is a sample of them.
+    private static double MissingBytes(Rows page, ulong head) =>
+        page.Items.Count == 0 ? 0 : ((double)page.State.Head - head) * page.Items.Average(row => row.Bytes);
 }

@@ -103,7 +103,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
 
     private void TakePage(NodeId from, Rows page)
     {
-        if (!limit.AdmitsPage())
+        if (!limit.AdmitsPage(page, store.State.Head))
             return;
         learner.On(from, page, Effects);
         limit.Count(Effects.OfType<RowsMarked>().SelectMany(marked => marked.Items).Sum(row => row.Bytes));

@@ -161,7 +161,8 @@ public sealed class StoreFaultSpec
         if (late == "d")
             await cluster["a"].Members.AddAsync(new("d"), "d:1");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
-        Assert.InRange(cluster[late].DecisionBoard.Known!.Marked, 1UL, 50UL);
+        // Even a few rows at each start would fill the disk of a node that restarts again and again.
+        Assert.Equal(0UL, cluster[late].DecisionBoard.Known!.Marked);
         Assert.Contains("its disk has no room", Assert.Single(cluster[late].Status.Notices), StringComparison.Ordinal);
         Assert.Equal(1, cluster.CountLines(late, "its disk has no room"));
 
