@@ -37,6 +37,8 @@ internal static class SqliteFiles
     {
         try
         {
+            if (mayCreate)
+                EmptyIfTorn(file);
             var isThere = File.Exists(file) && new FileInfo(file).Length > 0;
             if (isThere)
                 CheckHeader(file);
@@ -54,6 +56,21 @@ internal static class SqliteFiles
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
             throw Explain(file, e);
+        }
+    }
+
+    /// <summary>
+    /// Empties a new file whose first page a power loss has left as zeros, because SQLite takes that for damage. Call it only for a file
+    /// that may be missing, and that this process has not opened.
+    /// </summary>
+    public static void EmptyIfTorn(string file)
+    {
+        // SQLite begins the write-ahead log only when the first page is durable.
+        if (new FileInfo(file) is { Exists: true, Length: > 0 and <= PageBytes }
+            && new FileInfo($"{file}-wal") is not { Exists: true, Length: > 0 }
+            && !File.ReadAllBytes(file).AsSpan().ContainsAnyExcept((byte)0))
+        {
+            File.OpenHandle(file, FileMode.Truncate, FileAccess.Write).Dispose();
         }
     }
 

@@ -47,6 +47,8 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
             throw new DamagedRecordException("it is missing or empty, although this node has stored decisions in it");
         if (!mayCreate && reader is null && !StoreHeader.IsIntact(file))
             throw new DamagedRecordException(StoreHeader.Mistake);
+        if (mayCreate && reader is null)
+            SqliteFiles.EmptyIfTorn(file);
         if (!File.Exists(file))
             PrivateFiles.Open(file, FileMode.CreateNew).Dispose();
         writer = new ChosenTables(file, owner);
