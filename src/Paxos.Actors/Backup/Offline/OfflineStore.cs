@@ -25,7 +25,9 @@ internal sealed class OfflineStore
             return;
         }
         var made = OfflineJournal.Copy(file, scratch);
-        if (marked > 0 && (refusal = RefusalOf(made)) is not null)
+        if (marked == 0)
+            SqliteFiles.EmptyIfTorn(made);
+        else if ((refusal = RefusalOf(made)) is not null)
             StoreHeader.Repair(made);
         ChosenTables? tables = null;
         try

@@ -1,3 +1,4 @@
+using Paxos.Actors.Offline;
 using Paxos.Actors.Storage;
 using Paxos.TestKit.Runtime;
 
@@ -44,6 +45,18 @@ public sealed class TornCreationTests
         File.WriteAllBytes(folder[$"{name}-wal"], new byte[logBytes]);
         Assert.ThrowsAny<Exception>(() => Open(folder[name], mayCreate));
         Assert.Equal(new byte[bytes], File.ReadAllBytes(folder[name]));
+    }
+
+    [Theory]
+    [InlineData(0UL, false)]
+    [InlineData(1UL, true)]
+    public void A_recovery_takes_zeros_for_a_loss_only_in_a_store_that_was_used(ulong marked, bool isLoss)
+    {
+        using var folder = new TemporaryDirectory();
+        File.WriteAllBytes(folder["store"], new byte[4096]);
+        var store = new OfflineStore(folder["store"], Directory.CreateDirectory(folder["scratch"]).FullName, default, marked);
+        Assert.Empty(store.Rows());
+        Assert.Equal(isLoss, store.Loss is not null);
     }
 
     private static void Open(string file, bool mayCreate)
