@@ -79,7 +79,10 @@ internal sealed class SimulatedServer(SimulatedNode node, LogSimulation world)
                 world.Marks.Hit(true, StormMarks.WriteWaited);
                 node.At(world.Schedule.NowUs + (long)delay.TotalMicroseconds, () => machine.Soon(fire));
             });
-            var server = new ZooKeeperServer(machine, new Ensemble(Status), Options, new IPEndPoint(IPAddress.Loopback, 2181), serverLog, new Platform { Time = time });
+            // The passwords of sessions change the size of a snapshot, and so the number of its chunks.
+            var platform = new Platform { Time = time, Random = world.Random, FillUnique = world.Random.NextBytes };
+            var address = new IPEndPoint(IPAddress.Loopback, 2181);
+            var server = new ZooKeeperServer(machine, new Ensemble(Status), Options, address, serverLog, platform);
             (process, round) = ((server, machine), Task.CompletedTask);
         }
         if (round.IsCompleted)

@@ -46,7 +46,7 @@ public sealed class ZooKeeperStormTests(ITestOutputHelper output)
     public void The_same_seed_is_the_same_storm()
     {
         var (one, other) = (ZooKeeperStorm.Run(3, isTraced: true), ZooKeeperStorm.Run(3, isTraced: true));
+        Assert.Equal(one.Trace, other.Trace);
         Assert.Equal(one.Steps, other.Steps);
-        Assert.Equal(one.Trace.Count, other.Trace.Count);
     }
 }
