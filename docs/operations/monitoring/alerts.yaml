@@ -1,5 +1,9 @@
 # Alert rules for Prometheus. Load this file with rule_files in prometheus.yml. Each rule names the cluster, so one Prometheus can watch
 # several of them. The rules notice a node that is down by what the other nodes say, and a cluster that is down by its missing metrics.
+# A learner that cannot start has no metrics and no vote, so also alert on your job's metric "up". Scrape at least once a minute.
+#
+# A node that moves gets another label "instance", and its old and new series may overlap or leave a gap. So each rule aggregates that
+# label away. In rules that wait 5 minutes or more, last_over_time(...[2m]) keeps the gap from restarting the wait.
 groups:
   - name: paxos
     rules:
@@ -29,28 +33,54 @@ groups:
           description: "Writes and linearizable reads fail. Start the voters that are down, or repair the network between them."
 
       - alert: PaxosNoQuorum
-        expr: paxos_log_quorum_connected == 0 and on (paxos_cluster, paxos_node) paxos_node_running == 1
+        expr: |
+          max by (paxos_cluster, paxos_node, paxos_group) (paxos_log_quorum_connected) == 0
+            and on (paxos_cluster, paxos_node) min by (paxos_cluster, paxos_node) (paxos_node_running) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} hears no quorum of group {{ $labels.paxos_group }}"
           description: "Calls at this node fail. `paxos status` shows which nodes it cannot reach, and why."
 
+      # A node that takes no part may know no voters, and must not hide what the members say.
       - alert: PaxosVoterSilent
-        expr: min by (paxos_cluster, paxos_group) (paxos_log_silent_voters) > 0
+        expr: |
+          min by (paxos_cluster, paxos_group) (
+            paxos_log_silent_voters unless on (paxos_cluster, paxos_node) max by (paxos_cluster, paxos_node) (paxos_node_running) == 0
+          ) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} voters of group {{ $labels.paxos_group }} of cluster {{ $labels.paxos_cluster }} are down"
           description: "The cluster survives fewer further failures. Start the nodes, or replace them."
 
+      # The node is refused, has failed, or is still forming or recovering.
       - alert: PaxosNodeNotRunning
-        expr: paxos_node_running == 0
+        expr: max by (paxos_cluster, paxos_node) (last_over_time(paxos_node_running[2m])) == 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} takes no part"
           description: "`paxos status` says why, and what to do."
+
+      - alert: PaxosNodeNotices
+        expr: max by (paxos_cluster, paxos_node) (last_over_time(paxos_node_notices[2m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} reports problems with other nodes"
+          description: "Examples are another cluster of the same name, two nodes with one id, and failing discovery. See `paxos status`."
+
+      - alert: PaxosVotersMissing
+        expr: |
+          max by (paxos_cluster) (
+            paxos_healing_missing_voters unless on (paxos_cluster, paxos_node) max by (paxos_cluster, paxos_node) (paxos_node_running) == 0
+          ) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Cluster {{ $labels.paxos_cluster }} has {{ $value }} voters fewer than wanted"
+          description: "The cluster survives fewer failures. `paxos healing` says what self-healing waits for."
 
       - alert: PaxosLeaderChanges
         expr: max by (paxos_cluster, paxos_group) (increase(paxos_log_leader_changes_total[15m])) > 4
@@ -61,8 +91,11 @@ groups:
 
       - alert: PaxosNodeLags
         expr: |
-          max by (paxos_cluster, paxos_group) (paxos_log_chosen_slot) - on (paxos_cluster, paxos_group) group_right paxos_log_applied_slot
-            > on (paxos_cluster, paxos_group) group_left 100 + 60 * max by (paxos_cluster, paxos_group) (deriv(paxos_log_chosen_slot[5m]))
+          max by (paxos_cluster, paxos_group) (paxos_log_chosen_slot)
+            - on (paxos_cluster, paxos_group) group_right
+              max by (paxos_cluster, paxos_node, paxos_group) (last_over_time(paxos_log_applied_slot[2m]))
+            > on (paxos_cluster, paxos_group) group_left
+              100 + 60 * clamp_min(deriv(max by (paxos_cluster, paxos_group) (paxos_log_chosen_slot)[5m:30s]), 0)
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -91,10 +124,9 @@ groups:
 
       - alert: PaxosOverload
         expr: |
-          sum by (paxos_cluster, paxos_node) (
-            rate(paxos_log_commands_total{paxos_outcome="overloaded"}[5m]) + on (paxos_cluster, paxos_node, paxos_group)
-            rate(paxos_log_reads_total{paxos_outcome="overloaded"}[5m])
-          ) > 0
+          sum by (paxos_cluster, paxos_node) (max by (paxos_cluster, paxos_node, paxos_group) (
+            rate(paxos_log_commands_total{paxos_outcome="overloaded"}[5m]) + rate(paxos_log_reads_total{paxos_outcome="overloaded"}[5m])
+          )) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -104,14 +136,17 @@ groups:
       # A counter may appear with its first refusal, which increase() would miss.
       - alert: PaxosLimitReached
         expr: |
-          increase(paxos_port_refusals_total[15m]) > 0 or (paxos_port_refusals_total > 0 unless last_over_time(paxos_port_refusals_total[1h] offset 15m))
+          max by (paxos_cluster, paxos_node, paxos_port, paxos_limit) (
+            increase(paxos_port_refusals_total[15m]) > 0
+              or (paxos_port_refusals_total > 0 unless last_over_time(paxos_port_refusals_total[1h] offset 15m))
+          )
         labels: { severity: warning }
         annotations:
           summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} refuses clients because of {{ $labels.paxos_limit }}"
           description: "A client of the port {{ $labels.paxos_port }} has met this limit. Some ZooKeeper clients do not report a refused watch."
 
       - alert: PaxosProblem
-        expr: max by (paxos_cluster, paxos_node) (paxos_log_problem) == 1
+        expr: max by (paxos_cluster, paxos_node) (min by (paxos_cluster, paxos_node, paxos_group) (paxos_log_problem)) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -127,7 +162,12 @@ groups:
           description: "A disk has lost acknowledged writes, or a state machine is not deterministic. `paxos status` says what to do."
 
       - alert: PaxosDiskAlmostFull
-        expr: paxos_disk_free_space_bytes < 1073741824 or predict_linear(paxos_disk_free_space_bytes[1h], 4 * 3600) < 0
+        expr: |
+          max by (paxos_cluster, paxos_node) (last_over_time(paxos_disk_free_space_bytes[2m])) < 1073741824
+            or (
+              predict_linear(max by (paxos_cluster, paxos_node) (paxos_disk_free_space_bytes)[1h:1m], 4 * 3600) < 0
+                and on (paxos_cluster, paxos_node) last_over_time(paxos_disk_free_space_bytes[2m])
+            )
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -135,7 +175,9 @@ groups:
           description: "There is less than 1 GiB left, or the disk will be full within four hours. A node with a full disk does not vote."
 
       - alert: PaxosDecisionsNearDiskReserve
-        expr: paxos_decisions_disk_room_bytes <= paxos_decisions_disk_reserve_bytes / 2
+        expr: |
+          max by (paxos_cluster, paxos_node) (last_over_time(paxos_decisions_disk_room_bytes[2m]))
+            <= min by (paxos_cluster, paxos_node) (last_over_time(paxos_decisions_disk_reserve_bytes[2m])) / 2
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -145,7 +187,8 @@ groups:
       - alert: PaxosQuotaAlmostReached
         expr: |
           max by (paxos_cluster) (
-            sum by (paxos_cluster, paxos_node) (paxos_state_size_bytes) / on (paxos_cluster, paxos_node) paxos_state_quota_bytes
+            sum by (paxos_cluster, paxos_node) (min by (paxos_cluster, paxos_node, paxos_group) (last_over_time(paxos_state_size_bytes[2m])))
+              / max by (paxos_cluster, paxos_node) (last_over_time(paxos_state_quota_bytes[2m]))
           ) > 0.8
         for: 5m
         labels: { severity: warning }
@@ -161,7 +204,7 @@ groups:
           description: "A write that a caller repeats may be applied twice. Raise paxos.log.idempotency-max-bytes on all nodes."
 
       - alert: PaxosSnapshotFails
-        expr: increase(paxos_snapshot_failures_total[1h]) > 0
+        expr: max by (paxos_cluster, paxos_node, paxos_group) (increase(paxos_snapshot_failures_total[1h])) > 0
         labels: { severity: warning }
         annotations:
           summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} cannot write snapshots"
@@ -169,7 +212,10 @@ groups:
 
       # By default, a node writes a snapshot after 80,000 slots at the latest.
       - alert: PaxosJournalNotTrimmed
-        expr: paxos_log_applied_slot - paxos_log_trimmed_slot > 200000
+        expr: |
+          min by (paxos_cluster, paxos_node, paxos_group) (
+            last_over_time(paxos_log_applied_slot[2m]) - last_over_time(paxos_log_trimmed_slot[2m])
+          ) > 200000
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -226,3 +226,63 @@ tests:
       - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
         eval_time: 50m
         exp_samples: []
+  - name: self-healing succeeds once, and then needs a person
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x60'
+      - series: 'paxos_node_notices{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x2 0x16 2x40'
+      - series: 'paxos_healing_missing_voters{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x7 0x11 1x40'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: []
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 24m
+        exp_samples: []
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="PaxosNodeNotices", paxos_cluster="shop"}', value: 1 }
+          - { labels: '{alertname="PaxosVotersMissing", paxos_cluster="shop"}', value: 1 }
+  - name: a forming node neither hides a silent voter nor reports missing ones
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x60'
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="b"}'
+        values: '0x60'
+      - series: 'paxos_log_silent_voters{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '1x60'
+      - series: 'paxos_log_silent_voters{paxos_cluster="shop", paxos_node="b", paxos_group="default"}'
+        values: '0x60'
+      - series: 'paxos_healing_missing_voters{paxos_cluster="shop", paxos_node="a"}'
+        values: '0x60'
+      - series: 'paxos_healing_missing_voters{paxos_cluster="shop", paxos_node="b"}'
+        values: '3x60'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="PaxosNodeNotRunning", paxos_cluster="shop"}', value: 1 }
+          - { labels: '{alertname="PaxosVoterSilent", paxos_cluster="shop"}', value: 1 }
+  - name: a disk fills up, until its node is taken away
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x60'
+      - series: 'paxos_disk_free_space_bytes{paxos_cluster="shop", paxos_node="b"}'
+        values: '9000000000-100000000x20 stale'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="PaxosDiskAlmostFull", paxos_cluster="shop"}', value: 1 }
+      - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: []

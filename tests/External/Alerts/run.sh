@@ -7,6 +7,7 @@ rules=../../../docs/operations/monitoring/alerts.yaml
 
 promtool check rules "$rules"
 promtool test rules rules.yaml
+python3 -B moves.py
 sed -n 's/.*- alert: //p' "$rules" | while read -r alert; do
   grep -q "alertname=\"$alert\"" rules.yaml || { echo "No test in rules.yaml lets $alert fire." >&2; exit 1; }
 done
