@@ -14,6 +14,9 @@ spec:
   serviceName: paxos-nodes
   # No founder is ready until all of them run.
   podManagementPolicy: Parallel
+  # With Parallel, a rolling update deletes a ready pod while another one is not ready. rollout.sh replaces the pods instead.
+  # The null removes the defaults of an existing StatefulSet, which OnDelete does not allow.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
   selector:
     matchLabels: {app: paxos}
   template:
@@ -46,8 +49,9 @@ spec:
             - --founders=paxos-0,paxos-1,paxos-2
             - --discover=paxos-nodes.paxos.svc:4053
             - --address=$(POD_NAME).paxos-nodes.paxos.svc:4053
-            - --bind=0.0.0.0:4053
-            - --http=https://0.0.0.0:8080
+            # [::] accepts both IPv4 and IPv6.
+            - --bind=[::]:4053
+            - --http=https://[::]:8080
             - --users
             - --certificate=/etc/paxos
             - --authority=/etc/paxos/ca.crt
@@ -113,6 +117,7 @@ apiVersion: v1
 kind: Service
 metadata: {name: paxos, namespace: paxos}
 spec:
+  ipFamilyPolicy: PreferDualStack
   selector: {app: paxos}
   ports:
     - {name: https, port: 8080, targetPort: https}
