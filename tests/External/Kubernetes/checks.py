@@ -1,6 +1,7 @@
 """The checks of the manifest. run.sh starts them in namespaces of their own. Each one needs those before it."""
 import json
 import os
+import re
 import sys
 import time
 import traceback
@@ -8,12 +9,18 @@ from pathlib import Path
 
 from commands import run, until
 from control_plane import ControlPlane
-from pods import PROGRAM, Pods, prepare_network
+from pods import IPV4, IPV6, PROGRAM, Pods, prepare_network
+from rollouts import check_rollouts
 
 MANIFEST = Path('docs/operations/deploy/kubernetes.yaml').read_text()
 
 
 def validate(api):
+    api.apply(re.sub('  updateStrategy:.*', '', MANIFEST))
+    assert api.spec('statefulset', 'paxos')['updateStrategy']['type'] == 'RollingUpdate'
+    api.apply(MANIFEST)
+    assert api.spec('statefulset', 'paxos')['updateStrategy'] == {'type': 'OnDelete'}
+    api.kubectl('delete', 'statefulset', 'paxos')
     api.apply(MANIFEST)
     api.kubectl('create', 'serviceaccount', 'default')
     service, stateful_set = api.spec('service', 'paxos-nodes'), api.spec('statefulset', 'paxos')
@@ -33,6 +40,8 @@ def checks(work):
     validate(api)
     yield 'kube-apiserver accepts the manifest, and refuses a misspelled one'
     *_, admin = [api.issue(name) for name in ('paxos-ca', 'paxos-nodes', 'paxos-admin')]
+    api.apply(re.search('```yaml\n(.*?)```', Path('docs/operations/kubernetes.md').read_text(), re.S)[1])
+    shop = api.issue('paxos-shop')
     pods = Pods(work, api)
     env = {name: value for name, value in os.environ.items() if not name.lower().endswith('_proxy')}
 
@@ -45,12 +54,16 @@ def checks(work):
             until(lambda: all(pods.probe(name, kind) for kind in ('startupProbe', 'livenessProbe', 'readinessProbe')))
         until(lambda: (members := paxos('members')).count(' voter ') == 3 and 'is done' in members)
 
+    def app(host: str) -> str:
+        paxos('users', 'add', 'shop', '--read', 'lamp', '--save', work / f'{host}.token')
+        return run('dotnet', work / 'app/bin/Debug/net10.0/app.dll', host, shop, env={**env, **api.mount_account()})
+
     founders = [f'paxos-{number}' for number in range(pods.set['replicas'])]
     for name in founders:
         pods.start(name)
     healed()
     paxos('set', 'lamp', 'on')
-    yield 'the pods found a cluster, and pass their probes'
+    yield 'IPv4-only pods found a cluster, and pass their probes'
 
     for name in founders:
         began = time.monotonic()
@@ -72,8 +85,8 @@ def checks(work):
     assert [learner['id'] for learner in json.loads(paxos('members', '--json'))['learners']] == ['paxos-3']
     yield 'a fourth replica becomes a learner'
 
-    assert 'lamp=on' in run('dotnet', work / 'app/bin/Debug/net10.0/app.dll', '10.9.0.1', admin, env={**env, **api.mount_account()})
-    yield 'an app finds the pods with Akka.Discovery.KubernetesApi'
+    assert 'lamp=on' in app(f'{IPV4}1')
+    yield 'an app with the certificate of kubernetes.md finds the pods with Akka.Discovery.KubernetesApi'
 
     for name in founders:
         pods.kill(name, keeps_volume=False)
@@ -82,6 +95,24 @@ def checks(work):
     for name in founders:
         until(lambda: "run 'paxos recover'" in paxos('status', host=f'{name}.{pods.domain}'))
     yield 'all founders lose their volumes, hear the learner, and found no second cluster'
+
+    for kind, pods.networks in (('dual-stack', [IPV4, IPV6]), ('IPv6-only', [IPV6])):
+        pods.clear()
+        for name in founders:
+            pods.start(name)
+        healed()
+        paxos('set', 'lamp', kind)
+        pods.kill('paxos-0', keeps_volume=False)
+        pods.start('paxos-0')
+        healed()
+        assert paxos('get', 'lamp') == kind
+        yield f'{kind} pods found a cluster, pass their probes at each address, and replace a lost volume'
+    assert 'lamp=IPv6-only' in app(f'{IPV6}1')
+    yield 'an app finds IPv6-only pods'
+
+    pods.clear()
+    pods.networks = [IPV4]
+    yield from check_rollouts(work, api, pods, paxos)
 
 
 def main(work):

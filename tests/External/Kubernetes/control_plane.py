@@ -1,4 +1,4 @@
-"""A real kube-apiserver with its etcd, and a stand-in for cert-manager."""
+"""A real kube-apiserver with its etcd and the StatefulSet controller, and a stand-in for cert-manager."""
 import json
 import secrets
 import subprocess
@@ -24,6 +24,18 @@ class ControlPlane:
         until(lambda: self.kubectl('get', '--raw=/readyz'))
         for kind in ('Issuer', 'Certificate'):
             self.declare(kind)
+
+    def start_controller(self) -> None:
+        config = self.work / 'kubeconfig'
+        cluster = {'server': 'https://10.9.0.1:6443', 'certificate-authority': f'{self.work}/api/apiserver.crt'}
+        config.write_text(json.dumps({
+            'apiVersion': 'v1', 'kind': 'Config', 'current-context': 'test', 'users': [{'name': 'admin', 'user': {'token': self.token}}],
+            'clusters': [{'name': 'test', 'cluster': cluster}],
+            'contexts': [{'name': 'test', 'context': {'cluster': 'test', 'user': 'admin'}}]}))
+        log = (self.work / 'controller.txt').open('w')
+        subprocess.Popen([
+            'kube-controller-manager', f'--kubeconfig={config}', '--controllers=statefulset', '--leader-elect=false', '--secure-port=0',
+        ], stdout=log, stderr=log)
 
     def kubectl(self, *arguments, text=None):
         return run(
@@ -71,7 +83,7 @@ class ControlPlane:
     def mount_account(self):
         """Gives this mount namespace the files of a service account, and returns the variables that a pod has."""
         account = Path('/run/secrets/kubernetes.io/serviceaccount')
-        account.mkdir(parents=True)
+        account.mkdir(parents=True, exist_ok=True)
         (account / 'token').write_text(self.token)
         (account / 'ca.crt').write_text((self.work / 'api/apiserver.crt').read_text())
         return {'KUBERNETES_SERVICE_HOST': '10.9.0.1', 'KUBERNETES_SERVICE_PORT': '6443'}

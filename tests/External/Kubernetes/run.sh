@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Validates docs/operations/deploy/kubernetes.yaml with a real kube-apiserver, and runs its pods as processes.
+# Validates docs/operations/deploy/kubernetes.yaml with a real kube-apiserver, runs its pods as processes, and tests rollout.sh.
 # usage: [NO_BUILD=1] run.sh
-# Needs Linux, root, iproute2, openssl and python3. Installs kube-apiserver, kubectl and etcd with micromamba if they are missing.
+# Needs Linux with IPv6, root, iproute2, curl, openssl and python3. Installs Kubernetes and etcd with micromamba if they are missing.
 # The last line is "N passed, N failed".
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
