@@ -15,24 +15,11 @@ internal enum FormationState
 }
 
 /// <summary>
-/// Forms the cluster at its first start, and later stops a node that has forgotten its promises. The nodes exchange their incarnations with
-/// <see cref="Hello"/>. The first voter builds the genesis, which is the first configuration, and the others adopt it. A node takes part
-/// when all members durably hold the genesis.
+/// Decides whether this node takes part, from its journal and from the <see cref="Hello"/> of each other node. <see cref="Founding"/> forms
+/// a new cluster, <see cref="KnownMembers"/> follows joining and removal, and <see cref="JournalWitness"/> detects old disks.
 /// </summary>
 /// <remarks>
-/// <para>
-/// Two different geneses never both open, unless all data directories of the first one were replaced. An incarnation writes its genesis to
-/// disk before it tells other nodes, and never adopts another one. A genesis opens only when every incarnation in it has told the others.
-/// So two open geneses have no incarnation in common. The proof assumes one list of members, so a node adopts only a genesis with the
-/// members of its settings.
-/// </para>
-/// <para>
-/// A data directory that was restored from a copy has the right incarnation and an old journal. So the peers remember in memory how many
-/// events the journal had, and the node refuses to take part if its process began with fewer.
-/// </para>
-/// <para>
 /// Unlike a role, this class changes its state only when a write is durable, because other nodes must not see what a crash could undo.
-/// </para>
 /// </remarks>
 internal sealed class Formation
 {
@@ -40,51 +27,18 @@ internal sealed class Formation
     private readonly RefusalText text;
     private readonly bool isFormed;
     private readonly bool joins;
-    private readonly ulong process;
-    private readonly ulong began;
-    private readonly Func<ulong, ulong>? beganAsCountedBy;
-    private readonly Succession succession;
-
-    // The members that the settings name. Their incarnations are unknown.
-    private readonly Configuration settings;
-
-    private readonly Dictionary<NodeId, Heard> heard = [];
-
-    // The log rules in the last Hello of each node.
-    private readonly Dictionary<NodeId, ulong> supported = [];
-
-    // The members that hold this node's genesis.
-    private readonly HashSet<NodeId> holders = [];
-    private Configuration? offered;
-
-    // The newest configuration that names this node, if it is not the genesis, and the newest epoch in the journal.
-    private Configuration? newest;
-    private uint written;
-
-    private IReadOnlyList<Configuration> inForce = [];
-
-    // The newest configuration that does not name this node.
-    private Configuration? newestWithout;
-
-    // The newest configuration that a member has shown while this node waits to be added.
-    private Configuration? shown;
+    private readonly Founding founding;
+    private readonly KnownMembers members;
+    private readonly JournalWitness witness;
 
     // Nodes that are not members, but can be added.
     private readonly Dictionary<NodeId, Member> strangers = [];
-
-    // The voters that have shown a configuration without this node.
-    private readonly HashSet<NodeId> removedBy = [];
-    private bool isOpenElsewhere;
     private bool isBorn;
     private bool isOpen;
     private bool isWriting;
 
     /// <param name="isFormed">True if the data directory says that the journal must contain <see cref="Born"/>.</param>
     /// <param name="joins">True if an existing cluster is to add this node.</param>
-    /// <param name="process">Identifies the process. Each start has another number.</param>
-    /// <param name="began">The number of events in the journal when the process started, or 0 if they are not counted.</param>
-    /// <param name="beganAsCountedBy">Returns <paramref name="began"/> as an earlier process, of another version, would count it.</param>
-    /// <param name="succession">For the genesis of a cluster that begins with the data of another one.</param>
     public Formation(
         Identity self,
         bool isFormed,
@@ -97,15 +51,14 @@ internal sealed class Formation
         Func<ulong, ulong>? beganAsCountedBy = null,
         Succession succession = default)
     {
-        this.process = process;
-        this.began = began;
-        this.beganAsCountedBy = beganAsCountedBy;
-        this.succession = succession;
         this.self = self;
         this.isFormed = isFormed;
         text = new RefusalText(self);
-        settings = new Configuration(0, voters.Select(id => new Member(id, default)), learners.Select(id => new Member(id, default)), rule);
-        this.joins = joins || !settings.Everyone.Contains(self.Node);
+        var named = new Configuration(0, voters.Select(id => new Member(id, default)), learners.Select(id => new Member(id, default)), rule);
+        founding = new Founding(self, named, succession);
+        members = new KnownMembers(self.Member);
+        witness = new JournalWitness(self, process, began, beganAsCountedBy);
+        this.joins = joins || !founding.IsFounder(self.Node);
     }
 
     /// <summary>The newest <see cref="Log.LogRules"/> that this process supports.</summary>
@@ -114,33 +67,24 @@ internal sealed class Formation
     /// <summary>Null: the settings alone say whether this node founds a cluster or joins one.</summary>
     public ClusterSearch? Search { get; init; }
 
-    /// <summary>True if self-healing has removed this node. The node keeps its data, and asks to be added again.</summary>
-    public bool IsEvicted => Newest?.Healing.Evicted.Contains(self.Member) == true;
-
     private bool Joins => joins || Search?.Existing is not null;
 
     private bool MayFound => !joins && Search?.MayFound != false;
 
-    /// <summary>The first configuration that this node has adopted. Its epoch is above 1 if the node joined later.</summary>
-    public Configuration? Genesis { get; private set; }
+    /// <inheritdoc cref="KnownMembers.Genesis"/>
+    public Configuration? Genesis => members.Genesis;
 
-    /// <summary>The newest known configuration that names this node.</summary>
-    public Configuration? Current => newest ?? Genesis;
+    /// <inheritdoc cref="KnownMembers.Current"/>
+    public Configuration? Current => members.Current;
 
-    /// <summary>The newest known configuration, even if it does not name this node.</summary>
-    public Configuration? Newest => newestWithout is { } without && without.Epoch > Current!.Epoch ? without : Current;
+    /// <inheritdoc cref="KnownMembers.Newest"/>
+    public Configuration? Newest => members.Newest;
 
-    /// <summary>
-    /// The members of the newest configuration, and of those that a group of this node still has in force. A group that lags needs them.
-    /// </summary>
-    public IEnumerable<Member> Listened => Current is not { } current
-        ? []
-        : InForce.Append(current)
-            .OrderByDescending(configuration => configuration.Epoch)
-            .SelectMany(configuration => configuration.Voters.Concat(configuration.Learners))
-            .DistinctBy(member => member.Id);
+    /// <inheritdoc cref="KnownMembers.Listened"/>
+    public IEnumerable<Member> Listened => members.Listened;
 
-    private IReadOnlyList<Configuration> InForce => inForce.Count > 0 ? inForce : [Genesis!];
+    /// <inheritdoc cref="KnownMembers.IsEvicted"/>
+    public bool IsEvicted => members.IsEvicted;
 
     public bool WaitsToBeAdded => Joins && Genesis is null && Reason is null;
 
@@ -154,27 +98,15 @@ internal sealed class Formation
 
     /// <summary>The nodes that get a Hello. Nodes that are not members get one too, so that they learn that they are not members.</summary>
     public IEnumerable<NodeId> Peers =>
-        settings.Everyone.Union(Genesis?.Everyone ?? shown?.Everyone ?? []).Union(Listened.Select(member => member.Id)).Union(heard.Keys)
+        founding.Settings.Everyone.Union((Genesis ?? members.Shown)?.Everyone ?? []).Union(Listened.Select(member => member.Id))
+            .Union(witness.Peers)
             .Union(IsEvicted ? Newest!.Everyone : [])
             .Where(node => node != self.Node);
 
-    public IEnumerable<NodeId> WaitingFor
-    {
-        get
-        {
-            if (State != FormationState.Forming || WaitsToBeAdded)
-                return [];
-            if (Genesis is not null)
-                return Others(Genesis).Where(node => !holders.Contains(node));
-            var silent = Others(settings).Where(node => !heard.ContainsKey(node)).ToArray();
-            return silent.Length > 0 ? silent : Others(settings).Take(1);
-        }
-    }
+    public IEnumerable<NodeId> WaitingFor => State != FormationState.Forming || WaitsToBeAdded ? [] : founding.WaitingFor(Genesis);
 
-    /// <summary>A warning for the log if the settings name other members than the genesis, or null.</summary>
-    public string? Difference => Genesis is null || Genesis.Epoch > 1 || !Genesis.Succession.IsNone || HasMembersOfSettings(Genesis)
-        ? null
-        : $"The settings name the members {Describe(settings)}, but the cluster was formed with {Describe(Genesis)}. It keeps its members.";
+    /// <inheritdoc cref="Founding.DifferenceTo"/>
+    public string? Difference => founding.DifferenceTo(Genesis);
 
     /// <summary>
     /// Returns true if this node handles the messages of the sender's roles. The sender must have said Hello, because only a Hello can
@@ -183,7 +115,7 @@ internal sealed class Formation
     public bool TakesPartWith(Member sender) =>
         State == FormationState.Open
         && Listened.Contains(sender)
-        && (sender == self.Member || (heard.TryGetValue(sender.Id, out var last) && last.Incarnation == sender.Incarnation));
+        && (sender == self.Member || witness.HasHeard(sender));
 
     // A member has answered after this node began to write a genesis. That genesis must not open.
     private bool IsFoundingInVain => !isOpen && Genesis is { Epoch: Configuration.FirstEpoch } && Search?.Existing is not null;
@@ -209,10 +141,10 @@ internal sealed class Formation
         if (!isBorn)
             next = new Born(self);
         else if (Genesis is null)
-            next = (offered ?? Build()) is { } genesis ? new GenesisAgreed(genesis) : null;
+            next = (members.Offered ?? (MayFound ? founding.Build(Rules) : null)) is { } genesis ? new GenesisAgreed(genesis) : null;
         else if (!isOpen)
-            next = Genesis.Epoch > 1 || isOpenElsewhere || Others(Genesis).All(holders.Contains) ? new Opened() : null;
-        else if (newest is not null && newest.Epoch > written)
+            next = founding.MayOpen(Genesis) ? new Opened() : null;
+        else if (members.Unwritten is { } newest)
             next = new ConfigurationKnown(newest);
         isWriting = next is not null;
         return next;
@@ -230,15 +162,13 @@ internal sealed class Formation
                 isBorn = true;
                 break;
             case GenesisAgreed e:
-                Genesis = e.Genesis;
+                members.Genesis = e.Genesis;
                 break;
             case Opened:
                 isOpen = true;
                 break;
             case ConfigurationKnown e:
-                written = Math.Max(written, e.Configuration.Epoch);
-                if (e.Configuration.Epoch > Current!.Epoch)
-                    newest = e.Configuration;
+                members.OnWritten(e.Configuration);
                 break;
         }
     }
@@ -250,37 +180,24 @@ internal sealed class Formation
         var isSilent = !isBorn || IsFoundingInVain || (Reason is not null && (Genesis is null || isOpen));
         return isSilent
             ? null
-            : new Hello(Genesis, isOpen, journal, heard.TryGetValue(peer, out var last) ? last : null, newest, process, began)
+            : new Hello(Genesis, isOpen, journal, witness.Of(peer), members.Later, witness.Process, witness.Began)
             {
                 Rules = Rules,
                 IsApplicant = Genesis is null ? Search?.MayApply == true : IsEvicted,
             };
     }
 
-    /// <summary>Sets the configurations that the groups of this node have in force, the oldest first.</summary>
-    public void Adopt(params IReadOnlyList<Configuration> configurations)
-    {
-        inForce = configurations;
-        var latest = configurations[^1];
-        if (Current is null || latest.Epoch <= Current.Epoch)
-            return;
-        if (latest.Names(self.Member))
-            LearnOfMembership(latest);
-        else
-            LearnOfRemoval(latest);
-    }
+    /// <inheritdoc cref="KnownMembers.Adopt"/>
+    public void Adopt(params IReadOnlyList<Configuration> configurations) => members.Adopt(configurations);
 
     /// <summary>Returns true if neither the cluster nor a group of this node needs the peer any more.</summary>
     /// <remarks>Founders that may return empty are never let go, because a Hello keeps them from founding a second cluster.</remarks>
     public bool IsLetGo(NodeId peer) =>
-        State == FormationState.Open && !IsEvicted && Listened.All(member => member.Id != peer) && (Search is null || !settings.Everyone.Contains(peer));
+        State == FormationState.Open && !IsEvicted && Listened.All(member => member.Id != peer)
+        && (Search is null || !founding.IsFounder(peer));
 
-    /// <summary>
-    /// Returns the epoch to send with a <see cref="Hello"/>. While a group still counts the vote of a removed node, that node gets an older
-    /// epoch, so that it does not stop yet.
-    /// </summary>
-    public uint OpenEpochFor(NodeId peer, uint openEpoch) =>
-        Current is null || Current.Find(peer) is not null ? openEpoch : Math.Min(openEpoch, InForce[0].VoterEpoch);
+    /// <inheritdoc cref="KnownMembers.OpenEpochFor"/>
+    public uint OpenEpochFor(NodeId peer, uint openEpoch) => members.OpenEpochFor(peer, openEpoch);
 
     /// <summary>
     /// Returns true if the sender belongs to an earlier cluster of the same name, which a restore or a recovery has replaced. Nothing that it
@@ -288,7 +205,7 @@ internal sealed class Formation
     /// </summary>
     public bool IsOfEarlierCluster(Hello hello)
     {
-        if ((hello.Current ?? hello.Genesis) is not { } theirs || (Current ?? shown) is not { } own)
+        if (hello.Newest is not { } theirs || (Current ?? members.Shown) is not { } own)
             return false;
         if (theirs.Succession != own.Succession)
             return theirs.Succession.Floor < own.Succession.Floor;
@@ -304,7 +221,7 @@ internal sealed class Formation
     /// <summary>Returns why this node ignores the sender if that belongs to another cluster of the same name, or else null.</summary>
     public string? WhyUnrelated(Member from, Hello hello) => isOpen && IsUnrelated(hello) ? text.OfOtherCluster(from) : null;
 
-    private bool IsUnrelated(Hello hello) => Current is { } own && (hello.Current ?? hello.Genesis)?.IsUnrelatedTo(own) == true;
+    private bool IsUnrelated(Hello hello) => Current is { } own && hello.Newest?.IsUnrelatedTo(own) == true;
 
     /// <summary>Lets the <see cref="Search"/> see a Hello. The host also calls this for senders that it ignores because of their settings.</summary>
     public void LookForCluster(Member from, Hello hello)
@@ -324,14 +241,14 @@ internal sealed class Formation
             return text.OfEarlierCluster(from);
         if (IsOfLaterCluster(hello))
         {
-            Refuse(text.LeftBehind((hello.Current ?? hello.Genesis)!));
+            Refuse(text.LeftBehind(hello.Newest!));
             return null;
         }
         // The node ignores its own removal while the sender still needs its decisions or its vote.
-        if ((hello.Current ?? hello.Genesis) is { } newer && newer.VoterEpoch > Math.Max(openEpoch, 1) && !newer.Names(self.Member))
+        if (hello.Newest is { } newer && newer.VoterEpoch > Math.Max(openEpoch, 1) && !newer.Names(self.Member))
         {
-            if (isOpen && newer.Names(from) && newer.Epoch > Current!.Epoch)
-                LearnOfRemoval(newer);
+            if (isOpen && newer.Names(from))
+                members.Learn(newer);
             hello = hello with { Genesis = null, Current = null };
         }
         if (!isBorn || Reason is not null)
@@ -343,17 +260,14 @@ internal sealed class Formation
 
     private string? OnBeforeGenesis(Member from, Hello hello, ulong journal)
     {
-        var isExpected = settings.Everyone.Contains(from.Id);
-        if (Joins && (hello.Current ?? hello.Genesis) is { } current)
+        var isExpected = founding.IsFounder(from.Id);
+        if (Joins && hello.Newest is { } current)
         {
             // Founders and voters have held a genesis durably, so this data directory is an old copy.
             if (Search is not null && hello.IsOpen && (current.Epoch == Configuration.FirstEpoch ? current.Names(self.Member) : current.Voters.Contains(self.Member)))
                 Refuse(text.GenesisForgotten(from));
-            // The cluster has added this node.
-            if (hello.IsOpen && current.Names(from) && current.Names(self.Member) && current.Epoch > (offered?.Epoch ?? 0))
-                offered = current;
-            if (hello.IsOpen && current.Names(from) && (current.Epoch > (shown?.Epoch ?? 0) || current.Succession != shown?.Succession))
-                shown = current;
+            if (hello.IsOpen && current.Names(from))
+                members.OnShown(current);
             Note(from, hello, journal);
             return null;
         }
@@ -367,45 +281,29 @@ internal sealed class Formation
         if (hello.Genesis is { } theirs && theirs.Find(from.Id) == from && (isExpected || theirs.Find(self.Node) is not null))
             Consider(theirs, from, hello.IsOpen);
         else if (hello.Genesis is not null || !isExpected)
-            return $"Node {Name(from)} is not one of the members {Describe(settings)}.";
+            return $"Node {Name(from)} is not one of the members {Describe(founding.Settings)}.";
         Note(from, hello, journal);
         return null;
     }
 
     private void Consider(Configuration theirs, Member from, bool open)
     {
-        if (theirs.Find(self.Node) is not { } known)
-            Refuse(text.NoMember(theirs, from));
-        else if (known != self.Member)
-            Refuse(text.OtherIncarnation(known, from));
-        else if (open)
-        {
-            // An open genesis names this incarnation, so this node once held it durably. The journal has lost it.
-            Refuse(text.GenesisForgotten(from));
-        }
-        else if (!HasMembersOfSettings(theirs))
-        {
-            Refuse(text.SettingsDiffer(settings, theirs, from));
-        }
-        else if (theirs.FirstRules > Rules)
-        {
-            // This node announced newer rules, and was then restarted with an older version or a lower setting.
-            Refuse(text.RulesAreNewer(theirs.FirstRules, Rules));
-        }
-        else if (MayFound)
-        {
-            offered = theirs;
-        }
+        Refuse(founding.WhyNotAdopted(theirs, from, open, Rules));
+        if (Reason is null && MayFound)
+            members.Offered = theirs;
     }
 
     private string? OnSinceGenesis(Member from, Hello hello, ulong journal, Configuration genesis)
     {
-        // The other founders may all have been replaced while this node was down.
-        isOpenElsewhere |= hello.IsOpen && genesis.ClusterId != 0 && hello.Genesis?.ClusterId == genesis.ClusterId;
-        if (isOpen && (hello.Current ?? hello.Genesis) is { } newer && newer.Epoch > Current!.Epoch && newer.Names(from))
-            Hear(newer, from);
-        if (Reason is not null)
+        founding.LookForOpening(genesis, hello);
+        if (isOpen && hello.Newest is { } newer && newer.Names(from) && members.Hear(newer, from))
+        {
+            Refuse(
+                newer.IsOfClusterAfter(Current!) ? text.LeftBehind(newer)
+                : newer.Find(self.Node) is { } replacement ? text.Replaced(replacement, newer)
+                : text.Removed(newer));
             return null;
+        }
         var known = Listened.FirstOrDefault(member => member.Id == from.Id);
         if (known == default)
         {
@@ -421,104 +319,17 @@ internal sealed class Formation
                 + "data directory. If that is lost, start it with an empty one and --join, and run 'paxos members replace'.";
         }
         Note(from, hello, journal);
-        // The genesis of a node that joined later says nothing about how the cluster was formed.
-        if (isOpen || genesis.Epoch > 1 || hello.Genesis is not { Epoch: 1 } theirs)
-            return null;
-        if (theirs.Equals(genesis))
-        {
-            holders.Add(from.Id);
-            isOpenElsewhere |= hello.IsOpen;
-        }
-        // The peer holds another genesis for ever, so this node's genesis, which names the peer, can never open.
-        else if (theirs.Find(self.Node) is not { } me)
-        {
-            Refuse(text.NoMember(theirs, from));
-        }
-        else if (me != self.Member)
-        {
-            Refuse(text.OtherIncarnation(me, from));
-        }
-        else
-        {
-            Refuse(text.TwoGeneses(genesis, theirs, from));
-        }
+        if (!isOpen)
+            Refuse(founding.Compare(genesis, from, hello));
         return null;
-    }
-
-    // The log of a node that lags may not name the new members yet, but the node must hear them.
-    private void Hear(Configuration newer, Member from)
-    {
-        if (newer.Names(self.Member))
-        {
-            LearnOfMembership(newer);
-            return;
-        }
-        LearnOfRemoval(newer);
-        if (IsEvicted)
-            return;
-        if (newer.IndexOfVoter(from.Id) >= 0)
-            removedBy.Add(from.Id);
-        if (newer.Voters.Count(voter => removedBy.Contains(voter.Id)) <= newer.Voters.Length / 2)
-            return;
-        Refuse(
-            newer.IsOfClusterAfter(Current!) ? text.LeftBehind(newer)
-            : newer.Find(self.Node) is { } known ? text.Replaced(known, newer)
-            : text.Removed(newer));
-    }
-
-    private void LearnOfMembership(Configuration newer)
-    {
-        newest = newer;
-        removedBy.Clear();
-    }
-
-    private void LearnOfRemoval(Configuration newer)
-    {
-        if (newer.Epoch > (newestWithout?.Epoch ?? 0))
-            newestWithout = newer;
     }
 
     private void Note(Member from, Hello hello, ulong journal)
     {
-        supported[from.Id] = hello.Rules;
-        var isKnown = heard.TryGetValue(from.Id, out var last) && last.Incarnation == from.Incarnation;
-        // Another process that began with fewer events runs on an old copy of the disk, or its Hello is late.
-        if (!isKnown || hello.Process == last.Process || hello.Began >= last.Journal)
-            heard[from.Id] = new Heard(from.Incarnation, isKnown ? Math.Max(last.Journal, hello.Journal) : hello.Journal, hello.Process);
-        if (hello.Heard is not { } mine || mine.Incarnation != self.Incarnation)
-            return;
-        // If the peer heard the number from an earlier process, this process must have begun with at least that many events.
-        var has = mine.Process == process ? journal : beganAsCountedBy?.Invoke(mine.Process) ?? began;
-        if (mine.Journal > has)
-            Refuse(text.RestoredCopy(mine.Journal, has, from));
-    }
-
-    // Only the first voter builds a genesis, so two geneses are rare even if data directories are deleted while the cluster forms.
-    private Configuration? Build()
-    {
-        if (!MayFound || settings.Voters[0].Id != self.Node || !Others(settings).All(heard.ContainsKey))
-            return null;
-        var rules = Others(settings).Select(node => supported[node]).Append(Rules).Min();
-        return new Configuration(Configuration.FirstEpoch, settings.Voters.Select(Alive), settings.Learners.Select(Alive), settings.Rule)
-        {
-            Succession = succession,
-            // A restored or recovered cluster sets its rules in the entry of its succession.
-            FirstRules = succession.IsNone && rules >= Configuration.LowestFirstRules ? rules : 0,
-            // The incarnation is random, and builds only one genesis.
-            ClusterId = succession.IsNone && rules >= Configuration.LowestHealingRules ? (ulong)(self.Incarnation.Number & ulong.MaxValue) : 0,
-            HasStore = rules >= Configuration.LowestStoreRules,
-        };
-
-        Member Alive(Member member) => member.Id == self.Node ? self.Member : new Member(member.Id, heard[member.Id].Incarnation);
+        founding.Hear(from, hello);
+        Refuse(witness.Hear(from, hello, journal));
     }
 
     // The first reason is kept, because later ones are often only consequences.
-    private void Refuse(string reason) => Reason ??= reason;
-
-    private IEnumerable<NodeId> Others(Configuration configuration) => configuration.Everyone.Where(node => node != self.Node);
-
-    private bool HasMembersOfSettings(Configuration genesis) =>
-        genesis.Everyone.SequenceEqual(settings.Everyone)
-        && genesis.Voters.Length == settings.Voters.Length
-        && genesis.Rule == settings.Rule;
+    private void Refuse(string? reason) => Reason ??= reason;
 }

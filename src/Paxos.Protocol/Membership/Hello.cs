@@ -21,7 +21,10 @@ internal sealed record Hello(
     /// <summary>True if the sender asks self-healing to make it a member.</summary>
     public bool IsApplicant { get; init; }
 
-    public Succession Succession => (Current ?? Genesis)?.Succession ?? default;
+    /// <summary>The newest configuration that names the sender, or null.</summary>
+    public Configuration? Newest => Current ?? Genesis;
+
+    public Succession Succession => Newest?.Succession ?? default;
 }
 
 /// <summary>The first event of a new node. From then on, a journal without this event does not belong to the data directory.</summary>
