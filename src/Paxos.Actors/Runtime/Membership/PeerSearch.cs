@@ -1,32 +1,24 @@
 using Akka.Actor;
 using Paxos.Actors.Lookups;
 using Paxos.Actors.Roles;
+using Paxos.Protocol;
 
 namespace Paxos.Actors.Members;
 
-/// <summary>Keeps the discovered addresses while this node looks for its cluster, and knows when all have had the time to answer.</summary>
+/// <summary>Polls discovery while this node looks for its cluster, and tells the <see cref="FoundingGuard"/> what happens.</summary>
 internal sealed class PeerSearch(NodeContext node, RecentSenders senders)
 {
-    // Counted in heartbeats, so that a pause of this process does not end the wait.
-    private TimeSpan asked;
+    private readonly FoundingGuard guard = new(node.Settings.Members.Keys, node.Settings.FoundAfter, discovers: node.Discovery is not null);
 
     /// <summary>If discovery fails, its last addresses stay. They are the best guess, but no reason to found a cluster.</summary>
     public Discovered Last { get; private set; } = new([]);
 
-    public bool HasAskedEveryone => asked >= node.Settings.FoundAfter && Doubt is null;
+    public bool HasAskedEveryone => guard.HasAskedEveryone(Twins, senders.HasOneAt);
 
-    /// <summary>Why the answers so far do not rule out another cluster, however long this node has waited. Null: they do.</summary>
-    public string? Doubt
-    {
-        get
-        {
-            if (senders.Twins.FirstOrDefault(same => node.Settings.Members.ContainsKey(same.Key)) is { } twins)
-                return $"Two nodes have the id of founder {twins.Key}. Stop one of them.";
-            return Last.AreRunning && Last.Addresses.FirstOrDefault(address => !senders.HasOneAt(address)) is { } mute
-                ? $"Discovery finds a running actor system at {mute}, which does not answer. It may be a member. If it is not, remove it from discovery."
-                : null;
-        }
-    }
+    /// <inheritdoc cref="FoundingGuard.Doubt"/>
+    public string? Doubt => guard.Doubt(Twins, senders.HasOneAt);
+
+    private IEnumerable<NodeId> Twins => senders.Twins.Select(same => same.Key);
 
     /// <summary>Called with each round of heartbeats. Returns the addresses to send one to.</summary>
     /// <param name="receiver">Gets the <see cref="Discovered"/> of each lookup.</param>
@@ -38,15 +30,16 @@ internal sealed class PeerSearch(NodeContext node, RecentSenders senders)
             return [];
         }
         node.Discovery?.Poll(receiver);
-        if (node.Discovery is null || Last is { Problem: null, Addresses.Count: > 0 })
-            asked += node.Settings.HeartbeatInterval;
+        guard.OnAsked(node.Settings.HeartbeatInterval);
         return Last.Addresses;
     }
 
     public void OnDiscovered(Discovered found)
     {
-        if (found.Problem is not null || found.Addresses.Except(Last.Addresses).Any())
-            asked = TimeSpan.Zero;
+        if (found.Problem is null)
+            guard.OnDiscovered(found.Addresses, found.AreRunning);
+        else
+            guard.OnDiscoveryFailed();
         Last = found.Problem is null ? found : found with { Addresses = Last.Addresses };
     }
 }
