@@ -24,8 +24,20 @@ internal sealed record Discovered(IReadOnlyList<string> Addresses, string? Probl
 /// <param name="query">Turns each address into the one that its node gives itself. Null: the addresses stay as they are.</param>
 internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings settings, Platform platform, AddressQuery? query)
 {
+    // A resolver asks its name servers in turn, and waits 5 s for each that is down. An even later answer may be outdated.
+    private static readonly TimeSpan MaxLateness = TimeSpan.FromSeconds(30);
+
+    private readonly RecentAnswers recent = new();
     private Task lookup = Task.CompletedTask;
     private long dueMs = long.MinValue;
+
+    // The lookups that have timed out since the last result. One is no problem while late answers keep coming.
+    private int overdue;
+    private readonly Lock gate = new();
+    private long? newestResultOfMs;
+
+    /// <summary>True if each answer names all running nodes and no others, and costs no request.</summary>
+    public bool IsExact => settings.Method == DiscoverySettings.AkkaCluster;
 
     /// <summary>Returns null if discovery is off.</summary>
     /// <exception cref="PaxosConfigurationException">The method cannot be loaded.</exception>
@@ -42,7 +54,7 @@ internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings s
         if (!lookup.IsCompleted || platform.NowMs < dueMs)
             return;
         dueMs = platform.NowMs + (long)settings.Interval.TotalMilliseconds;
-        lookup = LookUpAsync().PipeTo(receiver);
+        lookup = PollAsync(receiver);
     }
 
     private static AddressSource? Load(ActorSystem system, DiscoverySettings? settings, AddressQuery? query) =>
@@ -67,21 +79,56 @@ internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings s
         }
     }
 
-    private async Task<Discovered> LookUpAsync()
+    // Ends at the timeout, so that the next lookup can begin. The late answer still counts.
+    private async Task PollAsync(IActorRef receiver)
+    {
+        // A plugin may block, or ignore its timeout.
+        var question = new Lookup(settings.ServiceName, settings.PortName is "" ? null : settings.PortName);
+        var askedAtMs = platform.NowMs;
+        var answer = Task.Run(() => method.Lookup(question, settings.Timeout));
+        await ((Task)answer).WaitAsync(settings.Timeout, platform.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (answer.IsCompleted)
+        {
+            await TellAsync(answer, askedAtMs, receiver).ConfigureAwait(false);
+            return;
+        }
+        lock (gate)
+        {
+            if (++overdue > 1 || newestResultOfMs is null)
+                receiver.Tell(Failed($"has failed: {Cause(new TimeoutException())}"), ActorRefs.NoSender);
+        }
+        _ = TellAsync(answer, askedAtMs, receiver);
+    }
+
+    private async Task TellAsync(Task<ServiceDiscovery.Resolved> answer, long askedAtMs, IActorRef receiver)
+    {
+        await ((Task)answer).WaitAsync(MaxLateness, platform.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!answer.IsCompleted)
+            return;
+        var result = await ReadAsync(answer).ConfigureAwait(false);
+        lock (gate)
+        {
+            if (askedAtMs < newestResultOfMs)
+                return;
+            (overdue, newestResultOfMs) = (0, askedAtMs);
+            receiver.Tell(result, ActorRefs.NoSender);
+        }
+    }
+
+    private async Task<Discovered> ReadAsync(Task<ServiceDiscovery.Resolved> answer)
     {
         try
         {
-            // A plugin may block, or ignore its timeout.
-            var question = new Lookup(settings.ServiceName, settings.PortName is "" ? null : settings.PortName);
-            var resolved = await Task.Run(() => method.Lookup(question, settings.Timeout)).WaitAsync(settings.Timeout, platform.Time).ConfigureAwait(false);
+            var resolved = await answer.ConfigureAwait(false);
             List<string> addresses = [.. resolved.Addresses.Select(AddressOf).OfType<string>().Distinct().Order(StringComparer.Ordinal)];
             return addresses.Count switch
             {
                 0 when resolved.Addresses.IsEmpty => Failed("finds no node"),
                 0 => Failed($"gives no ports. Set {settings.Path}.port"),
                 > ClusterSearch.MaxNodes => Failed($"finds {addresses.Count} addresses, but the limit is {ClusterSearch.MaxNodes}"),
-                _ when query is null => new Discovered(addresses) { AreRunning = settings.Method == DiscoverySettings.AkkaCluster },
-                _ => await RespellAsync(addresses, query).ConfigureAwait(false),
+                _ when IsExact => new Discovered(addresses) { AreRunning = true },
+                _ when query is null => new Discovered(recent.Merge(addresses)),
+                _ => await RespellAsync(recent.Merge(addresses), query).ConfigureAwait(false),
             };
         }
         catch (Exception e) when (e is not OutOfMemoryException)

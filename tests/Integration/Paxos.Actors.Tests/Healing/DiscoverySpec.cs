@@ -32,6 +32,18 @@ public sealed class DiscoverySpec
         Assert.Contains(why, cluster["a"].Status.Missing);
     });
 
+    [Theory]
+    [InlineData("late")]
+    [InlineData("partial")]
+    [InlineData("flaky")]
+    public Task A_cluster_forms_with_the_answers_of_real_resolvers(string service) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create(Heals + Discovers("paxos", service));
+        foreach (var node in cluster.Names)
+            cluster.Start(node);
+        await cluster.HasAsync("abc/");
+    });
+
     [Fact]
     public Task Duplicates_and_strangers_neither_stand_in_for_a_founder_nor_keep_it_from_founding() => VirtualTime.RunAsync(async () =>
     {
@@ -106,13 +118,26 @@ public sealed class DiscoverySpec
     /// <summary>The service name is a fault, or has a letter for each node.</summary>
     public sealed class ScriptedDiscovery : ServiceDiscovery
     {
+        private int lookups;
+
         public override Task<Resolved> Lookup(Lookup lookup, TimeSpan resolveTimeout) => lookup.ServiceName switch
         {
             "throws" => throw new IOException("The registry is down."),
             "hangs" => new TaskCompletionSource<Resolved>().Task,
             "nothing" => Task.FromResult(new Resolved("", [])),
             "portless" => Task.FromResult(new Resolved("", [new ResolvedTarget("a")])),
-            var nodes => Task.FromResult(new Resolved("", nodes.Select(node => new ResolvedTarget($"{node}", VirtualSystem.Port)))),
+            "late" => LateAsync(),
+            "partial" => Task.FromResult(Answer("cbac".Substring(lookups++ % 3, 2))),
+            "flaky" => Task.FromResult(Answer(lookups++ % 2 == 0 ? "" : "abc")),
+            var nodes => Task.FromResult(Answer(nodes)),
         };
+
+        private static Resolved Answer(string nodes) => new("", nodes.Select(node => new ResolvedTarget($"{node}", VirtualSystem.Port)));
+
+        private static async Task<Resolved> LateAsync()
+        {
+            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
+            return Answer("abc");
+        }
     }
 }
