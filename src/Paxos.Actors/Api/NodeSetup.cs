@@ -53,6 +53,7 @@ internal static class NodeSetup
             setup.Clock ?? settings.Time)
         {
             Succession = setup.Succession,
+            InheritedId = setup.InheritedId,
             Discovery = discovery,
         };
         // Akka.NET runs the last registered callback first, and does not wait for the others. So this is one callback, registered after the

@@ -35,6 +35,7 @@ public sealed class PaxosSetup : Setup
         Listeners = other.Listeners;
         Users = other.Users;
         Succession = other.Succession;
+        InheritedId = other.InheritedId;
     }
 
     public ITransport? Transport { get; private init; }
@@ -53,6 +54,9 @@ public sealed class PaxosSetup : Setup
 
     /// <inheritdoc cref="Roles.NodeContext.Succession"/>
     internal Succession Succession { get; init; }
+
+    /// <inheritdoc cref="Roles.NodeContext.InheritedId"/>
+    internal ulong InheritedId { get; init; }
 
     public PaxosSetup WithTransport(ITransport transport) => new(this) { Transport = transport };
 

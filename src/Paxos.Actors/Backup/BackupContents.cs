@@ -20,6 +20,9 @@ internal sealed record BackupContents(string Cluster, string Protocol, KeyLayout
     /// <summary>Names the groups that the node did not host, if there are any. It is an entry of its own, which earlier versions ignore.</summary>
     public const string OmittedEntry = "omitted.txt";
 
+    /// <summary>Has the <see cref="Lineage.Id"/>, if the cluster has one. Earlier versions ignore this entry too.</summary>
+    public const string LineageEntry = "lineage.txt";
+
     public static string EntryOf(string group) => $"groups/{group}";
 
     private const string FirstLine = "paxos backup, format 1";
@@ -64,6 +67,15 @@ internal sealed record BackupContents(string Cluster, string Protocol, KeyLayout
         List<string> groups = [.. Encoding.UTF8.GetString(bytes).Split('\n').SkipLast(2)];
         return groups.TrueForAll(NodeId.IsValid) && bytes.SequenceEqual(EncodeOmitted(groups)) ? groups : throw new InvalidDataException($"{OmittedEntry} is damaged");
     }
+
+    public static byte[] EncodeLineage(ulong id) => ChecksummedText.Encode(string.Create(CultureInfo.InvariantCulture, $"{id}\n"));
+
+    /// <exception cref="InvalidDataException">The text is damaged.</exception>
+    public static ulong DecodeLineage(ReadOnlySpan<byte> bytes) =>
+        ulong.TryParse(Encoding.UTF8.GetString(bytes).Split('\n')[0], CultureInfo.InvariantCulture, out var id)
+        && bytes.SequenceEqual(EncodeLineage(id))
+            ? id
+            : throw new InvalidDataException($"{LineageEntry} is damaged");
 
     private static InvalidDataException Damaged() => new($"{Entry} is damaged");
 

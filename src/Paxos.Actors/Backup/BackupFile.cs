@@ -16,12 +16,17 @@ internal sealed class BackupFile : IDisposable
         this.archive = archive;
         Contents = BackupContents.Decode(ReadAll(BackupContents.Entry));
         Omitted = archive.GetEntry(BackupContents.OmittedEntry) is null ? [] : BackupContents.DecodeOmitted(ReadAll(BackupContents.OmittedEntry));
+        if (archive.GetEntry(BackupContents.LineageEntry) is not null)
+            ClusterId = BackupContents.DecodeLineage(ReadAll(BackupContents.LineageEntry));
     }
 
     public BackupContents Contents { get; }
 
     /// <summary>The groups that the node did not host.</summary>
     public IReadOnlyList<string> Omitted { get; }
+
+    /// <summary>The <see cref="Lineage.Id"/>. Null: the backup has none.</summary>
+    public ulong? ClusterId { get; }
 
     public static BackupFile Open(string path)
     {

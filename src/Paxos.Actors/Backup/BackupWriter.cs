@@ -43,6 +43,11 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
                     using var list = archive.CreateEntry(BackupContents.OmittedEntry, CompressionLevel.NoCompression).Open();
                     list.Write(BackupContents.EncodeOmitted(omitted));
                 }
+                if (groups[0].State.InForce?.Configuration.ClusterId is > 0 and var id)
+                {
+                    using var lineage = archive.CreateEntry(BackupContents.LineageEntry, CompressionLevel.NoCompression).Open();
+                    lineage.Write(BackupContents.EncodeLineage(id));
+                }
                 using var entry = archive.CreateEntry(BackupContents.Entry, CompressionLevel.NoCompression).Open();
                 entry.Write(contents.Encode());
             },

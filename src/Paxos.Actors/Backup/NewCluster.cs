@@ -21,6 +21,9 @@ internal sealed record ClusterStart(
 {
     /// <summary>False: the decisions get the old format, so that the version that wrote the data can still run the new cluster.</summary>
     public bool HasStore { get; init; }
+
+    /// <summary>The <see cref="Lineage.Id"/> of the old cluster.</summary>
+    public ulong ClusterId { get; init; }
 }
 
 /// <summary>Makes the data directory of a new cluster's first node, with the data of an old cluster.</summary>
@@ -62,7 +65,7 @@ internal static class NewCluster
             paxos.data-dir = {JournalSetup.Quoted(Path.GetFullPath(directory))}
             paxos.protocol = {JournalSetup.Quoted(protocol)}
             """).WithFallback(settings);
-        var setup = new PaxosSetup(new Loopback()) { Succession = succession };
+        var setup = new PaxosSetup(new Loopback()) { Succession = succession, InheritedId = start.ClusterId };
         var system = platform.CreateSystem("paxos-restore", settings, setup);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var failure = new TaskCompletionSource<IOException>(TaskCreationOptions.RunContinuationsAsynchronously);

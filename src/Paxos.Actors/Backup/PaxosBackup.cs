@@ -59,6 +59,7 @@ public static class PaxosBackup
             name, node, protocol ?? contents.Protocol, contents.RegisterGroups, succession, old.Configurations.LastOrDefault()?.Configuration)
         {
             HasStore = old.Rules >= LogRules.DecisionsHaveStore,
+            ClusterId = backup.ClusterId ?? old.Configurations.LastOrDefault()?.Configuration.ClusterId ?? 0,
         };
         await NewDirectory.FillAsync(
             directory,

@@ -37,7 +37,7 @@ internal sealed class ClusterSearch(Member self)
             withOtherGenesis.Remove(from.Id);
         if (!hello.IsOpen || (hello.Current ?? hello.Genesis) is not { } theirs)
             return;
-        if (Existing is null || theirs.Succession.Floor > Existing.Succession.Floor)
+        if (Existing is null || theirs.Lineage.Succeeds(Existing.Lineage))
             (Existing, shownBy, Rivals) = (theirs, from, null);
         else if (theirs.IsUnrelatedTo(Existing))
             Rivals ??= (shownBy, from);

@@ -80,10 +80,11 @@ public sealed class Configuration : IEquatable<Configuration>
     internal ulong FirstRules { get; init; }
 
     /// <summary>
-    /// Tells clusters of the same name apart. The same in all configurations of a cluster. 0: the cluster has a <see cref="Succession"/>, or
-    /// was founded with earlier rules.
+    /// Tells clusters of the same name apart (<see cref="Lineage.Id"/>). The same in all configurations of a cluster and of its successors.
     /// </summary>
     internal ulong ClusterId { get; init; }
+
+    internal Lineage Lineage => new(ClusterId, Succession.Floor);
 
     internal HealingState Healing { get; init; } = HealingState.None;
 
@@ -94,7 +95,7 @@ public sealed class Configuration : IEquatable<Configuration>
     internal bool HasStore { get => field || FirstRules >= LowestStoreRules; init; }
 
     /// <summary>Returns true if the two belong to different clusters, of which neither has replaced the other.</summary>
-    internal bool IsUnrelatedTo(Configuration other) => Succession == other.Succession && ClusterId != other.ClusterId;
+    internal bool IsUnrelatedTo(Configuration other) => Lineage.IsUnrelatedTo(other.Lineage);
 
     /// <summary>Returns true if the old cluster was lost, and this configuration belongs to one that began with its data.</summary>
     internal bool IsOfClusterAfter(Configuration old) => Epoch / EpochsPerCluster > old.Epoch / EpochsPerCluster;
@@ -105,6 +106,7 @@ public sealed class Configuration : IEquatable<Configuration>
         {
             VoterEpoch = VoterEpoch,
             Succession = Succession,
+            ClusterId = ClusterId,
             HasStore = HasStore,
         };
 

@@ -49,13 +49,14 @@ internal sealed class Formation
         ulong process = 0,
         ulong began = 0,
         Func<ulong, ulong>? beganAsCountedBy = null,
-        Succession succession = default)
+        Succession succession = default,
+        ulong inheritedId = 0)
     {
         this.self = self;
         this.isFormed = isFormed;
         text = new RefusalText(self);
         var named = new Configuration(0, voters.Select(id => new Member(id, default)), learners.Select(id => new Member(id, default)), rule);
-        founding = new Founding(self, named, succession);
+        founding = new Founding(self, named, succession, inheritedId);
         members = new KnownMembers(self.Member);
         witness = new JournalWitness(self, process, began, beganAsCountedBy);
         this.joins = joins || !founding.IsFounder(self.Node);
@@ -208,7 +209,7 @@ internal sealed class Formation
         if (hello.Newest is not { } theirs || (Current ?? members.Shown) is not { } own)
             return false;
         if (theirs.Succession != own.Succession)
-            return theirs.Succession.Floor < own.Succession.Floor;
+            return own.Lineage.Succeeds(theirs.Lineage);
         // Earlier versions restored a cluster without a succession. Its only founder tells another cluster by its genesis.
         return isOpen && hello.IsOpen && !theirs.IsOfClusterAfter(own) && !own.IsOfClusterAfter(theirs)
             && Genesis is { Epoch: Configuration.FirstEpoch, Everyone.Length: 1 }
@@ -216,7 +217,7 @@ internal sealed class Formation
     }
 
     /// <summary>Returns true if the sender belongs to a cluster that has replaced this node's cluster.</summary>
-    public bool IsOfLaterCluster(Hello hello) => hello.IsOpen && Current is { } own && hello.Succession.Floor > own.Succession.Floor;
+    public bool IsOfLaterCluster(Hello hello) => hello.IsOpen && Current is { } own && hello.Newest?.Lineage.Succeeds(own.Lineage) == true;
 
     /// <summary>Returns why this node ignores the sender if that belongs to another cluster of the same name, or else null.</summary>
     public string? WhyUnrelated(Member from, Hello hello) => isOpen && IsUnrelated(hello) ? text.OfOtherCluster(from) : null;

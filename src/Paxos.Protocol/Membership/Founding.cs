@@ -14,7 +14,8 @@ namespace Paxos.Protocol;
 /// </remarks>
 /// <param name="settings">The members that the settings name. Their incarnations are unknown.</param>
 /// <param name="succession">For the genesis of a cluster that begins with the data of another one.</param>
-internal sealed class Founding(Identity self, Configuration settings, Succession succession)
+/// <param name="inheritedId">The <see cref="Lineage.Id"/> of that cluster.</param>
+internal sealed class Founding(Identity self, Configuration settings, Succession succession, ulong inheritedId)
 {
     private readonly RefusalText text = new(self);
 
@@ -43,7 +44,7 @@ internal sealed class Founding(Identity self, Configuration settings, Succession
             Succession = succession,
             // A restored or recovered cluster sets its rules in the entry of its succession.
             FirstRules = succession.IsNone && rules >= Configuration.LowestFirstRules ? rules : 0,
-            ClusterId = succession.IsNone ? NewId(rules) : 0,
+            ClusterId = succession.IsNone ? NewId(rules) : inheritedId,
             HasStore = rules >= Configuration.LowestStoreRules,
         };
 

@@ -23,8 +23,6 @@ internal sealed record Hello(
 
     /// <summary>The newest configuration that names the sender, or null.</summary>
     public Configuration? Newest => Current ?? Genesis;
-
-    public Succession Succession => Newest?.Succession ?? default;
 }
 
 /// <summary>The first event of a new node. From then on, a journal without this event does not belong to the data directory.</summary>

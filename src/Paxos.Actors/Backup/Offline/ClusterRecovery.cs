@@ -60,6 +60,7 @@ internal static class ClusterRecovery
             var start = new ClusterStart(name, first, ProtocolsOf(old)[GroupId.Default.ToString()], old.RegisterGroups, succession, old.Members)
             {
                 HasStore = old.HasStore,
+                ClusterId = old.Members?.ClusterId ?? 0,
             };
             await NewCluster.FormAsync(platform, unfinished, start, decisions, ct).ConfigureAwait(false);
             Directory.Delete(scratch, recursive: true);
@@ -88,6 +89,7 @@ internal static class ClusterRecovery
             var first = new Configuration(Configuration.FirstEpoch, [identity.Member], [])
             {
                 Succession = succession,
+                ClusterId = old.Members?.ClusterId ?? 0,
                 HasStore = old.HasStore,
             };
             var protocol = log.Protocol;

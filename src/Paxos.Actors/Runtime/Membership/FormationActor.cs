@@ -44,7 +44,8 @@ internal sealed class FormationActor : JournaledActor
             process: node.Process,
             began: node.Journal.Began,
             beganAsCountedBy: node.Journal.BeganAsCountedBy,
-            succession: node.Succession)
+            succession: node.Succession,
+            inheritedId: node.InheritedId)
         {
             Rules = node.Settings.NewestLogRules,
             Search = node.Settings.AutoJoin ? new ClusterSearch(node.Self) : null,

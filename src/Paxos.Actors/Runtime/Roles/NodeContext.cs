@@ -23,6 +23,9 @@ internal sealed class NodeContext(
     /// <summary>Set only while this node forms a cluster that begins with the data of another one.</summary>
     public Succession Succession { get; init; }
 
+    /// <summary>The <see cref="Lineage.Id"/> that goes with <see cref="Succession"/>.</summary>
+    public ulong InheritedId { get; init; }
+
     /// <summary>Null: discovery is off.</summary>
     public AddressSource? Discovery { get; init; }
 
