@@ -25,6 +25,12 @@ internal sealed class AkkaTransport : ITransport
     private const int FrameOverhead = 8 * 1024;
     private const string QueueLimit = "max-queued-bytes";
 
+    // A silent peer may return empty, and then founds a second cluster unless a member reaches it within paxos.found-after.
+    private const int TestsBeforeFounding = 6;
+    private static readonly TimeSpan MinTestInterval = TimeSpan.FromMilliseconds(300);
+
+    // The address that each node has given itself in its last heartbeat.
+    private readonly ConcurrentDictionary<NodeId, string> ownAddresses = [];
     private readonly ConcurrentDictionary<NodeId, Place> places = [];
     private readonly ConcurrentDictionary<Address, Bundler> bundlers = [];
     private readonly ExtendedActorSystem system;
@@ -42,10 +48,13 @@ internal sealed class AkkaTransport : ITransport
     {
         this.system = system;
         platform = Platform.Of(system);
-        links = new PeerLinks(system, EndpointName, platform.Connections);
+        var read = new SettingReader(system.Settings.Config.GetConfig("paxos"), "paxos");
+        var interval = read.Flag("auto-join") ? read.Duration("found-after") / TestsBeforeFounding : TimeSpan.MaxValue;
+        var test = new LinkTest(TestAsync, interval < MinTestInterval ? MinTestInterval : interval);
+        links = new PeerLinks(system, EndpointName, platform.Connections, test);
         // The endpoint does not exist yet, so it gets no message that was not checked.
         Tls.Of(system)?.AddRule(certificate => new NodeRule(certificate, OwnerOf, hasUsers));
-        silentAfterMs = (long)new SettingReader(system.Settings.Config.GetConfig("paxos"), "paxos").Duration("silent-after").TotalMilliseconds;
+        silentAfterMs = (long)read.Duration("silent-after").TotalMilliseconds;
         maxQueuedBytes = new BufferLimits(system.Settings.Config.GetConfig("paxos")).QueuedForNode;
         var log = Logging.GetLogger(system, typeof(AkkaTransport));
         drops = new LogThrottle(LogThrottle.TenMinutes, log, () => platform.Time.GetElapsedTime(0));
@@ -73,11 +82,13 @@ internal sealed class AkkaTransport : ITransport
         places[node] = new Place(link, bundler, isItsWord ? platform.NowMs : null);
     }
 
-    /// <summary>Notes whether the sender of a heartbeat reads bundles.</summary>
+    /// <summary>Notes the address of the sender of a heartbeat, and whether it reads bundles.</summary>
     public void OnHeartbeat(NodeEnvelope heartbeat)
     {
-        if (places.TryGetValue(heartbeat.From.Id, out var place))
-            place.Bundler.IsUnderstood = heartbeat.TakesBundles;
+        if (!places.TryGetValue(heartbeat.From.Id, out var place))
+            return;
+        place.Bundler.IsUnderstood = heartbeat.TakesBundles;
+        ownAddresses[heartbeat.From.Id] = ((Heartbeat)heartbeat.Message).Address;
     }
 
     public string? ProblemAt(string address) => AddressIn(system, address) is { } parsed ? links.To(parsed).Problem : "not an address";
@@ -118,6 +129,29 @@ internal sealed class AkkaTransport : ITransport
         PortCounts.Of(system).RefusalsOf(PortCounts.Nodes, QueueLimit).Add();
         drops.Warn($"Messages to node {envelope.To.Id} are dropped, because {maxQueuedBytes} bytes wait for it ({PortLimits.Path}.{QueueLimit}).");
     }
+
+    private async Task<LinkResult> TestAsync(PeerLink link, TimeSpan timeout)
+    {
+        if (platform.Connections.QueryOf(system) is not { } ask)
+            return LinkResult.Of(await platform.Connections.TestAsync(link.Address, timeout).ConfigureAwait(false));
+        var answer = await ask(link.Address, timeout).ConfigureAwait(false);
+        return IsMisled(link, answer)
+            ? new LinkResult(LinkFinding.Unusable, $"the address leads to {answer.Own}")
+            : new LinkResult(answer.Finding, answer.Finding == LinkFinding.Unreachable ? answer.Problem : null);
+    }
+
+    // Akka.Remote reads only the newest connection from a system. If the old address of a node leads to another system now, a connection
+    // to that address would cut off the messages for that system.
+    private bool IsMisled(PeerLink link, AddressAnswer answer)
+    {
+        if (answer.Own is null || AddressIn(system, answer.Own, link.Address.System) is not { } found || found == link.Address)
+            return false;
+        var there = places.Where(each => each.Value.Link.Address == found || OwnAddressOf(each.Key) == found).ToList();
+        // The link of a node may spell its address in another way.
+        return answer.IsSelf || (there.Count > 0 ? there.TrueForAll(each => each.Value.Link != link) : links.IsAssociated(found));
+    }
+
+    private Address? OwnAddressOf(NodeId node) => ownAddresses.TryGetValue(node, out var own) ? AddressIn(system, own) : null;
 
     public static void Check(ExtendedActorSystem system, PaxosSettings settings)
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
@@ -8,7 +9,14 @@ using Google.Protobuf;
 namespace Paxos.Remoting;
 
 /// <param name="Own">The address that the system gives itself, as HOST:PORT. Null: <paramref name="Problem"/> says why it is unknown.</param>
-internal sealed record AddressAnswer(string? Own, string? Problem, bool IsSelf = false);
+internal sealed record AddressAnswer(string? Own, string? Problem, bool IsSelf = false)
+{
+    public LinkFinding Finding { get; init; } = Own is null ? LinkFinding.Doubtful : LinkFinding.Usable;
+
+    public static AddressAnswer Unreachable(string problem) => new(null, problem) { Finding = LinkFinding.Unreachable };
+
+    public static AddressAnswer Silent { get; } = new(null, "no answer") { Finding = LinkFinding.Unusable };
+}
 
 /// <summary>Asks another actor system for the address that it gives itself, on a connection that Akka.Remote never uses.</summary>
 /// <remarks>
@@ -29,20 +37,35 @@ internal sealed class AddressQuery(SocketTransport transport)
     public static ByteString AnswerOf(ActorSystem system, Address own) =>
         new Proto.AddressFrame { Address = $"{own.Host}:{own.Port}", SystemUid = UidOf(system) }.ToByteString();
 
-    /// <summary>Returns true if another actor system answers at the address that this one gives itself.</summary>
-    public async Task<bool> IsOwnAddressTakenAsync(TimeSpan timeout) =>
-        await AskAsync(((ExtendedActorSystem)transport.System).Provider.DefaultAddress, timeout).ConfigureAwait(false) is { Own: not null, IsSelf: false };
+    /// <summary>Returns true if another actor system has the address that this one gives itself, and gives itself the same.</summary>
+    public async Task<bool> IsOwnAddressTakenAsync(TimeSpan timeout)
+    {
+        var own = ((ExtendedActorSystem)transport.System).Provider.DefaultAddress;
+        return await AskAsync(own, timeout).ConfigureAwait(false) is { IsSelf: false } answer
+            && $"{own.Host}:{own.Port}".Equals(answer.Own, StringComparison.OrdinalIgnoreCase);
+    }
 
+    /// <param name="timeout">For each step after the name lookup.</param>
     public async Task<AddressAnswer> AskAsync(Address target, TimeSpan timeout)
     {
+        IPAddress ip;
+        try
+        {
+            // Once, because each lookup takes seconds while a name server is down.
+            ip = await transport.FindAsync(target).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is SocketException or ArgumentException)
+        {
+            return AddressAnswer.Unreachable(e.Message);
+        }
         // Unlike Associate, ConnectionTest needs no thread while it waits for a machine that is gone.
-        if (await ConnectionTest.RunAsync(target, timeout).ConfigureAwait(false) is not SocketError.Success and var error)
-            return new(null, new SocketException((int)error).Message);
-        Connection? connection = null;
+        if (await ConnectionTest.RunAsync(target.WithHost($"{ip}"), timeout).ConfigureAwait(false) is not SocketError.Success and var error)
+            return AddressAnswer.Unreachable(new SocketException((int)error).Message);
+        var connecting = transport.AssociateAsync(target, ip);
         try
         {
             var listener = new FirstFrame();
-            connection = (Connection)await transport.Associate(target).ConfigureAwait(false);
+            var connection = await connecting.WaitAsync(timeout).ConfigureAwait(false);
             connection.ReadHandlerSource.SetResult(listener);
             connection.Write(Question);
             var answer = Proto.AddressFrame.Parser.ParseFrom(await listener.Received.WaitAsync(timeout).ConfigureAwait(false));
@@ -50,14 +73,34 @@ internal sealed class AddressQuery(SocketTransport transport)
                 ? new(null, "not a node with this version and transport")
                 : new(answer.Address, null, answer.SystemUid == UidOf(transport.System));
         }
-        catch (Exception e) when (e is InvalidAssociationException or TimeoutException or InvalidProtocolBufferException)
+        catch (TimeoutException)
+        {
+            return AddressAnswer.Silent;
+        }
+        // A link stays closed until its test ends, so no failure may escape.
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
             return new(null, e.Message.TrimEnd('.'));
         }
         finally
         {
-            connection?.Close();
+            _ = CloseAsync(connecting);
         }
+    }
+
+    /// <inheritdoc cref="Connections.TryClose"/>
+    public bool TryClose(Address address)
+    {
+        var connections = transport.ConnectionsTo(address);
+        connections.ForEach(connection => connection.Close());
+        return connections.Count > 0;
+    }
+
+    private static async Task CloseAsync(Task<Connection> connecting)
+    {
+        await ((Task)connecting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (connecting.IsCompletedSuccessfully)
+            (await connecting.ConfigureAwait(false)).Close();
     }
 
     private static ulong UidOf(ActorSystem system) => (ulong)AddressUidExtension.Uid(system);

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Akka.Actor;
 
 namespace Paxos.Remoting;
@@ -7,9 +6,10 @@ namespace Paxos.Remoting;
 /// Sends messages to an actor in another actor system. If that system is down, Akka.Remote would log several lines for almost every
 /// message. So the link first tests silently whether the address accepts connections.
 /// </summary>
-internal sealed class PeerLink(Address address, ICanTell target, Connections connections)
+internal sealed class PeerLink(Address address, ICanTell target, TimeProvider time, LinkTest test)
 {
     private const long MinPauseMs = 200;
+    private const long UnusablePauseMs = 1000;
     private const long MaxPauseMs = 15_000;
 
     // An association that ends sooner counts as a failed attempt.
@@ -21,7 +21,8 @@ internal sealed class PeerLink(Address address, ICanTell target, Connections con
     private volatile bool isOpen;
     private volatile bool hasAnswered;
     private volatile string? problem;
-    private bool isTesting;
+    private int runningTests;
+    private long testedAt;
     private long? associatedAt;
     private long closedUntil;
     private long pauseMs;
@@ -38,7 +39,7 @@ internal sealed class PeerLink(Address address, ICanTell target, Connections con
 
     public string? Problem => problem;
 
-    private long Now => (long)connections.Time.GetElapsedTime(0).TotalMilliseconds;
+    private long Now => (long)time.GetElapsedTime(0).TotalMilliseconds;
 
     public bool IsTo(string host, int port) => address.Port == port && string.Equals(address.Host, host, StringComparison.OrdinalIgnoreCase);
 
@@ -96,36 +97,36 @@ internal sealed class PeerLink(Address address, ICanTell target, Connections con
         {
             if (isOpen)
                 return true;
-            if (!isTesting)
+            if ((runningTests == 0 && Now >= closedUntil) || Now - testedAt >= test.MaxInterval.TotalMilliseconds)
             {
-                if (Now < closedUntil)
-                    return false;
-                isTesting = true;
+                (runningTests, testedAt) = (runningTests + 1, Now);
                 _ = Task.Run(TestAsync);
             }
-            held = (message, sender);
+            if (runningTests > 0)
+                held = (message, sender);
             return false;
         }
     }
 
     private async Task TestAsync()
     {
-        var error = await connections.TestAsync(address, ConnectTimeout).ConfigureAwait(false);
-        problem = error == SocketError.Success ? null : new SocketException((int)error).Message;
-        var accepts = problem is null;
-        (object, IActorRef?)? last;
+        var (finding, why) = await test.RunAsync(this, ConnectTimeout).ConfigureAwait(false);
+        bool sends;
+        (object, IActorRef?)? last = null;
         lock (gate)
         {
-            isTesting = false;
-            (last, held) = (held, null);
-            if (!accepts)
-                closedUntil = Now + MinPauseMs;
-            else if (hasAnswered)
+            sends = isOpen || finding == LinkFinding.Usable || (finding == LinkFinding.Doubtful && Now >= closedUntil);
+            problem = sends ? null : why;
+            if (--runningTests == 0 || sends)
+                (last, held) = (held, null);
+            if (sends && hasAnswered)
                 isOpen = true;
-            else
+            else if (sends)
                 Pause();
+            else if (finding != LinkFinding.Doubtful)
+                closedUntil = Now + (finding == LinkFinding.Unusable ? UnusablePauseMs : MinPauseMs);
         }
-        if (accepts && last is var (message, sender))
+        if (sends && last is var (message, sender))
             target.Tell(message, sender);
     }
 }

@@ -12,22 +12,32 @@ internal sealed class PeerLinks
     private readonly ConcurrentDictionary<Address, PeerLink> links = [];
     private readonly ExtendedActorSystem system;
     private readonly string target;
-    private readonly Connections connections;
+    private readonly TimeProvider time;
+    private readonly LinkTest test;
+    private readonly ConcurrentDictionary<Address, bool> associated = [];
 
-    public PeerLinks(ExtendedActorSystem system, string target, Connections connections)
+    /// <param name="test">Null: a link only tests whether its address accepts connections.</param>
+    public PeerLinks(ExtendedActorSystem system, string target, Connections connections, LinkTest? test = null)
     {
         this.system = system;
         this.target = target;
-        this.connections = connections;
+        time = connections.Time;
+        this.test = test ?? new LinkTest(
+            async (link, timeout) => LinkResult.Of(await connections.TestAsync(link.Address, timeout).ConfigureAwait(false)),
+            TimeSpan.MaxValue);
         Systems.GetOrCreateValue(system).Enqueue(this);
-        system.SystemActorOf(Props.Create(() => new Listener(links)));
+        system.SystemActorOf(Props.Create(() => new Listener(links, associated)));
     }
 
     /// <summary>Returns true if the system's node or client sends to a member at this address.</summary>
     public static bool AnyTo(ActorSystem system, string host, int port) =>
         Systems.TryGetValue(system, out var all) && all.Any(each => each.HasOneTo(host, port));
 
-    public PeerLink To(Address address) => links.GetOrAdd(address, static (address, of) => new PeerLink(address, of.Find(address), of.connections), this);
+    public PeerLink To(Address address) =>
+        links.GetOrAdd(address, static (address, of) => new PeerLink(address, of.Find(address), of.time, of.test), this);
+
+    /// <summary>Returns true if Akka.Remote has a connection with the system at this address, whoever has opened it.</summary>
+    public bool IsAssociated(Address address) => associated.ContainsKey(address);
 
     public bool HasOneTo(string host, int port) => links.Any(link => link.Value.IsTo(host, port));
 
@@ -38,7 +48,8 @@ internal sealed class PeerLinks
         return address == system.Provider.DefaultAddress ? system.ActorSelection(path) : system.Provider.ResolveActorRef(path);
     }
 
-    private sealed class Listener(ConcurrentDictionary<Address, PeerLink> links) : UntypedActor
+    private sealed class Listener(ConcurrentDictionary<Address, PeerLink> links, ConcurrentDictionary<Address, bool> associated)
+        : UntypedActor
     {
         protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(AssociationEvent));
 
@@ -47,9 +58,11 @@ internal sealed class PeerLinks
             switch (message)
             {
                 case AssociatedEvent begun:
+                    associated[begun.RemoteAddress] = true;
                     links.GetValueOrDefault(begun.RemoteAddress)?.OnAssociated();
                     break;
                 case DisassociatedEvent ended:
+                    associated.TryRemove(ended.RemoteAddress, out _);
                     links.GetValueOrDefault(ended.RemoteAddress)?.OnEnded();
                     break;
             }

@@ -109,12 +109,18 @@ internal sealed class SocketTransport : Transport
         return (local, listener);
     }
 
-    public override async Task<AssociationHandle> Associate(Address remoteAddress)
+    public override async Task<AssociationHandle> Associate(Address remoteAddress) =>
+        await AssociateAsync(remoteAddress, ip: null).ConfigureAwait(false);
+
+    /// <exception cref="SocketException">The host is unknown.</exception>
+    public async Task<IPAddress> FindAsync(Address remote) => Reachable(await ResolveAsync(remote.Host!).ConfigureAwait(false));
+
+    /// <param name="ip">Null: the host is looked up.</param>
+    public async Task<Connection> AssociateAsync(Address remoteAddress, IPAddress? ip)
     {
         try
         {
-            var ip = await ResolveAsync(remoteAddress.Host!).ConfigureAwait(false);
-            var target = new IPEndPoint(Reachable(ip), remoteAddress.Port!.Value);
+            var target = new IPEndPoint(ip ?? await FindAsync(remoteAddress).ConfigureAwait(false), remoteAddress.Port!.Value);
             // Only members get connections from here, because apps open their own. If this attempt fails, the member may still connect.
             limit.AddNode(target.Address);
             // The calls block, so they need a thread of their own.
@@ -314,7 +320,8 @@ internal sealed class SocketTransport : Transport
         if (IPAddress.TryParse(host, out var ip))
             return ip;
         var all = await Dns.GetHostAddressesAsync(host).ConfigureAwait(false);
-        return Array.Find(all, address => address.AddressFamily == settings.PreferredFamily) ?? all[0];
+        return Array.Find(all, address => address.AddressFamily == settings.PreferredFamily) ?? all.FirstOrDefault()
+            ?? throw new SocketException((int)SocketError.HostNotFound);
     }
 
     // A system on this machine may call itself 0.0.0.0. The loopback address reaches it.

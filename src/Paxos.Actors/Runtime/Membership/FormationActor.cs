@@ -120,7 +120,13 @@ internal sealed class FormationActor : JournaledActor
         // A node with a quorum need not search, because the others look for it.
         var isLost = formation.State != FormationState.Open || !formation.Newest!.HasQuorum(senders.Contains);
         var known = formation.Peers.Where(Node.Board.IsHeard).Select(peer => Node.Board.LastHeard(peer)!.Address).Append(Node.Settings.Self.Address);
-        foreach (var address in search.OnBeat(isLost, Self).Except(known, StringComparer.OrdinalIgnoreCase))
+        // The heartbeats for a silent peer visit its addresses in turn, which is too slow for a founder that has returned empty.
+        var founders = Node.Settings.Members.Values
+            .Where(founder => formation is { Search: not null, State: FormationState.Open } && founder.Address is not "")
+            .Where(founder => founder.Id != Node.Self.Id && !senders.HasOneAt(founder.Address) && !Node.Board.IsHeard(founder.Id))
+            .Where(founder => whereabouts.AddressOf(founder.Id) != founder.Address)
+            .Select(founder => founder.Address);
+        foreach (var address in search.OnBeat(isLost, Self).Concat(founders).Except(known, StringComparer.OrdinalIgnoreCase))
             SayAt(address, Node.Self.Id, HeartbeatFor(Node.Self.Id, hello) with { IsProbe = true, WantsAnswer = true, OpenEpoch = 0 });
     }
 
