@@ -53,7 +53,7 @@ internal sealed class FormationActor : JournaledActor
         senders = new RecentSenders(node, formation);
         ownAddress = new OwnAddressCheck(node.Settings.AutoJoin && node.Remote is not null ? AddressQuery.Of(Context.System) : null, node.Settings.SilentAfter);
         search = new PeerSearch(node, senders);
-        report = new FormationReport(node, formation, search, senders);
+        report = new FormationReport(node, formation, search, senders, ownAddress);
     }
 
     protected override void Recover(Event @event)
@@ -85,6 +85,11 @@ internal sealed class FormationActor : JournaledActor
             case Beat:
                 OnBeat();
                 break;
+            case OwnAddressCheck.Answer answer:
+                ownAddress.On(answer);
+                if (MaySpeak)
+                    OnBeat();
+                break;
             case Discovered found:
                 search.OnDiscovered(found);
                 break;
@@ -99,8 +104,7 @@ internal sealed class FormationActor : JournaledActor
     {
         senders.ForgetSilent();
         Node.Board.Disk.Measure(Log);
-        if (!MaySpeak)
-            ownAddress.OnBeat();
+        ownAddress.OnBeat(Self);
         if (MaySpeak)
         {
             whereabouts.Search(formation.Peers, formation.Newest);
@@ -111,7 +115,7 @@ internal sealed class FormationActor : JournaledActor
         GoOn();
     }
 
-    private bool MaySpeak => formation.Genesis is not null || ownAddress.HasPassed;
+    private bool MaySpeak => ownAddress.HasPassed;
 
     private void Probe()
     {
@@ -286,8 +290,7 @@ internal sealed class FormationActor : JournaledActor
         {
             FormationState.Open => new Formed(NodeState.Running, formation.Genesis, null),
             FormationState.Refused => new Formed(NodeState.Refused, null, formation.Reason),
-            _ when ownAddress.IsTaken => new Formed(
-                NodeState.Forming, null, $"Another process answers at {Node.Settings.Self.Address}, the address of node {Node.Self.Id}. Give each node its own id and address."),
+            _ when ownAddress.IsTaken => new Formed(NodeState.Forming, null, report.AddressTaken),
             _ when formation.WaitsToBeAdded && conflicts.Count > 0 => new Formed(NodeState.Forming, null, string.Join(' ', conflicts.Values)),
             _ => new Formed(NodeState.Forming, null, string.Join(' ', (string[])[report.WhyForming(), .. conflicts.Values])),
         };

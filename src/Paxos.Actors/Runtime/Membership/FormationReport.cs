@@ -6,12 +6,17 @@ using Paxos.Protocol;
 namespace Paxos.Actors.Members;
 
 /// <summary>Tells the operator what the <see cref="Formation"/> of this node waits for, and what to do.</summary>
-internal sealed class FormationReport(NodeContext node, Formation formation, PeerSearch search, RecentSenders senders)
+internal sealed class FormationReport(
+    NodeContext node, Formation formation, PeerSearch search, RecentSenders senders, OwnAddressCheck ownAddress)
 {
     // Most problems of a start end by themselves within this many heartbeats.
     private const int BeatsUntilLogged = 10;
 
     private Dictionary<string, int> beats = [];
+
+    public string AddressTaken =>
+        $"Another process answers at {node.Settings.Self.Address}, the address of node {node.Self.Id}. "
+        + "Give each node its own id and address.";
 
     /// <summary>Called with each round of heartbeats. Updates the notices in the status, and logs each one that lasts.</summary>
     public void Publish(ILoggingAdapter log)
@@ -29,6 +34,8 @@ internal sealed class FormationReport(NodeContext node, Formation formation, Pee
     {
         if (search.Last.Problem is { } problem)
             yield return problem;
+        if (ownAddress.IsTaken && formation.State == FormationState.Open)
+            yield return AddressTaken;
         if (formation.IsEvicted)
             yield return "Self-healing has evicted this node while it was away. It keeps its data, and waits until the cluster has room for a learner.";
         if ((formation.Newest ?? formation.Search?.Existing) is { } members && LostMajority(members) is { } lost)
