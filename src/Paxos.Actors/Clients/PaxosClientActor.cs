@@ -270,6 +270,8 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
     private void OnTick()
     {
         LogOutage();
+        if (settings.Discovery is { IsExact: true })
+            settings.Discovery.Poll(Self);
         while (deadlines.TryPeek(out var oldest) && (oldest.Deadline <= Monotonic || !pending.ContainsKey(oldest.Call)))
         {
             deadlines.Dequeue();
@@ -334,6 +336,15 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         discoveryProblem = found.Problem;
         if (found.Problem is null)
             discovered = [.. found.Addresses.Select(address => AkkaTransport.AddressIn(Context.System, address, settings.SystemName)).OfType<Address>()];
+        if (found.Problem is null && settings.Discovery!.IsExact)
+            ForgetOldAddresses();
+    }
+
+    // An orchestrator gives the old address of a member to any process. With TLS, this client would refuse that process.
+    private void ForgetOldAddresses()
+    {
+        contacts.RemoveWhere(contact => !settings.Contacts.Contains(contact) && contact != leader && contact != current?.Address);
+        links.KeepOnly(contacts.Concat(discovered).Append(current?.Address).OfType<Address>().Select(PlaceOf));
     }
 
     private void PingContacts()

@@ -26,7 +26,7 @@ internal sealed class AkkaTransport : ITransport
     private const string QueueLimit = "max-queued-bytes";
 
     // A silent peer may return empty, and then founds a second cluster unless a member reaches it within paxos.found-after.
-    private const int TestsBeforeFounding = 6;
+    private const int TestsBeforeFounding = 8;
     private static readonly TimeSpan MinTestInterval = TimeSpan.FromMilliseconds(300);
 
     // The address that each node has given itself in its last heartbeat.
@@ -49,9 +49,7 @@ internal sealed class AkkaTransport : ITransport
         this.system = system;
         platform = Platform.Of(system);
         var read = new SettingReader(system.Settings.Config.GetConfig("paxos"), "paxos");
-        var interval = read.Flag("auto-join") ? read.Duration("found-after") / TestsBeforeFounding : TimeSpan.MaxValue;
-        var test = new LinkTest(TestAsync, interval < MinTestInterval ? MinTestInterval : interval);
-        links = new PeerLinks(system, EndpointName, platform.Connections, test);
+        links = new PeerLinks(system, EndpointName, platform.Connections, new LinkTest(TestAsync, TestInterval(read)));
         // The endpoint does not exist yet, so it gets no message that was not checked.
         Tls.Of(system)?.AddRule(certificate => new NodeRule(certificate, OwnerOf, hasUsers));
         silentAfterMs = (long)read.Duration("silent-after").TotalMilliseconds;
@@ -78,6 +76,8 @@ internal sealed class AkkaTransport : ITransport
         var link = links.To(parsed);
         if (isItsWord)
             link.OnAnswer();
+        else if (link.IsOpen)
+            _ = CloseIfMisledAsync(link);
         var bundler = bundlers.GetOrAdd(parsed, static (_, link) => new Bundler(bundle => link.Tell(bundle, ActorRefs.NoSender)), link);
         places[node] = new Place(link, bundler, isItsWord ? platform.NowMs : null);
     }
@@ -130,6 +130,12 @@ internal sealed class AkkaTransport : ITransport
         drops.Warn($"Messages to node {envelope.To.Id} are dropped, because {maxQueuedBytes} bytes wait for it ({PortLimits.Path}.{QueueLimit}).");
     }
 
+    private static TimeSpan TestInterval(SettingReader read)
+    {
+        var interval = read.Flag("auto-join") ? read.Duration("found-after") / TestsBeforeFounding : TimeSpan.MaxValue;
+        return interval < MinTestInterval ? MinTestInterval : interval;
+    }
+
     private async Task<LinkResult> TestAsync(PeerLink link, TimeSpan timeout)
     {
         if (platform.Connections.QueryOf(system) is not { } ask)
@@ -140,15 +146,34 @@ internal sealed class AkkaTransport : ITransport
             : new LinkResult(answer.Finding, answer.Finding == LinkFinding.Unreachable ? answer.Problem : null);
     }
 
+    // A name may change between the test of a link and its connection. The cut-off connection is closed too, so that both begin anew.
+    private async Task CloseIfMisledAsync(PeerLink link)
+    {
+        if (platform.Connections.QueryOf(system) is not { } ask)
+            return;
+        var answer = await ask(link.Address, PeerLink.ConnectTimeout).ConfigureAwait(false);
+        if (IsMisled(link, answer) && platform.Connections.TryClose(system, link.Address))
+        {
+            link.ForgetAnswer();
+            platform.Connections.TryClose(system, AddressIn(system, answer.Own!)!);
+        }
+    }
+
     // Akka.Remote reads only the newest connection from a system. If the old address of a node leads to another system now, a connection
     // to that address would cut off the messages for that system.
     private bool IsMisled(PeerLink link, AddressAnswer answer)
     {
         if (answer.Own is null || AddressIn(system, answer.Own, link.Address.System) is not { } found || found == link.Address)
             return false;
-        var there = places.Where(each => each.Value.Link.Address == found || OwnAddressOf(each.Key) == found).ToList();
+        var there = places.Where(each => each.Value.Link.Address == found || OwnAddressOf(each.Key) == found)
+            .Select(each => each.Value)
+            .ToList();
+        if (answer.IsSelf || there.Exists(place => place.Link != link && platform.NowMs - place.HeardAtMs <= silentAfterMs))
+            return true;
         // The link of a node may spell its address in another way.
-        return answer.IsSelf || (there.Count > 0 ? there.TrueForAll(each => each.Value.Link != link) : links.IsAssociated(found));
+        if (there.Exists(place => place.Link == link))
+            return false;
+        return links.IsAssociated(found) || (there.Count > 0 && places.Values.Any(place => place.Link == link));
     }
 
     private Address? OwnAddressOf(NodeId node) => ownAddresses.TryGetValue(node, out var own) ? AddressIn(system, own) : null;
@@ -258,9 +283,12 @@ internal sealed class AkkaTransport : ITransport
                 continue;
             if (nodes.Contains(node.ToString()))
                 return null;
-            // A node that has moved may use the old address of a node that is silent now. An app never uses the address of a node.
-            if (nodes.Count == 0 || platform.NowMs - place.HeardAtMs <= silentAfterMs)
+            // A node that has moved may use the old address of a node that is silent now. Only in an Akka.Cluster, an app may too.
+            if (platform.NowMs - place.HeardAtMs <= silentAfterMs || (nodes.Count == 0 && ClusterRole.In(system.Settings.Config) is ""))
                 owner = $"node {node}";
+            // The app then gets nothing but heartbeats.
+            else if (nodes.Count == 0)
+                place.Link.ForgetAnswer();
         }
         return owner;
     }

@@ -15,7 +15,10 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
     // An association that ends sooner counts as a failed attempt.
     private const long StableMs = 10_000;
 
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
+    // An answer that comes this soon after the end of an association may have used that association.
+    private const long LateAnswerMs = 1000;
+
+    public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Lock gate = new();
     private volatile bool isOpen;
@@ -23,6 +26,8 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
     private volatile string? problem;
     private int runningTests;
     private long testedAt;
+    private long newestResultOf;
+    private long? endedAt;
     private long? associatedAt;
     private long closedUntil;
     private long pauseMs;
@@ -57,9 +62,22 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
         lock (gate)
         {
             hasAnswered = true;
+            // The address may lead elsewhere by now, so it needs a test.
+            if (associatedAt is null && Now - endedAt < LateAnswerMs)
+            {
+                closedUntil = 0;
+                return;
+            }
             associatedAt ??= Now;
             isOpen = true;
         }
+    }
+
+    /// <summary>Another system has taken the address.</summary>
+    public void ForgetAnswer()
+    {
+        lock (gate)
+            (hasAnswered, isOpen) = (false, false);
     }
 
     public void OnAssociated()
@@ -78,7 +96,7 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
         {
             if (Now - associatedAt >= StableMs)
                 pauseMs = 0;
-            associatedAt = null;
+            (associatedAt, endedAt) = (null, Now);
             if (isOpen)
                 Pause();
         }
@@ -110,14 +128,20 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
 
     private async Task TestAsync()
     {
+        var startedAt = Now;
         var (finding, why) = await test.RunAsync(this, ConnectTimeout).ConfigureAwait(false);
         bool sends;
         (object, IActorRef?)? last = null;
         lock (gate)
         {
+            runningTests--;
+            // A later test has ended sooner.
+            if (startedAt < newestResultOf)
+                return;
+            newestResultOf = startedAt;
             sends = isOpen || finding == LinkFinding.Usable || (finding == LinkFinding.Doubtful && Now >= closedUntil);
             problem = sends ? null : why;
-            if (--runningTests == 0 || sends)
+            if (runningTests == 0 || sends)
                 (last, held) = (held, null);
             if (sends && hasAnswered)
                 isOpen = true;

@@ -39,6 +39,12 @@ internal sealed class PeerLinks
     /// <summary>Returns true if Akka.Remote has a connection with the system at this address, whoever has opened it.</summary>
     public bool IsAssociated(Address address) => associated.ContainsKey(address);
 
+    public void KeepOnly(IEnumerable<Address> addresses)
+    {
+        foreach (var unused in links.Keys.Except(addresses))
+            links.TryRemove(unused, out _);
+    }
+
     public bool HasOneTo(string host, int port) => links.Any(link => link.Value.IsTo(host, port));
 
     // An ActorSelection copies each message. It is needed only in this actor system, where the actor may not have started yet.
