@@ -38,7 +38,7 @@ public sealed record NodeStatus(
 {
     /// <summary>
     /// True if the node is running, and in every group has a leader, a quorum and no problem, and has caught up with the log. An
-    /// optional group needs no leader.
+    /// optional group needs no leader. A node that is to become a voter must vote in every group and on decisions.
     /// </summary>
     public bool IsReady => State == NodeState.Running
         && Groups.All(group => group is { QuorumConnected: true, Reason: null } && (group.IsOptional || group.Leader is not null));

@@ -57,6 +57,9 @@ internal sealed class HealingPlan
 
     private int MissingSeats => Math.Max(0, policy.Voters - seated.Count);
 
+    /// <remarks>An even number of voters survives no more losses than one voter less, and has one more node that can fail.</remarks>
+    public static int SparesToGrow(int seats) => seats % 2 == 0 ? 1 : 2;
+
     private void AwaitVote(Member joining)
     {
         waits.Add($"Node {joining.Id} gets its vote when it has caught up.");
@@ -105,8 +108,7 @@ internal sealed class HealingPlan
             BeginExchange(silent);
         if (MissingSeats == 0)
             return;
-        // An even number of voters survives no more losses than one voter less, and has one more node that can fail.
-        if (ready.Count < (seated.Count % 2 == 0 ? 1 : 2))
+        if (ready.Count < SparesToGrow(seated.Count))
         {
             waits.Add($"The cluster has {seated.Count} of {policy.Voters} voters, and too few learners for the next odd number. Start more nodes.");
             return;

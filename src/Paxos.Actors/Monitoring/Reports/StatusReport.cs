@@ -9,6 +9,8 @@ namespace Paxos.Actors.Monitoring.Reports;
 /// <summary>Reads the <see cref="NodeStatus"/> from what the actors have published. Any thread may use it.</summary>
 internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Member self)
 {
+    public VoteReport Votes { get; } = new(settings, board, self);
+
     private LogGroups Logs => board.Logs;
 
     public NodeStatus Read()
@@ -74,13 +76,15 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
         GroupId group, LogBoard log, StatusBoard.Phase now, ConfigurationStatus members, bool isConnected, long? journalBytes)
     {
         var chosen = log.Chosen;
+        // Read before the reason, which is incomplete while there is no leader.
+        var leader = log.State.Leader;
         return new GroupStatus(group.ToString(), isConnected, members.Voters, members.Learners)
         {
             Epoch = members.Epoch,
             ConfigurationSlot = members.Slot,
-            Reason = now.State == NodeState.Running ? log.WhyNotReady(self.Id) ?? AwaitedVote(log.State) ?? AwaitedStore(group) : null,
+            Reason = now.State == NodeState.Running ? log.WhyNotReady(self.Id) ?? Awaited(group) : null,
             // A node that hears no quorum cannot lead, even if it has not noticed yet.
-            Leader = log.State.Leader == default || (log.State.Leader == self.Id && !isConnected) ? null : log.State.Leader,
+            Leader = leader == default || (leader == self.Id && !isConnected) ? null : leader,
             Ballot = log.State.Ballot,
             Protocol = settings.ProtocolOf(group),
             Chosen = chosen,
@@ -97,12 +101,8 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
 
     private IEnumerable<string> NoticesOfDecisions() => (board.Decisions.Notice ?? board.Disk.Notice) is { } notice ? [notice] : [];
 
-    private string? AwaitedStore(GroupId group) => group == GroupId.Default ? board.Decisions.WhyNotReady : null;
-
-    // An orchestrator takes the next node away as soon as this one is ready.
-    private string? AwaitedVote(GroupState group) => settings.AutoJoin && group.Leader != default && group.InForce?.Configuration.Joining.Contains(self.Id) == true
-        ? $"This node waits for its vote in group {group.Group}."
-        : null;
+    // The first group stands for the whole node.
+    private string? Awaited(GroupId group) => group == GroupId.Default ? board.Decisions.WhyNotReady ?? Votes.WhyNotReady() : null;
 
     public ConfigurationStatus Describe(Configuration configuration, ulong slot)
     {

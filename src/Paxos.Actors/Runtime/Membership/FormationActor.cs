@@ -104,6 +104,8 @@ internal sealed class FormationActor : JournaledActor
     {
         senders.ForgetSilent();
         Node.Board.Disk.Measure(Log);
+        // Readiness depends on what was before, and must not depend on when somebody has asked for it.
+        Node.Status.Votes.WhyNotReady();
         ownAddress.OnBeat(Self);
         if (MaySpeak)
         {
