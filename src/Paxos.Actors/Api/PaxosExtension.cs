@@ -185,9 +185,12 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
 
     /// <summary>
     /// Completes, with the reason, if the other members accept no more messages from this actor system, for example because Akka.Cluster
-    /// has removed it. Start a new actor system with the same data directory.
+    /// has removed it, or because the node was replaced and is to join again. Start a new actor system with the same data directory.
     /// </summary>
     public Task<string> WhenQuarantined => node.Board.Quarantined.Task;
+
+    /// <inheritdoc cref="StatusBoard.StartsOver"/>
+    internal bool StartsOver => node.Board.StartsOver;
 
     /// <summary>
     /// Completes when this node serves calls (<see cref="NodeStatus.IsReady"/>). What the node waits for is logged at INFO.

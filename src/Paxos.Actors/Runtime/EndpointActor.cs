@@ -15,6 +15,7 @@ using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
+using Paxos.Protocol.Healing;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors;
@@ -316,6 +317,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         if (applied.Group != logs.Membership.Group)
             return;
         node.Board.NoteMembers(applied.Configurations.Prepend(opened!).SelectMany(each => each.Voters.Concat(each.Learners)));
+        node.Board.Removed = node.Board.Removed.Union(Rejoining.RemovedIn([opened!, .. applied.Configurations]));
         healer.Tell(applied);
         members.Tell(applied);
         foreach (var configuration in applied.Configurations)

@@ -20,6 +20,7 @@ internal static class HealingSection
             silentAfter)
         {
             FixedLearners = [.. members.Where(member => !member.Roles.HasFlag(NodeRoles.Acceptor)).Select(member => member.Id)],
+            RejoinsAfterRestore = read.Flag("rejoin-after-restore"),
         };
         if (policy.Voters % 2 == 0)
             throw read.Wrong("voters", $"is {policy.Voters}, which survives no more losses than {policy.Voters - 1}. Use {policy.Voters - 1} or {policy.Voters + 1}");

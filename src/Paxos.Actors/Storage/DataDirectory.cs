@@ -62,6 +62,8 @@ internal sealed class DataDirectory : IDisposable
 
     public AddressFile Addresses { get; }
 
+    public SetAside Aside => new(path, files);
+
     /// <summary>The protocol of each group that this node hosts.</summary>
     public IReadOnlyDictionary<string, string> Protocols { get; }
 
@@ -173,6 +175,8 @@ internal sealed class DataDirectory : IDisposable
         // Again, because a restore may have begun meanwhile.
         if (!isBeingFilled)
             NewDirectory.RefuseUnfinished(path);
+        if (bootstrap)
+            Aside.Finish();
         if (File.Exists(identityFile))
             Read(cluster, node, registerGroups);
         else if (File.Exists(JournalFile) || SegmentFiles.BytesIn(SegmentDirectory) > 0)
@@ -181,6 +185,7 @@ internal sealed class DataDirectory : IDisposable
             BeBorn(cluster, node, registerGroups);
         else
             throw NoIdentity(node);
+        HasSeenCluster = File.Exists(Path.Combine(path, ClusterSeenName));
         held.Own(LinkedPart.In(path));
     }
 
@@ -202,7 +207,6 @@ internal sealed class DataDirectory : IDisposable
         // The last process may have renamed a file, and then failed to sync the directory.
         files.SyncDirectory(path);
         (Identity, IsFormed, HasStore) = (identity, isFormed, IdentityFile.HasStore(bytes));
-        HasSeenCluster = File.Exists(Path.Combine(path, ClusterSeenName));
     }
 
     private void BeBorn(string cluster, NodeId node, KeyLayout registerGroups)

@@ -36,6 +36,7 @@ internal static class FormationFormat
             Protocols = { heartbeat.Protocols?.ToDictionary() ?? [] },
             QuotaBytes = heartbeat.QuotaBytes,
             MemoryBytes = heartbeat.MemoryBytes,
+            Removed = heartbeat.Removed?.ToProto() ?? ByteString.Empty,
             Current = hello.Current is { } current ? UnsafeByteOperations.UnsafeWrap(current.Encode().Bytes) : ByteString.Empty,
         };
         if (heartbeat.StoredThrough is { } position)
@@ -72,7 +73,8 @@ internal static class FormationFormat
         proto.IsLagging,
         proto.MemoryBytes,
         proto.HasStoredThrough ? proto.StoredThrough : null,
-        proto.HasRoomBytes ? proto.RoomBytes : null);
+        proto.HasRoomBytes ? proto.RoomBytes : null,
+        proto.Removed.IsEmpty ? null : proto.Removed.ToIncarnation());
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {

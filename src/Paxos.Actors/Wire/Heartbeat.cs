@@ -15,6 +15,7 @@ namespace Paxos.Actors.Wire;
 /// <param name="MemoryBytes">The sender's memory budget. 0: the sender has an earlier version.</param>
 /// <param name="StoredThrough">The marked position of the sender's store of decisions. Null: it has no open store.</param>
 /// <param name="RoomBytes">The sender's free space above its reserve. Null: it is unknown.</param>
+/// <param name="Removed">The receiver's incarnation, if the sender knows that an operator has removed it.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -31,4 +32,5 @@ internal sealed record Heartbeat(
     bool IsLagging = false,
     long MemoryBytes = 0,
     ulong? StoredThrough = null,
-    long? RoomBytes = null) : Message;
+    long? RoomBytes = null,
+    Incarnation? Removed = null) : Message;

@@ -8,4 +8,6 @@ internal sealed record HealingPolicy(int Voters, int MaxLearners, TimeSpan Repla
 {
     /// <summary>The nodes that the settings name without the acceptor role. As learners, they get no vote and are never evicted.</summary>
     public ImmutableHashSet<NodeId> FixedLearners { get; init; } = [];
+
+    public bool RejoinsAfterRestore { get; init; }
 }

@@ -127,6 +127,9 @@ public sealed class Configuration : IEquatable<Configuration>
         return null;
     }
 
+    internal Member? FindOrEvicted(NodeId node) =>
+        Find(node) ?? Healing.Evicted.Cast<Member?>().LastOrDefault(member => member?.Id == node);
+
     /// <summary>Returns a copy with these addresses for the members that have none.</summary>
     public Configuration WithAddresses(IEnumerable<KeyValuePair<NodeId, string>> known) => new(this)
     {

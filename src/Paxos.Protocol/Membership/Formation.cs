@@ -97,6 +97,9 @@ internal sealed class Formation
 
     public string? Reason { get; private set; }
 
+    /// <summary>True if the node was refused because it was removed or replaced, or because its cluster has a successor.</summary>
+    public bool IsOut { get; private set; }
+
     /// <summary>The nodes that get a Hello. Nodes that are not members get one too, so that they learn that they are not members.</summary>
     public IEnumerable<NodeId> Peers =>
         founding.Settings.Everyone.Union((Genesis ?? members.Shown)?.Everyone ?? []).Union(Listened.Select(member => member.Id))
@@ -179,14 +182,16 @@ internal sealed class Formation
     {
         // A node that refuses is silent, so the others treat it as dead. But if two geneses exist, the other side must find out too.
         var isSilent = !isBorn || IsFoundingInVain || (Reason is not null && (Genesis is null || isOpen));
-        return isSilent
-            ? null
-            : new Hello(Genesis, isOpen, journal, witness.Of(peer), members.Later, witness.Process, witness.Began)
-            {
-                Rules = Rules,
-                IsApplicant = Genesis is null ? Search?.MayApply == true : IsEvicted,
-            };
+        return isSilent ? null : Introduce(peer, journal);
     }
+
+    /// <summary>Returns the Hello even if this node is silent.</summary>
+    public Hello Introduce(NodeId peer, ulong journal) =>
+        new(Genesis, isOpen, journal, witness.Of(peer), members.Later, witness.Process, witness.Began)
+        {
+            Rules = Rules,
+            IsApplicant = Genesis is null ? Search?.MayApply == true : IsEvicted,
+        };
 
     /// <inheritdoc cref="KnownMembers.Adopt"/>
     public void Adopt(params IReadOnlyList<Configuration> configurations) => members.Adopt(configurations);
@@ -242,6 +247,7 @@ internal sealed class Formation
             return text.OfEarlierCluster(from);
         if (IsOfLaterCluster(hello))
         {
+            IsOut = true;
             Refuse(text.LeftBehind(hello.Newest!));
             return null;
         }
@@ -299,9 +305,10 @@ internal sealed class Formation
         founding.LookForOpening(genesis, hello);
         if (isOpen && hello.Newest is { } newer && newer.Names(from) && members.Hear(newer, from))
         {
+            IsOut = true;
             Refuse(
                 newer.IsOfClusterAfter(Current!) ? text.LeftBehind(newer)
-                : newer.Find(self.Node) is { } replacement ? text.Replaced(replacement, newer)
+                : newer.FindOrEvicted(self.Node) is { } replacement ? text.Replaced(replacement, newer)
                 : text.Removed(newer));
             return null;
         }

@@ -49,6 +49,12 @@ internal sealed class VirtualCluster : IRunPart
     /// <exception cref="Paxos.Actors.Exceptions.PaxosConfigurationException">The node cannot start. The machine stays down.</exception>
     public PaxosExtension StartNode(Machine machine, Config settings, PaxosSetup setup)
     {
+        // The simulated disk does not track the renames of directories.
+        if (machine.Running is null && new SetAside(machine.Disk!.DataDirectory, new((_, _) => { })) is { IsPending: true } aside)
+        {
+            aside.Finish();
+            machine.Disk.SyncAll();
+        }
         // The default limits depend on the memory of the real machine.
         var own = ConfigurationFactory.ParseString($"""
             paxos.node = {JournalSetup.Quoted(machine.Name)}

@@ -25,6 +25,7 @@ internal sealed class FormationActor : JournaledActor
     private readonly OwnAddressCheck ownAddress;
     private readonly PeerSearch search;
     private readonly FormationReport report;
+    private readonly RejoinWatch rejoin;
     private Formed? told;
     private Membership? membership;
     private bool isBorn;
@@ -54,6 +55,7 @@ internal sealed class FormationActor : JournaledActor
         ownAddress = new OwnAddressCheck(node.Settings.AutoJoin && node.Remote is not null ? AddressQuery.Of(Context.System) : null, node.Settings.SilentAfter);
         search = new PeerSearch(node, senders);
         report = new FormationReport(node, formation, search, senders, ownAddress);
+        rejoin = new RejoinWatch(node, directory, formation);
     }
 
     protected override void Recover(Event @event)
@@ -78,7 +80,11 @@ internal sealed class FormationActor : JournaledActor
     {
         switch (message)
         {
-            case NodeEnvelope { Message: Heartbeat heartbeat } envelope when MaySpeak:
+            case NodeEnvelope { Message: Heartbeat heartbeat } envelope:
+                if (!MaySpeak && heartbeat.SentTo == Node.Settings.Self.Address && formation.Listened.Contains(envelope.From))
+                    ownAddress.OnReached();
+                if (!MaySpeak)
+                    break;
                 // This node may have the address that another one had.
                 OnHeartbeat(envelope.From, envelope.To.Id == Node.Self.Id ? heartbeat : heartbeat with { IsProbe = true });
                 break;
@@ -104,14 +110,14 @@ internal sealed class FormationActor : JournaledActor
     {
         senders.ForgetSilent();
         Node.Board.Disk.Measure(Log);
-        // Readiness depends on what was before, and must not depend on when somebody has asked for it.
-        Node.Status.Votes.WhyNotReady();
+        Node.Status.Votes.Observe();
         ownAddress.OnBeat(Self);
         if (MaySpeak)
         {
             whereabouts.Search(formation.Peers, formation.Newest);
             SayHello();
             Probe();
+            AskToRejoin();
         }
         report.Publish(Log);
         GoOn();
@@ -136,6 +142,18 @@ internal sealed class FormationActor : JournaledActor
             SayAt(address, Node.Self.Id, HeartbeatFor(Node.Self.Id, hello) with { IsProbe = true, WantsAnswer = true, OpenEpoch = 0 });
     }
 
+    private void AskToRejoin()
+    {
+        Save(() => rejoin.OnBeat(Log), "This node cannot set its data aside, so it stays out");
+        foreach (var (peer, address) in rejoin.Asked)
+        {
+            var question = HeartbeatFor(peer, formation.Introduce(peer, Node.Journal.Current)) with { WantsAnswer = true };
+            // A second spelling of an address would open a second connection.
+            var isReached = Node.Board.LastHeard(peer)?.Address == address && question.SentTo is not "";
+            SayAt(isReached ? question.SentTo : address, peer, question);
+        }
+    }
+
     private void OnHeartbeat(Member from, Heartbeat heartbeat)
     {
         // This node now has the old address of another node, and has received its own heartbeat.
@@ -151,6 +169,8 @@ internal sealed class FormationActor : JournaledActor
         // The cluster that has replaced this one may have other settings.
         var isIgnored = formation.WhyUnrelated(from, heartbeat.Hello) is not null || (!formation.IsOfLaterCluster(heartbeat.Hello) && HasOtherSettings(from, heartbeat));
         var isPeer = !isIgnored && HandleHello(from, heartbeat);
+        if (!isIgnored)
+            rejoin.Hear(from, heartbeat);
         if (formation.HelloTo(from.Id, Node.Journal.Current) is not { } hello)
             return;
         // A node that has just started accepts no messages before a heartbeat, so it gets one at once.
@@ -192,13 +212,19 @@ internal sealed class FormationActor : JournaledActor
         if (heartbeat.Hello.IsApplicant)
             Context.Parent.Tell(new ApplicantHeard(from, heartbeat.Hello, heartbeat.Address));
         // Another node may use the name of a member, but must not get its messages while the member is up.
-        var isPeer = from.Id != Node.Self.Id && ((formation.Current?.Find(from.Id) ?? from) == from || !Node.Board.IsHeard(from.Id));
+        var isPeer = from.Id != Node.Self.Id && !YieldsToEmptyTwin(from, heartbeat)
+            && ((formation.Current?.Find(from.Id) ?? from) == from || !Node.Board.IsHeard(from.Id));
         if (isPeer)
             whereabouts.Hear(from.Id, heartbeat);
         Save(whereabouts.Save, "The addresses of the other nodes cannot be written, so a node that moved may not be found after a restart");
         GoOn();
         return isPeer;
     }
+
+    // A former member may keep asking, and must not stand in the way of an empty node with its id.
+    private bool YieldsToEmptyTwin(Member from, Heartbeat heartbeat) =>
+        heartbeat.Hello.Genesis is not null && formation.Stranger(from.Id) == from && !formation.Listened.Contains(from)
+        && senders.All.Any(sender => sender.IsEmpty && sender.Member.Id == from.Id);
 
     private void UpdateSearch() => formation.Search?.HasAskedEveryone = formation.Genesis is null && search.HasAskedEveryone;
 
@@ -207,7 +233,8 @@ internal sealed class FormationActor : JournaledActor
         // A sender with a genesis has been a member. A former founder may appear in no entry of the log, so note it here.
         if (heartbeat.Hello.Genesis is not null && !formation.Current!.Names(stranger))
             Node.Board.NoteMembers([stranger]);
-        Node.Board.Meet(stranger, heartbeat.Address);
+        if (!YieldsToEmptyTwin(stranger, heartbeat))
+            Node.Board.Meet(stranger, heartbeat.Address);
     }
 
     // The sender stops when it hears this cluster. It must not take the address of a node of this cluster, nor be offered as a member.
@@ -219,7 +246,11 @@ internal sealed class FormationActor : JournaledActor
             return;
         if (formation.Current!.Find(from.Id) is null && Node.Board.Stranger(from.Id) is null)
             whereabouts.Hear(from.Id, heartbeat);
-        Say(from.Id, formation.HelloTo(from.Id, Node.Journal.Current)!);
+        var hello = formation.HelloTo(from.Id, Node.Journal.Current)!;
+        if (heartbeat.WantsAnswer && whereabouts.AddressOf(from.Id) != heartbeat.Address)
+            SayAt(heartbeat.Address, from.Id, HeartbeatFor(from.Id, hello));
+        else
+            Say(from.Id, hello);
     }
 
     private bool HasOtherSettings(Member from, Heartbeat heartbeat)
@@ -349,7 +380,8 @@ internal sealed class FormationActor : JournaledActor
         IsLagging: Node.Settings.Healing is not null && Node.Board.IsLaggingLearner(formation.Current),
         MemoryBytes: Node.Settings.Buffers.Budget.TotalBytes,
         StoredThrough: Node.Board.Decisions.Known?.Marked,
-        RoomBytes: Node.Board.Disk.RoomBytes);
+        RoomBytes: Node.Board.Disk.RoomBytes,
+        Removed: formation.Stranger(peer) is { } stranger && Node.Board.Removed.Contains(stranger) ? stranger.Incarnation : null);
 
     private sealed record Beat : INoSerializationVerificationNeeded
     {

@@ -64,6 +64,12 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     public TaskCompletionSource<string> Quarantined { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>True if <see cref="Quarantined"/> asks for the restart that sets the node's data aside.</summary>
+    public bool StartsOver { get; set; }
+
+    /// <summary>The incarnations that must stay out, because an operator has removed them.</summary>
+    public ImmutableHashSet<Member> Removed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
     public NodeId Self => settings.Node;
 
     /// <summary>The state and its reason, as they belong together.</summary>

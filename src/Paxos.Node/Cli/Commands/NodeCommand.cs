@@ -88,18 +88,37 @@ internal static class NodeCommand
             Environment.Exit(ExitCode.Done);
         });
         await using var asked = ct.Register(limit.Begin);
+        var parentGone = ParentWatch.IsWanted ? ParentWatch.WhenGone() : new TaskCompletionSource().Task;
+        while (true)
+        {
+            if (await ServeAsync(configuration, log, limit, parentGone, ct) is { } code)
+                return code;
+            log.Write($"node {settings.Node} sets its data aside, and starts again as an empty node");
+        }
+    }
+
+    // Returns the exit code, or null if the node is to start again.
+    private static async Task<int?> ServeAsync(
+        NodeConfiguration configuration, NodeLog log, StopLimit limit, Task parentGone, CancellationToken ct)
+    {
+        var settings = configuration.Settings;
         await using var node = await RunningNode.StartAsync(configuration);
         // Does nothing if systemd has not started the node.
         var systemd = new SystemdNotifier();
         systemd.Notify(ServiceState.Ready);
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var parentGone = ParentWatch.IsWanted ? ParentWatch.WhenGone() : Task.Delay(Timeout.Infinite, stopping.Token);
         var narrating = new NodeNarrator(node, configuration, log).RunAsync(stopping.Token);
         await Task.WhenAny(Cancelled(ct), parentGone, node.Ended, node.Quarantined);
-        limit.Begin();
-        systemd.Notify(ServiceState.Stopping);
+        var startsOver = node.StartsOver && !ct.IsCancellationRequested && !parentGone.IsCompleted;
+        if (!startsOver)
+        {
+            limit.Begin();
+            systemd.Notify(ServiceState.Stopping);
+        }
         await stopping.CancelAsync();
         await narrating;
+        if (startsOver)
+            return null;
         if (node.Ended.IsCompleted)
         {
             log.Write($"node {settings.Node} ends, because its actor system has terminated");
