@@ -117,6 +117,12 @@ internal sealed class PaxosMeter : IDisposable
         meter.CreateObservableGauge(
             "paxos.node.running", () => OfNode(board.State == NodeState.Running ? 1 : 0), null,
             "1 while the node takes part.");
+        meter.CreateObservableGauge(
+            "paxos.node.notices", () => OfNode(board.Notices.Count), "{notice}",
+            "Problems with other nodes, such as another cluster of the same name. The status has their texts.");
+        meter.CreateObservableGauge(
+            "paxos.healing.missing_voters", () => OfNode(MissingVoters(settings)), "{node}",
+            "The wanted voters minus the actual ones. 0 without self-healing.");
     }
 
     public Count Sent { get; } = new();
@@ -152,6 +158,11 @@ internal sealed class PaxosMeter : IDisposable
 
     private void Counter(string name, string? unit, string description, Func<LogGroup, long> read) =>
         meter.CreateObservableCounter(name, () => PerGroup(read), unit, description);
+
+    private int MissingVoters(PaxosSettings settings) =>
+        settings.Healing is { } policy && board.State == NodeState.Running && board.Logs.Membership.State.InForce is { } inForce
+            ? Math.Max(0, policy.Voters - inForce.Configuration.Voters.Length)
+            : 0;
 
     private IEnumerable<Measurement<long>> FreeSpace() => board.FreeBytes?.Invoke() is { } bytes ? [OfNode(bytes)] : [];
 
