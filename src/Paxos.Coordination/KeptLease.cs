@@ -29,6 +29,9 @@ internal sealed class KeptLease
 
     public LeaseTimes Times { get; }
 
+    /// <summary>Canceled when the app leaves the cluster of this lease. In another cluster, the ticket is somebody else's.</summary>
+    public CancellationToken ClusterLeft { get; init; }
+
     /// <summary>The fencing token. 0: the lease is not won yet.</summary>
     public ulong Token
     {

@@ -23,7 +23,7 @@ internal sealed class LeaseKeeper
     private readonly IMachineCalls calls;
     private readonly LeaseClock clock;
     private readonly Lock gate = new();
-    private readonly Dictionary<ulong, KeptLease> leases = [];
+    private readonly HashSet<KeptLease> leases = [];
     private TaskCompletionSource isChanged = NewSignal();
     private bool isRenewing;
 
@@ -67,17 +67,19 @@ internal sealed class LeaseKeeper
         var (startedAt, outcome) = (Platform.Time.GetTimestamp(), "failed");
         var sentMs = clock.NowMs;
         var isInDoubt = false;
+        var cluster = calls.InThisCluster();
         LeaseAnswer answer;
         try
         {
-            var asking = CallAsync(command, LeaseMachine.TopicOf(attempt), ct, onFailure: failure => isInDoubt |= failure is OutcomeUnknownException);
+            var asking = CallAsync(
+                cluster, command, LeaseMachine.TopicOf(attempt), ct, onFailure: failure => isInDoubt |= failure is OutcomeUnknownException);
             answer = LeaseAnswer.Decode(await asking.ConfigureAwait(false));
             outcome = answer.Ticket == 0 ? "refused" : answer.Token == 0 ? "queued" : "acquired";
         }
         // Even if a retry was refused, an earlier attempt that got no answer may have acquired the lease.
         catch (Exception e) when (e is OperationCanceledException || isInDoubt)
         {
-            var withdrawal = WithdrawAsync(command, times.Timeout);
+            var withdrawal = WithdrawAsync(cluster, command, times.Timeout);
             onWithdrawal?.Invoke(withdrawal);
             throw;
         }
@@ -87,10 +89,10 @@ internal sealed class LeaseKeeper
         }
         if (answer.Ticket == 0)
             return null;
-        var lease = new KeptLease(answer.Ticket, times, clock);
+        var lease = new KeptLease(answer.Ticket, times, clock) { ClusterLeft = cluster.Sessions.ClusterLeft() };
         lock (gate)
         {
-            leases.Add(lease.Ticket, lease);
+            leases.Add(lease);
             if (!isRenewing)
                 _ = RenewAlwaysAsync();
             isRenewing = true;
@@ -119,7 +121,9 @@ internal sealed class LeaseKeeper
     public async Task ReleaseAsync(KeptLease lease, CancellationToken ct)
     {
         lease.End(null);
-        await CallUntilAcceptedAsync(new LeaseCommand.Release(lease.Ticket), null, ct).ConfigureAwait(false);
+        var cluster = calls.InThisCluster();
+        if (!lease.ClusterLeft.IsCancellationRequested)
+            await CallUntilAcceptedAsync(cluster, new LeaseCommand.Release(lease.Ticket), null, ct).ConfigureAwait(false);
     }
 
     /// <summary>Ends the lease here, and retries its release for at most the lease's timeout. The task never fails.</summary>
@@ -152,8 +156,9 @@ internal sealed class LeaseKeeper
     /// <inheritdoc cref="ReleaseAsync(KeptLease, CancellationToken)"/>
     public async Task ReleaseAsync(string name, string owner, CancellationToken ct)
     {
+        var cluster = calls.InThisCluster();
         if (await GetAsync(name, ct).ConfigureAwait(false) is { Ticket: > 0 } state && state.Owner == owner)
-            await CallUntilAcceptedAsync(new LeaseCommand.Release(state.Ticket), null, ct).ConfigureAwait(false);
+            await CallUntilAcceptedAsync(cluster, new LeaseCommand.Release(state.Ticket), null, ct).ConfigureAwait(false);
     }
 
     /// <exception cref="OperationCanceledException">There was no answer.</exception>
@@ -165,8 +170,11 @@ internal sealed class LeaseKeeper
     {
         // A query may be newer than the notifications that follow it. Each token is the index of its grant.
         var (revision, lastToken) = (0UL, (ulong?)null);
+        var left = calls.Sessions.ClusterLeft();
         await foreach (var @event in WatchAlwaysAsync(LeaseMachine.TopicOf(name), ct).ConfigureAwait(false))
         {
+            if (@event.Kind == TopicEventKind.Reset && left.IsCancellationRequested)
+                (revision, lastToken, left) = (0, null, calls.Sessions.ClusterLeft());
             if (@event.Kind == TopicEventKind.Progress || (@event.Kind == TopicEventKind.Notification && @event.Index <= revision))
                 continue;
             var answer = @event.Kind == TopicEventKind.Reset ? await QueryAsync(name, ct).ConfigureAwait(false) : @event.Notification;
@@ -211,17 +219,17 @@ internal sealed class LeaseKeeper
 
     // The request may have been applied, or may still be. Under its idempotency key, a repetition returns its ticket and adds no second one.
     // If the repetition is the first copy to be applied, it holds the lease until the release that follows.
-    private async Task WithdrawAsync(LeaseCommand.Acquire command, TimeSpan within)
+    private async Task WithdrawAsync(IMachineCalls cluster, LeaseCommand.Acquire command, TimeSpan within)
     {
         try
         {
             using var asking = new CancellationTokenSource(within, clock.Time);
             var key = LeaseMachine.TopicOf(command.Process);
-            var answer = LeaseAnswer.Decode(await CallUntilAcceptedAsync(command, key, asking.Token).ConfigureAwait(false));
+            var answer = LeaseAnswer.Decode(await CallUntilAcceptedAsync(cluster, command, key, asking.Token).ConfigureAwait(false));
             if (answer.Ticket == 0)
                 return;
             using var releasing = new CancellationTokenSource(within, clock.Time);
-            await CallUntilAcceptedAsync(new LeaseCommand.Release(answer.Ticket), null, releasing.Token).ConfigureAwait(false);
+            await CallUntilAcceptedAsync(cluster, new LeaseCommand.Release(answer.Ticket), null, releasing.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is PaxosException or OperationCanceledException or ArgumentException)
         {
@@ -232,20 +240,21 @@ internal sealed class LeaseKeeper
     private Task<Value> QueryAsync(string name, CancellationToken ct) =>
         RetryAsync(() => calls.QueryAsync(LeaseMachine.Question(name), isLocal: false, ct), ct);
 
-    private Task<Value> CallAsync(LeaseCommand command, string? key, CancellationToken ct, Action<PaxosException>? onFailure = null)
+    private Task<Value> CallAsync(
+        IMachineCalls cluster, LeaseCommand command, string? key, CancellationToken ct, Action<PaxosException>? onFailure = null)
     {
         var encoded = command.Encode();
-        return RetryAsync(() => calls.ApplyAsync(encoded, key, ct), ct, onFailure);
+        return RetryAsync(() => cluster.ApplyAsync(encoded, key, ct), ct, onFailure);
     }
 
     // An app may have failed over to a member that has no leases yet. It refuses the command, but the lease is still taken at the others.
-    private async Task<Value> CallUntilAcceptedAsync(LeaseCommand command, string? key, CancellationToken ct)
+    private async Task<Value> CallUntilAcceptedAsync(IMachineCalls cluster, LeaseCommand command, string? key, CancellationToken ct)
     {
         while (true)
         {
             try
             {
-                return await CallAsync(command, key, ct).ConfigureAwait(false);
+                return await CallAsync(cluster, command, key, ct).ConfigureAwait(false);
             }
             catch (ArgumentException refusal) when (!calls.Sessions.Stopped.IsCancellationRequested)
             {
@@ -299,7 +308,7 @@ internal sealed class LeaseKeeper
                     isRenewing = false;
                     return;
                 }
-                renewed = [.. leases.Values];
+                renewed = [.. leases];
                 isChanged = NewSignal();
                 changed = isChanged.Task;
             }
@@ -329,11 +338,12 @@ internal sealed class LeaseKeeper
 
     private async Task RenewAsync(KeptLease[] renewed, CancellationToken ct)
     {
-        foreach (var some in renewed.Chunk(LeaseCommand.MaxTickets))
+        var cluster = calls.InThisCluster();
+        foreach (var some in renewed.Where(lease => !lease.ClusterLeft.IsCancellationRequested).Chunk(LeaseCommand.MaxTickets))
         {
             var sentMs = clock.NowMs;
             var command = new LeaseCommand.Renew([.. some.Select(lease => lease.Ticket)]);
-            var renewal = calls.ApplyAsync(command.Encode(), null, ct, new CallOptions { IsRenewal = true });
+            var renewal = cluster.ApplyAsync(command.Encode(), null, ct, new CallOptions { IsRenewal = true });
             var states = TicketState.Decode(await renewal.ConfigureAwait(false));
             foreach (var (lease, state) in some.Zip(states))
             {
@@ -370,8 +380,9 @@ internal sealed class LeaseKeeper
 
     private async Task RemoveAsync(KeptLease lease)
     {
-        await lease.Ended.ConfigureAwait(false);
+        await using (lease.ClusterLeft.Register(() => lease.End(LossReason.Expired)).ConfigureAwait(false))
+            await lease.Ended.ConfigureAwait(false);
         lock (gate)
-            leases.Remove(lease.Ticket);
+            leases.Remove(lease);
     }
 }

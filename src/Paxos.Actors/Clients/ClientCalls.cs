@@ -16,23 +16,37 @@ internal sealed class ClientCalls
 {
     private readonly IActorRef actor;
     private readonly CancellationToken ended;
+    private readonly CancellationToken boundTo;
 
     /// <param name="clock">The clock for sessions and leases. Null: the platform's.</param>
     public ClientCalls(ActorSystem system, ClientSettings settings, TimeProvider? clock)
     {
         Patience = settings.OperationTimeout * 2;
-        actor = system.ActorOf(PaxosClientActor.Props(settings), "paxos-client");
+        var cluster = new KnownCluster();
+        actor = system.ActorOf(PaxosClientActor.Props(settings, cluster), "paxos-client");
         var ending = new CancellationTokenSource();
         ended = ending.Token;
         system.RegisterOnTermination(ending.Cancel);
         var platform = Platform.Of(system);
-        Sessions = new SessionContext(settings.OperationTimeout, settings.SessionMaxInFlight, clock ?? platform.Time, platform, ended);
+        Sessions = new SessionContext(settings.OperationTimeout, settings.SessionMaxInFlight, clock ?? platform.Time, platform, ended)
+        {
+            ClusterLeft = () => cluster.Left,
+        };
+    }
+
+    private ClientCalls(ClientCalls other)
+    {
+        (actor, ended, Patience, boundTo) = (other.actor, other.ended, other.Patience, other.Sessions.ClusterLeft());
+        Sessions = other.Sessions with { ClusterLeft = () => boundTo };
     }
 
     /// <summary>How long a watch looks for another member before it fails.</summary>
     public TimeSpan Patience { get; }
 
     public SessionContext Sessions { get; }
+
+    /// <inheritdoc cref="IMachineCalls.InThisCluster"/>
+    public ClientCalls InThisCluster() => new(this);
 
     public async Task<string> DecideAsync(string name, string value, CancellationToken ct)
     {
@@ -116,7 +130,7 @@ internal sealed class ClientCalls
         Proto.Call call, bool mayRepeat, CancellationToken ct, bool isLimited = true, bool isRenewal = false)
     {
         ct.ThrowIfCancellationRequested();
-        var pending = new PendingCall(call, mayRepeat, isLimited) { IsRenewal = isRenewal };
+        var pending = new PendingCall(call, mayRepeat, isLimited) { IsRenewal = isRenewal, ClusterLeft = boundTo };
         actor.Tell(pending, ActorRefs.NoSender);
         await using var whenCanceled = ct.UnsafeRegister(static (pending, ct) => ((PendingCall)pending!).Cancel(ct), pending).ConfigureAwait(false);
         await using var whenEnded = ended.UnsafeRegister(

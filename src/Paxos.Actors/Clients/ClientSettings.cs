@@ -38,6 +38,7 @@ internal sealed class ClientSettings
         Token = reader.Text("token");
         if (Token.Length > 0 && !new TransportReader(system.Settings.Config).Flag("akka.remote.dot-netty.tcp.enable-ssl"))
             throw reader.Wrong("token", "is set, but would be sent without encryption. Turn on akka.remote.dot-netty.tcp.enable-ssl");
+        RefusesOtherClusters = reader.Flag("refuse-other-clusters");
         OperationTimeout = reader.Duration("operation-timeout");
         MaxInFlight = reader.AtLeastOne("max-in-flight");
         MaxInFlightBytes = reader.AtLeastOne("max-in-flight-bytes");
@@ -63,6 +64,8 @@ internal sealed class ClientSettings
 
     /// <summary>The token of the user for whom this app calls. Empty: the user has the app's certificate.</summary>
     public string Token { get; }
+
+    public bool RefusesOtherClusters { get; }
 
     public TimeSpan OperationTimeout { get; }
 

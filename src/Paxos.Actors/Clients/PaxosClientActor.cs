@@ -7,6 +7,7 @@ using Paxos.Actors.Platforms;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Remoting;
+using Lineage = Paxos.Protocol.Lineage;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -15,7 +16,7 @@ namespace Paxos.Actors.Clients;
 /// Sends an app's calls to one member, which is the leader if the leader can be reached. Calls that wait at the same time share one
 /// message. Each call is answered once, by its deadline.
 /// </summary>
-internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, IWithTimers
+internal sealed class PaxosClientActor(ClientSettings settings, KnownCluster cluster) : UntypedActor, IWithTimers
 {
     // At most this many messages with calls may be on their way to the member. Later calls wait, and share a message when the earlier
     // messages have arrived.
@@ -36,6 +37,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
     private readonly string certificate = Tls.Of(Context.System) is { } tls ? CallerName.Of(tls.Certificate) : "";
     private readonly ILoggingAdapter log = Context.GetLogger();
     private readonly LogThrottle outages = new(LogThrottle.TenMinutes, Context.GetLogger(), () => Context.System.Scheduler.MonotonicClock);
+    private readonly LogThrottle strangers = new(LogThrottle.TenMinutes, line => Context.GetLogger().Error("{0}", line), () => Monotonic);
     private TimeSpan servedAt = Context.System.Scheduler.MonotonicClock;
 
     // The key is a member's own address. The value is the address at which the member answered, because a contact may spell it differently.
@@ -73,6 +75,9 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
     {
         switch (message)
         {
+            case PendingCall { ClusterLeft.IsCancellationRequested: true } call:
+                call.Fail(LeftBehind(call));
+                break;
             case PendingCall call:
                 OnCall(call);
                 break;
@@ -141,6 +146,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
             var message = New();
             message.Certificate = certificate;
             message.Token = settings.Token;
+            message.Lineage = FormationFormat.ToProto(cluster.Lineage);
             // While the connection lasts, no call is repeated until the member has been silent for longer than this.
             var fresh = (settings.PingInterval + settings.SilentAfter) / 2;
             message.FreshUntilMs = current.ClockMs == 0 ? 0 : current.ClockMs + (ulong)fresh.TotalMilliseconds;
@@ -170,6 +176,7 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
             call.SentTo ??= member;
             var message = New();
             (message.Certificate, message.Token) = (certificate, settings.Token);
+            message.Lineage = FormationFormat.ToProto(cluster.Lineage);
             message.Items.Add(call.Call);
             Send(message, member, receptionist);
         }
@@ -216,6 +223,9 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
             return;
         }
         var isPong = replies.Items.Count == 0;
+        var lineage = FormationFormat.FromProto(replies.Lineage);
+        if (cluster.IsForeign(lineage) && !TryMoveTo(lineage, address, serves: replies.Leader is not ""))
+            return;
         var named = isPong ? AkkaTransport.AddressIn(Context.System, replies.Leader) : null;
         if (named is not null && current is not null)
             SendOverdueRenewals(address, receptionist);
@@ -223,7 +233,10 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         var isBetter = current is null || (current.Address != address && (address == leader || (leader is null && named is not null)));
         // Only a pong has the member's clock, without which the member could not recognize a late message.
         if (isPong && isBetter)
+        {
             current = new Member(address, receptionist, Monotonic, lastMessage);
+            cluster.Use(lineage);
+        }
         if (current is null)
             return;
         if (current.Address == address)
@@ -242,6 +255,29 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
             Ping(PlaceOf(named));
         }
     }
+
+    // The client stays as long as a member of its own cluster answers, so a stale contact does no harm.
+    private bool TryMoveTo(Lineage? other, Address member, bool serves)
+    {
+        if (settings.RefusesOtherClusters || current is not null || !serves || Monotonic - servedAt <= settings.SilentAfter)
+        {
+            strangers.Warn($"The node at {member} belongs to another cluster than the one that this app uses, and is ignored.");
+            return false;
+        }
+        log.Error(
+            "No member of this app's cluster answers, and the node at {0} belongs to another cluster, with other data. The app uses that "
+            + "one from now on. Its sessions and locks end, and its watches are reset. To prevent this, set "
+            + "paxos.client.refuse-other-clusters = on.",
+            member);
+        cluster.Use(other);
+        foreach (var call in pending.Values.Where(call => call.SentTo is not null || call.ClusterLeft.IsCancellationRequested).ToList())
+            Take(call.Call.Id)!.Fail(LeftBehind(call));
+        return true;
+    }
+
+    private static PaxosException LeftBehind(PendingCall call) => call.SentTo is null
+        ? new NotAppliedException(NotAppliedReason.NotMember, "The call was for a cluster that this app has left for another one.")
+        : GivenUp(call, "the app has left that cluster for another one");
 
     private static void End(PendingCall call, Proto.Reply reply)
     {
@@ -412,5 +448,6 @@ internal sealed class PaxosClientActor(ClientSettings settings) : UntypedActor, 
         public static readonly Tick Instance = new();
     }
 
-    public static Props Props(ClientSettings settings) => Akka.Actor.Props.Create(() => new PaxosClientActor(settings));
+    public static Props Props(ClientSettings settings, KnownCluster cluster) =>
+        Akka.Actor.Props.Create(() => new PaxosClientActor(settings, cluster));
 }

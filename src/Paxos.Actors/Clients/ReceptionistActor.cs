@@ -127,6 +127,7 @@ internal sealed class ReceptionistActor(
             Taken = asked.Number,
             SentTo = asked.SentTo,
             ClockMs = (ulong)node.Platform.NowMs,
+            Lineage = IsServing ? FormationFormat.ToProto(node.Board.Lineage) : null,
         }));
 
     private ReplyBox BoxOf(IActorRef caller, ulong number)
@@ -178,6 +179,9 @@ internal sealed class ReceptionistActor(
         var box = BoxOf(Sender, calls.Caller);
         box.Open += calls.Items.Count;
         box.Taken = calls.Number;
+        // This process may have taken over the address of the caller's member.
+        if (IsServing && FormationFormat.FromProto(calls.Lineage) is { } meant && meant != node.Board.Lineage)
+            refusal ??= new NotAppliedException(NotAppliedReason.NoQuorum, "The call has reached a member of another cluster.");
         var nowMs = (ulong)node.Platform.NowMs;
         var isLate = calls.FreshUntilMs > 0 && nowMs > calls.FreshUntilMs;
         foreach (var call in calls.Items)

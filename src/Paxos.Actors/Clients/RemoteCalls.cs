@@ -63,6 +63,8 @@ internal sealed class RemoteMachine(ClientCalls client, string name) : IMachineC
 
     public SessionContext Sessions => client.Sessions;
 
+    public IMachineCalls InThisCluster() => new RemoteMachine(client.InThisCluster(), name);
+
     public Task<Value> SendAsync(Command command, CancellationToken ct) => client.SendAsync(
         new Proto.Call { SessionCommand = ToProto(command.Encode()) },
         isLimited: command is Command.Apply,
@@ -85,12 +87,16 @@ internal sealed class RemoteWatches(ClientCalls client)
     {
         var position = new WatchPosition(after, isPrefix);
         var since = platform.Time.GetTimestamp();
+        var bound = client.InThisCluster();
         while (true)
         {
+            // Revisions of one cluster mean nothing in another, so the watch begins with a reset there.
+            if (bound.Sessions.ClusterLeft().IsCancellationRequested)
+                (bound, position, since) = (client.InThisCluster(), new WatchPosition(null, isPrefix), platform.Time.GetTimestamp());
             var next = new Proto.WatchNext { Id = (ulong)platform.Random.NextInt64(), Key = keyOrPrefix, IsPrefix = isPrefix };
             if (position.Reopen() is { } from)
                 (next.HasAfter, next.After) = (true, from);
-            while (await NextAsync(ask(next), since, ct).ConfigureAwait(false) is { } page)
+            while (await NextAsync(bound, ask(next), since, ct).ConfigureAwait(false) is { } page)
             {
                 since = platform.Time.GetTimestamp();
                 var isBehind = false;
@@ -114,11 +120,11 @@ internal sealed class RemoteWatches(ClientCalls client)
     }
 
     // Null: the watch begins again, at this member or at another one.
-    private async Task<Proto.WatchPage?> NextAsync(Proto.Call next, long since, CancellationToken ct)
+    private async Task<Proto.WatchPage?> NextAsync(ClientCalls bound, Proto.Call next, long since, CancellationToken ct)
     {
         try
         {
-            return (await client.CallAsync(next, mayRepeat: false, ct).ConfigureAwait(false)).Events;
+            return (await bound.CallAsync(next, mayRepeat: false, ct).ConfigureAwait(false)).Events;
         }
         catch (WatchLostException)
         {

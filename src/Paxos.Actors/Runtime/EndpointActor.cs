@@ -284,6 +284,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             roles = Context.ActorOf(RoleSupervisor.Props(group, directory), "roles");
             decisions.Tell(new GroupOpened(group, roles));
             OpenLogs(genesis);
+            node.Board.Lineage = genesis.Lineage;
             node.Board.Set(NodeState.Running);
             var newest = membership?.Newest ?? genesis;
             var voters = newest.Voters.Length;

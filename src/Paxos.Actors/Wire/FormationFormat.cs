@@ -134,6 +134,10 @@ internal static class FormationFormat
     private static Dictionary<NodeId, string> FromProto(MapField<string, string> addresses) =>
         addresses.ToDictionary(address => new NodeId(address.Key), address => address.Value);
 
+    public static Proto.Lineage? ToProto(Lineage? lineage) => lineage is var (id, floor) ? new() { Id = id, Floor = floor } : null;
+
+    public static Lineage? FromProto(Proto.Lineage? proto) => proto is null ? null : new Lineage(proto.Id, proto.Floor);
+
     public static Proto.RosterKept ToProto(RosterKept kept)
     {
         var writer = new CanonicalWriter();

@@ -4,7 +4,7 @@ namespace Paxos.Actors.Registers;
 
 /// <summary>
 /// A copy of all registers with a prefix, which a watch keeps current. It is stale while the cluster is unreachable, and never goes back to
-/// an earlier revision. Any thread may use it.
+/// an earlier revision of the same cluster. Any thread may use it.
 /// </summary>
 public sealed class RegisterView<T> : IAsyncDisposable
 {
@@ -12,11 +12,16 @@ public sealed class RegisterView<T> : IAsyncDisposable
 
     private readonly CancellationTokenSource ending;
     private volatile Published published = new(RegisterViewState<T>.Empty);
+    private readonly Func<CancellationToken> clusterLeft;
+
+    // Canceled if the published state is of a cluster that the app has left.
+    private CancellationToken outdated;
     private bool isDisposed;
 
     private RegisterView(IRegisterStore store, string prefix, ICodec<T> codec)
     {
         ending = CancellationTokenSource.CreateLinkedTokenSource((store as IHasContext)?.Context?.Stopped ?? default);
+        clusterLeft = (store as IHasContext)?.Context?.ClusterLeft ?? (() => default);
         Completion = RunAsync(store, prefix, codec, ending.Token);
     }
 
@@ -79,7 +84,9 @@ public sealed class RegisterView<T> : IAsyncDisposable
         {
             while (true)
             {
-                await FollowAsync(store.WatchBatchesAsync(prefix, isPrefix: true, IsLoaded(Current) ? Current.Revision : null, ct), codec).ConfigureAwait(false);
+                var left = clusterLeft();
+                ulong? after = IsLoaded(Current) && !outdated.IsCancellationRequested ? Current.Revision : null;
+                await FollowAsync(store.WatchBatchesAsync(prefix, isPrefix: true, after, ct), codec, left).ConfigureAwait(false);
                 // A refused watch fails at once, so this loop would spin without a pause.
                 await Task.Delay(PauseBeforeRetry, IHasContext.PlatformOf(store).Time, ct).ConfigureAwait(false);
             }
@@ -95,15 +102,16 @@ public sealed class RegisterView<T> : IAsyncDisposable
     }
 
     // Returns normally when the watch should be opened again, and throws otherwise.
-    private async Task FollowAsync(IAsyncEnumerable<RegisterBatch> batches, ICodec<T> codec)
+    private async Task FollowAsync(IAsyncEnumerable<RegisterBatch> batches, ICodec<T> codec, CancellationToken left)
     {
         try
         {
             await foreach (var batch in batches.ConfigureAwait(false))
             {
                 var before = published;
-                if (batch.Revision < before.State.Revision)
+                if (left.IsCancellationRequested || (batch.Revision < before.State.Revision && !outdated.IsCancellationRequested))
                     return;
+                outdated = left;
                 published = new Published(before.State.After(batch, codec));
                 before.IsReplaced.SetResult(true);
             }

@@ -49,7 +49,7 @@ internal class StateMachineClient<TCommand, TResult>(
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(timeout, MinTimeout);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(timeout, MaxTimeout);
-        return new Session(this, await LogSession.OpenAsync(calls, timeout, ct).ConfigureAwait(false));
+        return new Session(this, await LogSession.OpenAsync(calls.InThisCluster(), timeout, ct).ConfigureAwait(false));
     }
 
     private TResult Decode(Value result)

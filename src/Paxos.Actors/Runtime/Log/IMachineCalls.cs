@@ -16,6 +16,9 @@ internal interface IMachineCalls : ISessionCalls, IRevocable
 
     /// <param name="after">The last index that the caller has seen. Null: the watch begins with a reset.</param>
     IAsyncEnumerable<TopicEvent> WatchAsync(string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct);
+
+    /// <summary>Returns calls that fail instead of reaching another cluster than the one that the process uses now.</summary>
+    IMachineCalls InThisCluster() => this;
 }
 
 /// <summary>The calls with which a <see cref="LogSession"/> reaches its log.</summary>
@@ -37,4 +40,9 @@ internal interface ISessionCalls
 /// <param name="Clock">Measures when the session must be renewed. Timers do not depend on it.</param>
 /// <param name="Platform">For timers and random numbers.</param>
 /// <param name="Stopped">Canceled when the actor system ends.</param>
-internal sealed record SessionContext(TimeSpan OperationTimeout, int MaxInFlight, TimeProvider Clock, Platform Platform, CancellationToken Stopped);
+internal sealed record SessionContext(
+    TimeSpan OperationTimeout, int MaxInFlight, TimeProvider Clock, Platform Platform, CancellationToken Stopped)
+{
+    /// <summary>Returns a token that is canceled when a client leaves its present cluster for an unrelated one.</summary>
+    public Func<CancellationToken> ClusterLeft { get; init; } = () => default;
+}

@@ -191,6 +191,8 @@ internal sealed class LogSession
         using var timer = new PeriodicTimer(IntervalOf(timeout), context.Platform.Time);
         await using var whenStopped = context.Stopped.UnsafeRegister(static session => ((LogSession)session!).End(), this)
             .ConfigureAwait(false);
+        await using var whenLeft = context.ClusterLeft().UnsafeRegister(static session => ((LogSession)session!).End(), this)
+            .ConfigureAwait(false);
         try
         {
             for (var nonce = 1UL; await timer.WaitForNextTickAsync(Ended).ConfigureAwait(false); nonce++)

@@ -70,6 +70,9 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
     /// <summary>The incarnations that must stay out, because an operator has removed them.</summary>
     public ImmutableHashSet<Member> Removed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
+    /// <summary>Set before the node runs.</summary>
+    public Lineage Lineage { get; set; }
+
     public NodeId Self => settings.Node;
 
     /// <summary>The state and its reason, as they belong together.</summary>

@@ -1,0 +1,33 @@
+using System.Diagnostics.CodeAnalysis;
+using Paxos.Protocol;
+
+namespace Paxos.Actors.Clients;
+
+/// <summary>
+/// The cluster that a client uses. The numbers of sessions, tickets and revisions mean something else in any other cluster, except in its
+/// successor.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The source of the token holds nothing that must be released.")]
+internal sealed class KnownCluster
+{
+    private volatile CancellationTokenSource left = new();
+
+    /// <summary>Null: no member has told it yet. Members of earlier versions never do.</summary>
+    public Lineage? Lineage { get; private set; }
+
+    /// <summary>Canceled when the client leaves the cluster that it uses now. Any thread may read it.</summary>
+    public CancellationToken Left => left.Token;
+
+    public bool IsForeign(Lineage? theirs) => theirs is { } other && Lineage is { } own && other != own && !other.Succeeds(own);
+
+    public void Use(Lineage? theirs)
+    {
+        if (IsForeign(theirs))
+        {
+            // In this order, so that whoever has the new token sees that the old one is canceled.
+            _ = left.CancelAsync();
+            left = new CancellationTokenSource();
+        }
+        Lineage = theirs ?? Lineage;
+    }
+}
