@@ -10,9 +10,11 @@ internal sealed record CampaignRunResult(RunResult Run, RunPlan Plan, IReadOnlyD
 /// <summary>One seed of a campaign: whole nodes with clients, faults and an operator, and then a calm in which everything must recover.</summary>
 internal static class CampaignRun
 {
+    /// <summary>The multiples of this seed use self-healing.</summary>
+    public const int HealsEvery = 6;
+
     private const double MinFaultSeconds = 12;
     private const double MaxFaultSeconds = 45;
-    private const int HealsEvery = 6;
     private const int IdleDeadlineEvery = 3;
 
     // Each wait has a bound of its own. This one catches what they miss.
@@ -35,7 +37,7 @@ internal static class CampaignRun
 
     private static async Task PlayAsync(VirtualRun run, World world, int seed, Action endCalls)
     {
-        var cluster = new VirtualCluster(run);
+        var cluster = new VirtualCluster(run) { UsesAddresses = world.Plan.Heals };
         var network = new UnreliableNetwork(world, run, cluster.Network);
         cluster.Network.Faults = network;
         var workloads = new Workloads(world);
@@ -60,12 +62,16 @@ internal static class CampaignRun
         world.Note(Site.Operator, "sees no more faults");
         await world.ProgressAsync(() => isMaintained, () => "the operator is not done", withinSeconds: 120);
         await world.ProgressAsync(() => fleet?.IsHealed != false, () => "the cluster has not healed");
+        var mishaps = fleet is null ? null : new Mishaps(world, site, fleet);
+        await (mishaps?.RunAsync() ?? Task.CompletedTask);
         await world.ProgressAsync(() => site.Members.All(IsServing), () => $"{site.Members.First(member => !IsServing(member)).Name} is not ready");
         endCalls();
         await disasters.CheckAncestorsAsync();
         await workloads.CheckAsync([.. site.Members.Select(member => member.Machine.Node!)], site.Apps[0].Client!);
         site.ReadLogs();
-        if (fleet is not null)
+        if (mishaps is not null && site.Nodes[0].IsMember && world.Random.Chance(0.5))
+            await mishaps.ReturnBehindProxyAsync(site.Nodes[0]);
+        else if (fleet is not null)
             await fleet.WipeFoundersAsync();
         else if (run.Seed % IdleDeadlineEvery == 1)
             await new IdleDeadline(world, site).CheckAsync();
@@ -79,7 +85,7 @@ internal static class CampaignRun
     {
         while (!world.IsEnding)
         {
-            var intact = site.Members.Where(member => !member.IsDamaged);
+            var intact = site.Members.Where(member => !member.IsDamaged && !member.MayBeReplaced);
             foreach (var status in intact.Select(member => member.Machine.Node?.Status).OfType<NodeStatus>())
             {
                 world.Require(

@@ -50,6 +50,11 @@ internal static class Rare
     public const string HealedWiped = "an empty node replaced its predecessor by itself";
     public const string HealedGone = "a learner took the place of a voter by itself";
     public const string EvictedReturned = "an evicted node came back with its data";
+    public const string ReplacedInHaste = "two voters were replaced, each as soon as all nodes were ready";
+    public const string AddressReused = "the address of a dead voter led to a live one";
+    public const string KeptVolume = "a node of an unrelated, recovered cluster met the members";
+    public const string LateVolume = "a replaced disk came back, and joined again by itself";
+    public const string FounderBehindProxy = "a founder came back empty behind a proxy, and founded no second cluster";
     public const string MajorityWiped = "most founders came back empty, and founded no second cluster";
     public const string FoundersWiped = "all founders came back empty, and founded no second cluster";
 

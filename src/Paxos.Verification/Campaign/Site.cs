@@ -27,6 +27,9 @@ internal sealed class Server(Machine machine, string settings)
     /// <summary>True if the node may refuse to take part, because its stored bytes were damaged.</summary>
     public bool IsDamaged { get; set; }
 
+    /// <summary>True if the node may refuse to take part, because another process has used its id.</summary>
+    public bool MayBeReplaced { get; set; }
+
     /// <summary>Null: the machine is down, or runs no clients.</summary>
     public Client? Client { get; set; }
 }

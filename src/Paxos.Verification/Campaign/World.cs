@@ -73,9 +73,9 @@ internal sealed class World(VirtualRun run, RunPlan plan)
     }
 
     /// <summary>Waits for a state that must come because the faults have ended.</summary>
-    public async Task ProgressAsync(Func<bool> condition, Func<string> otherwise, double withinSeconds = 30)
+    public async Task ProgressAsync(Func<bool> condition, Func<string> otherwise, double withinSeconds = 30, double everySeconds = 0.1)
     {
-        for (var deadline = Now + Seconds(withinSeconds); !condition(); await DelayAsync(Seconds(0.1)))
+        for (var deadline = Now + Seconds(withinSeconds); !condition(); await DelayAsync(Seconds(everySeconds)))
             Require(Now < deadline, LogInvariant.Progress, () => $"{withinSeconds} s after the faults have ended, {otherwise()}.");
     }
 

@@ -29,6 +29,9 @@ internal sealed class VirtualCluster : IRunPart
 
     public VirtualNetwork Network { get; }
 
+    /// <summary>True: nodes use the production transport, over <see cref="VirtualAssociations"/>. False: they go by their ids.</summary>
+    public bool UsesAddresses { get; init; }
+
     /// <summary>By name, in order.</summary>
     public IReadOnlyDictionary<string, Machine> Machines => machines;
 
@@ -62,7 +65,10 @@ internal sealed class VirtualCluster : IRunPart
             paxos.journal-plugin = "paxos.sqlite-journal"
             paxos.memory-bytes = 8589934592
             """);
-        return machine.Node = Start(machine, "paxos", settings.WithFallback(own), setup, PaxosExtension.For);
+        machine.Node = Start(machine, "paxos", settings.WithFallback(own), setup, PaxosExtension.For);
+        if (UsesAddresses)
+            machine.Running!.Endpoint = machine.Node.Decisions;
+        return machine.Node;
     }
 
     /// <summary>Starts an app that is not a member.</summary>
@@ -124,7 +130,8 @@ internal sealed class VirtualCluster : IRunPart
         run.Events.Note(machine.Name, "starts");
         try
         {
-            return extension(system.Start(name, settings, setup.WithTransport(Network.Listen(system))));
+            var byIds = Network.Listen(system);
+            return extension(system.Start(name, settings, UsesAddresses ? setup : setup.WithTransport(byIds)));
         }
         catch
         {

@@ -12,13 +12,18 @@ internal sealed class Fleet(World world, Site site)
     private const int Tasks = 3;
 
     /// <summary>The times are so short that ordinary faults also cause evictions.</summary>
-    public static readonly string Settings = $$"""
+    public const string Healing = """
         paxos.auto-join = on
         paxos.found-after = 2s
+        paxos.healing { enabled = on, replace-after = 1s, evict-after = 3s, stable-after = 1s }
+        paxos.insecure = [nodes]
+
+        """;
+
+    public static readonly string Settings = Healing + $$"""
         paxos.founders = [{{string.Join(", ", Site.NodeNames.Take(Voters))}}]
         paxos.discovery { method = config, service-name = nodes }
-        paxos.healing { enabled = on, replace-after = 1s, evict-after = 3s, stable-after = 1s }
-        akka.discovery.config.services.nodes.endpoints = [{{string.Join(", ", Site.NodeNames.Take(Voters + Tasks + 1).Select(name => $"\"{VirtualCluster.AddressOf($"{name}")}\""))}}]
+        akka.discovery.config.services.nodes.endpoints = [{{string.Join(", ", Site.NodeNames.Select(name => $"\"{VirtualCluster.AddressOf($"{name}")}\""))}}]
         """;
 
     /// <summary>True if all nodes agree that exactly they are the members, with the wanted number of voters.</summary>
@@ -84,7 +89,7 @@ internal sealed class Fleet(World world, Site site)
         return site.ClaimAsync([added], () => site.StartAsync(added));
     }
 
-    private Task WipeAsync(Server node) => site.ClaimAsync([node], async () =>
+    public Task WipeAsync(Server node) => site.ClaimAsync([node], async () =>
     {
         await site.Cluster.LosePowerAsync(node.Machine);
         world.Note(node.Name, "gets a new disk");
@@ -92,7 +97,7 @@ internal sealed class Fleet(World world, Site site)
         await site.StartAsync(node);
     });
 
-    private async Task ExchangeAsync(Server node)
+    public async Task ExchangeAsync(Server node)
     {
         await site.ClaimAsync([node], () =>
         {

@@ -40,6 +40,8 @@ internal sealed class VirtualNetwork(VirtualRun run)
 
     public INetworkFaults Faults { get; set; } = null!;
 
+    public VirtualAssociations Associations => field ??= new VirtualAssociations(listening, (from, to) => Faults.IsCut(from, to));
+
     /// <summary>Returns the transport for the envelopes of a node.</summary>
     public ITransport Listen(VirtualSystem system)
     {
@@ -86,6 +88,11 @@ internal sealed class VirtualNetwork(VirtualRun run)
     /// <summary>Sends a message to an actor of another process, as Akka.Remote does.</summary>
     public void Send(VirtualSystem from, ActorPath to, object message, IActorRef? sender)
     {
+        if (message is NodeEnvelope envelope)
+        {
+            SendByAddress(from, to.Address, envelope);
+            return;
+        }
         var selection = message as ActorSelectionMessage;
         var content = selection?.Message ?? message;
         var serializer = from.System.Serialization.FindSerializerFor(content);
@@ -120,6 +127,19 @@ internal sealed class VirtualNetwork(VirtualRun run)
         var isCut = Faults.IsCut(from.Name, to.Host!) || Faults.IsCut(to.Host!, from.Name);
         await Task.Delay(isCut ? timeout : MaxLatency, from.Process.Clock).ConfigureAwait(false);
         return isCut ? SocketError.TimedOut : listening.ContainsKey(to.Host!) ? SocketError.Success : SocketError.ConnectionRefused;
+    }
+
+    private void SendByAddress(VirtualSystem from, Address address, NodeEnvelope envelope)
+    {
+        envelope.Position.OnSent();
+        if (from.Process.IsDead)
+            return;
+        var reader = Associations.ReaderAt(from, address);
+        // The faults go by the receiver's id. A node takes a heartbeat for another id as a probe, and drops all other such messages.
+        if (reader is not null && reader.Name != envelope.To.Id.ToString() && envelope.Message is Heartbeat heartbeat)
+            envelope = envelope with { To = new Member(new NodeId(reader.Name), default), Message = heartbeat with { IsProbe = true } };
+        if (reader?.Name != envelope.To.Id.ToString() || !Faults.Route(envelope))
+            Record(from.Name, envelope.To.Id.ToString(), envelope, isLost: true);
     }
 
     private void Associate(VirtualSystem own, VirtualSystem peer)

@@ -28,7 +28,11 @@ internal sealed class VirtualSystem
             Random = process.Random,
             FillUnique = process.Random.NextBytes,
             ProcessName = process.Name,
-            Connections = new Connections(process.Clock, (address, timeout) => network.TestAsync(this, address, timeout)),
+            Connections = new Connections(process.Clock, (address, timeout) => network.TestAsync(this, address, timeout))
+            {
+                QueryOf = _ => (address, timeout) => network.Associations.AskAsync(this, address, timeout),
+                TryClose = (_, address) => network.Associations.TryClose(this, address),
+            },
             WriteInBackground = WriteInBackgroundAsync,
             CreateSystem = Start,
         };
