@@ -26,6 +26,32 @@ public sealed class RestoredClusterSpec : IDisposable
         await Assert.ThrowsAsync<Exceptions.MembershipRefusedException>(() => cluster["a"].Members.AddAsync(new NodeId("b")));
     });
 
+    [Theory]
+    [InlineData(true, true, NodeState.Refused)]
+    [InlineData(false, true, NodeState.Running)]
+    [InlineData(false, false, NodeState.Refused)]
+    public Task A_cluster_that_was_restored_twice_stops_only_its_ancestors_if_its_backup_can_tell(
+        bool isAncestor, bool canTell, NodeState expected) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        await BackUpAsync(cluster["a"]);
+        if (!canTell)
+            DeleteLineage();
+        if (!isAncestor)
+        {
+            await Healing.HealingCluster.WipeAsync(cluster, "a", "b", "c");
+            await cluster.ReadyAsync();
+        }
+        await Task.WhenAll(cluster.Up.Select(cluster.CrashAsync));
+        await RestoreAsync(cluster);
+        await BackUpAsync(cluster["a"]);
+        await cluster.CrashAsync("a");
+        await RestoreAsync(cluster);
+        cluster.Start("b", "paxos.discovery { method = config, service-name = a }\nakka.discovery.config.services.a.endpoints = [\"a:1\"]");
+        await cluster.UntilAsync(() => cluster["b"].Status is { State: NodeState.Refused } or { Notices.Count: > 0 }, "b has met a");
+        Assert.Equal((NodeState.Running, expected), (cluster["a"].Status.State, cluster["b"].Status.State));
+    });
+
     [Fact]
     public Task Versions_rise_from_one_restore_to_the_next_whichever_copy_is_restored() => VirtualTime.RunAsync(async () =>
     {
@@ -63,6 +89,13 @@ public sealed class RestoredClusterSpec : IDisposable
         Assert.Equal(1, summary.Decisions);
         Assert.Equal(["paxos-leases"], summary.OmittedGroups.ToArray());
     });
+
+    // As in a backup of an earlier version.
+    private void DeleteLineage()
+    {
+        using var backup = System.IO.Compression.ZipFile.Open(file, System.IO.Compression.ZipArchiveMode.Update);
+        backup.GetEntry("lineage.txt")!.Delete();
+    }
 
     private async Task BackUpAsync(PaxosExtension node)
     {

@@ -12,6 +12,7 @@ public sealed class HealingTests(ITestOutputHelper output) : IAsyncLifetime
     // There are few addresses, so a node soon gets one that another node has had.
     private readonly Queue<string> free = new(FreePorts.Take(5).Select(port => $"127.0.0.1:{port}"));
     private readonly Dictionary<string, string> addresses = [];
+    private readonly Dictionary<string, string> programs = [];
 
     private string Settings => cluster.DataOf("node.conf");
 
@@ -55,6 +56,33 @@ public sealed class HealingTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [UnixFact]
+    [Trait("Tier", "ci")]
+    public async Task Old_and_new_nodes_heal_in_one_cluster_and_a_late_volume_joins_again()
+    {
+        programs["a"] = programs["b"] = await EarlierVersion.Release.BuildAsync();
+        foreach (var node in cluster.Ids)
+            Start(node);
+        await HealedAsync(losses: 0);
+        await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync("c", "color", "blue"));
+
+        await StopAsync("c");
+        Directory.Move(cluster.DataOf("c"), cluster.DataOf("volume"));
+        Start("c");
+        await HealedAsync(losses: 1);
+        await StopAsync("c");
+        Directory.Delete(cluster.DataOf("c"), recursive: true);
+        Directory.Move(cluster.DataOf("volume"), cluster.DataOf("c"));
+        Start("c");
+        await HealedAsync(losses: 2);
+        Assert.Single(Directory.GetDirectories(cluster.DataOf("c"), "replaced-*"));
+
+        await StopAsync("a");
+        StartEmpty("a");
+        await HealedAsync(losses: 3);
+        Assert.Equal("blue", (await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync("a", "color", "red"))).Item2);
+    }
+
+    [UnixFact]
     [Trait("Tier", "nightly")]
     public Task Each_node_loses_its_disk_and_its_address_twenty_times() => WipeInTurnAsync(rounds: 20);
 
@@ -82,6 +110,13 @@ public sealed class HealingTests(ITestOutputHelper output) : IAsyncLifetime
             + $"and at most {seconds[^1]:F1} s. The longest time without a write was {counters.LongestPause.TotalSeconds:F1} s.");
     }
 
+    private async Task HealedAsync(int losses)
+    {
+        await cluster.ReadyAsync(cluster.Ids);
+        foreach (var node in cluster.Ids)
+            await Eventually.HoldsAsync(() => HasHealedAsync(node, losses), () => cluster[node].Printed);
+    }
+
     // Each loss takes exactly two changes: the replacement, and its vote.
     private async Task<bool> HasHealedAsync(string node, int losses)
     {
@@ -91,7 +126,7 @@ public sealed class HealingTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     private void Start(string machine, string? id = null) => cluster.Start(machine, new NodeProcess(
-        NodeProcess.Built,
+        programs.GetValueOrDefault(machine, NodeProcess.Built),
         ["node", "--auto-join", "--heal", "--founders", "a,b,c", "--config", Settings],
         environment:
         [
