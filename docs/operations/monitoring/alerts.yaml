@@ -34,8 +34,8 @@ groups:
 
       - alert: PaxosNoQuorum
         expr: |
-          max by (paxos_cluster, paxos_node, paxos_group) (paxos_log_quorum_connected) == 0
-            and on (paxos_cluster, paxos_node) min by (paxos_cluster, paxos_node) (paxos_node_running) == 1
+          max by (job, namespace, paxos_cluster, paxos_node, paxos_group) (paxos_log_quorum_connected) == 0
+            and on (paxos_cluster, paxos_node) min by (job, namespace, paxos_cluster, paxos_node) (paxos_node_running) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -56,7 +56,7 @@ groups:
 
       # The node is refused, has failed, or is still forming or recovering.
       - alert: PaxosNodeNotRunning
-        expr: max by (paxos_cluster, paxos_node) (last_over_time(paxos_node_running[2m])) == 0
+        expr: max by (job, namespace, paxos_cluster, paxos_node) (last_over_time(paxos_node_running[2m])) == 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -64,7 +64,7 @@ groups:
           description: "`paxos status` says why, and what to do."
 
       - alert: PaxosNodeNotices
-        expr: max by (paxos_cluster, paxos_node) (last_over_time(paxos_node_notices[2m])) > 0
+        expr: max by (job, namespace, paxos_cluster, paxos_node) (last_over_time(paxos_node_notices[2m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -93,7 +93,7 @@ groups:
         expr: |
           max by (paxos_cluster, paxos_group) (paxos_log_chosen_slot)
             - on (paxos_cluster, paxos_group) group_right
-              max by (paxos_cluster, paxos_node, paxos_group) (last_over_time(paxos_log_applied_slot[2m]))
+              max by (job, namespace, paxos_cluster, paxos_node, paxos_group) (last_over_time(paxos_log_applied_slot[2m]))
             > on (paxos_cluster, paxos_group) group_left
               100 + 60 * clamp_min(deriv(max by (paxos_cluster, paxos_group) (paxos_log_chosen_slot)[5m:30s]), 0)
         for: 5m
@@ -136,7 +136,7 @@ groups:
       # A counter may appear with its first refusal, which increase() would miss.
       - alert: PaxosLimitReached
         expr: |
-          max by (paxos_cluster, paxos_node, paxos_port, paxos_limit) (
+          max by (job, namespace, paxos_cluster, paxos_node, paxos_port, paxos_limit) (
             increase(paxos_port_refusals_total[15m]) > 0
               or (paxos_port_refusals_total > 0 unless last_over_time(paxos_port_refusals_total[1h] offset 15m))
           )
@@ -163,9 +163,9 @@ groups:
 
       - alert: PaxosDiskAlmostFull
         expr: |
-          max by (paxos_cluster, paxos_node) (last_over_time(paxos_disk_free_space_bytes[2m])) < 1073741824
+          max by (job, namespace, paxos_cluster, paxos_node) (last_over_time(paxos_disk_free_space_bytes[2m])) < 1073741824
             or (
-              predict_linear(max by (paxos_cluster, paxos_node) (paxos_disk_free_space_bytes)[1h:1m], 4 * 3600) < 0
+              predict_linear(max by (job, namespace, paxos_cluster, paxos_node) (paxos_disk_free_space_bytes)[1h:1m], 4 * 3600) < 0
                 and on (paxos_cluster, paxos_node) last_over_time(paxos_disk_free_space_bytes[2m])
             )
         for: 5m
@@ -176,8 +176,8 @@ groups:
 
       - alert: PaxosDecisionsNearDiskReserve
         expr: |
-          max by (paxos_cluster, paxos_node) (last_over_time(paxos_decisions_disk_room_bytes[2m]))
-            <= min by (paxos_cluster, paxos_node) (last_over_time(paxos_decisions_disk_reserve_bytes[2m])) / 2
+          max by (job, namespace, paxos_cluster, paxos_node) (last_over_time(paxos_decisions_disk_room_bytes[2m]))
+            <= min by (job, namespace, paxos_cluster, paxos_node) (last_over_time(paxos_decisions_disk_reserve_bytes[2m])) / 2
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -204,7 +204,7 @@ groups:
           description: "A write that a caller repeats may be applied twice. Raise paxos.log.idempotency-max-bytes on all nodes."
 
       - alert: PaxosSnapshotFails
-        expr: max by (paxos_cluster, paxos_node, paxos_group) (increase(paxos_snapshot_failures_total[1h])) > 0
+        expr: max by (job, namespace, paxos_cluster, paxos_node, paxos_group) (increase(paxos_snapshot_failures_total[1h])) > 0
         labels: { severity: warning }
         annotations:
           summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} cannot write snapshots"
@@ -213,7 +213,7 @@ groups:
       # By default, a node writes a snapshot after 80,000 slots at the latest.
       - alert: PaxosJournalNotTrimmed
         expr: |
-          min by (paxos_cluster, paxos_node, paxos_group) (
+          min by (job, namespace, paxos_cluster, paxos_node, paxos_group) (
             last_over_time(paxos_log_applied_slot[2m]) - last_over_time(paxos_log_trimmed_slot[2m])
           ) > 200000
         for: 15m
