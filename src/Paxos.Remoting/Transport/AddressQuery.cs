@@ -11,6 +11,9 @@ namespace Paxos.Remoting;
 /// <param name="Own">The address that the system gives itself, as HOST:PORT. Null: <paramref name="Problem"/> says why it is unknown.</param>
 internal sealed record AddressAnswer(string? Own, string? Problem, bool IsSelf = false)
 {
+    /// <summary>Identifies the process that has answered.</summary>
+    public ulong? Uid { get; init; }
+
     public LinkFinding Finding { get; init; } = Own is null ? LinkFinding.Doubtful : LinkFinding.Usable;
 
     public static AddressAnswer Unreachable(string problem) => new(null, problem) { Finding = LinkFinding.Unreachable };
@@ -38,11 +41,14 @@ internal sealed class AddressQuery(SocketTransport transport)
         new Proto.AddressFrame { Address = $"{own.Host}:{own.Port}", SystemUid = UidOf(system) }.ToByteString();
 
     /// <summary>Returns true if another actor system has the address that this one gives itself, and gives itself the same.</summary>
-    public async Task<bool> IsOwnAddressTakenAsync(TimeSpan timeout)
+    /// <param name="wasTaken">The last result. It stays while that system is paused.</param>
+    public async Task<bool> IsOwnAddressTakenAsync(TimeSpan timeout, bool wasTaken)
     {
         var own = ((ExtendedActorSystem)transport.System).Provider.DefaultAddress;
-        return await AskAsync(own, timeout).ConfigureAwait(false) is { IsSelf: false } answer
-            && $"{own.Host}:{own.Port}".Equals(answer.Own, StringComparison.OrdinalIgnoreCase);
+        var answer = await AskAsync(own, timeout).ConfigureAwait(false);
+        return answer == AddressAnswer.Silent
+            ? wasTaken
+            : !answer.IsSelf && $"{own.Host}:{own.Port}".Equals(answer.Own, StringComparison.OrdinalIgnoreCase);
     }
 
     /// <param name="timeout">For each step after the name lookup.</param>
@@ -71,7 +77,7 @@ internal sealed class AddressQuery(SocketTransport transport)
             var answer = Proto.AddressFrame.Parser.ParseFrom(await listener.Received.WaitAsync(timeout).ConfigureAwait(false));
             return answer.Address is ""
                 ? new(null, "not a node with this version and transport")
-                : new(answer.Address, null, answer.SystemUid == UidOf(transport.System));
+                : new(answer.Address, null, answer.SystemUid == UidOf(transport.System)) { Uid = answer.SystemUid };
         }
         catch (TimeoutException)
         {

@@ -259,6 +259,7 @@ internal sealed class Connection : AssociationHandle
                     }
                     if (isNew)
                     {
+                        transport.Claims.Admit(this, frame.Span);
                         isNew = false;
                         transport.Welcome(this);
                     }

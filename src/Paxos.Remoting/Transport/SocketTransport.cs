@@ -44,6 +44,7 @@ internal sealed class SocketTransport : Transport
     {
         System = system;
         Config = config;
+        Claims = new AddressClaims(system);
         settings = new TransportSettings(config);
         MaximumPayloadBytes = settings.MaxFrameBytes;
         Log = Logging.GetLogger(system, typeof(SocketTransport));
@@ -68,6 +69,8 @@ internal sealed class SocketTransport : Transport
     }
 
     public ILoggingAdapter Log { get; }
+
+    public AddressClaims Claims { get; }
 
     public override bool IsResponsibleFor(Address remote) => true;
 
@@ -156,6 +159,7 @@ internal sealed class SocketTransport : Transport
 
     public void Forget(Connection connection)
     {
+        Claims.Forget(connection);
         if (!connections.TryRemove(connection, out _) || connection.Client is not { } client)
             return;
         newcomers.Remove(connection);

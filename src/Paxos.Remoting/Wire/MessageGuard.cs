@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Security.Authentication;
 using System.Text;
 using Google.Protobuf;
@@ -44,6 +45,22 @@ internal static class MessageGuard
         // The numbers are fields of AkkaProtocolMessage, AkkaControlMessage, AkkaHandshakeInfo and AddressData.
         var origin = Find(Find(Find(frame, 2), 2), 1);
         return origin.IsEmpty ? null : (Encoding.UTF8.GetString(Find(origin, 2)), (int)FindNumber(origin, 3));
+    }
+
+    /// <summary>Returns that address with the uid of the sender's actor system. Null: the frame is no valid handshake.</summary>
+    public static (string Host, int Port, ulong Uid)? HandshakeIn(ReadOnlySpan<byte> frame)
+    {
+        try
+        {
+            var info = Find(Find(frame, 2), 2);
+            return AddressIn(frame) is var (host, port) && Find(info, 2, WireFormat.WireType.Fixed64) is { } uid
+                ? (host, port, BinaryPrimitives.ReadUInt64LittleEndian(info[(uid.End - sizeof(ulong))..]))
+                : null;
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Returns the bytes of a field of a Protocol Buffers message, or none if the message lacks it.</summary>

@@ -23,7 +23,8 @@ internal sealed class OwnAddressCheck(AddressQuery? query, TimeSpan timeout)
             return;
         isAsking = true;
         // Without an answer, the check passes, because a node behind NAT may not reach its own address.
-        query!.IsOwnAddressTakenAsync(timeout).PipeTo(receiver, success: isTaken => new Answer(isTaken), failure: _ => new Answer(false));
+        query!.IsOwnAddressTakenAsync(timeout, IsTaken)
+            .PipeTo(receiver, success: isTaken => new Answer(isTaken), failure: _ => new Answer(false));
     }
 
     public void On(Answer answer) => (isAsking, IsTaken, HasPassed) = (false, answer.IsTaken && !HasPassed, !answer.IsTaken || HasPassed);

@@ -41,6 +41,25 @@ public sealed class ReusedAddressSpec
         await BeatUntilAsync(transport, () => arrived.Task.IsCompleted);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Of_two_processes_with_the_address_of_a_member_the_one_that_answers_there_counts(bool isStaleFirst)
+    {
+        await using var a = new Party();
+        await using var c = new Party();
+        await using var stale = new Party($"akka.remote.dot-netty.tcp.public-port = {c.Address.Port}");
+        new AkkaTransport((ExtendedActorSystem)a.System).Reach(new("c"), $"{c.Address}", isItsWord: false);
+        a.Start("echo", message => message);
+        var (echo, first, second) = ($"{a.Address}/user/echo", isStaleFirst ? stale : c, isStaleFirst ? c : stale);
+        await Party.ReachedAsync(first.System.ActorSelection(echo));
+
+        second.System.ActorSelection(echo).Tell("mine");
+        await Eventually.HoldsAsync(
+            () => a.Logged.Any(line => $"{line.Message}".Contains("is still connected", StringComparison.Ordinal)), () => "none was refused");
+        await Party.ReachedAsync(c.System.ActorSelection(echo));
+    }
+
     private static Task BeatUntilAsync(AkkaTransport transport, Func<bool> condition) => Eventually.HoldsAsync(
         () =>
         {
