@@ -55,7 +55,7 @@ internal sealed class VoteReadiness(Member self, HealingPolicy? policy)
         if (heard > Math.Max(current.Rule.Phase1, current.Rule.Phase2) || (wasSpare && spares[0] != self))
             return null;
         if (heard < current.Voters.Length || !current.Joining.IsEmpty)
-            return "A voter is missing, and the cluster cannot lose another one. This learner waits until it is back or replaced.";
+            return "A voter is missing, and the cluster cannot lose another one. This learner serves, but is not ready until that ends.";
         var grows = current.Voters.Length < policy.Voters && spares.Count >= HealingPlan.SparesToGrow(current.Voters.Length);
         return grows && !current.Healing.IsPaused ? "This learner waits until self-healing has added voters." : null;
     }

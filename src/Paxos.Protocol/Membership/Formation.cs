@@ -68,6 +68,9 @@ internal sealed class Formation
     /// <summary>Null: the settings alone say whether this node founds a cluster or joins one.</summary>
     public ClusterSearch? Search { get; init; }
 
+    /// <summary>For the advice to the operator: true if the node joins again by itself after it was replaced.</summary>
+    public bool Rejoins { get; init; }
+
     private bool Joins => joins || Search?.Existing is not null;
 
     private bool MayFound => !joins && Search?.MayFound != false;
@@ -248,7 +251,7 @@ internal sealed class Formation
         if (IsOfLaterCluster(hello))
         {
             IsOut = true;
-            Refuse(text.LeftBehind(hello.Newest!));
+            Refuse(text.LeftBehind(hello.Newest!, Rejoins));
             return null;
         }
         // The node ignores its own removal while the sender still needs its decisions or its vote.
@@ -307,8 +310,8 @@ internal sealed class Formation
         {
             IsOut = true;
             Refuse(
-                newer.IsOfClusterAfter(Current!) ? text.LeftBehind(newer)
-                : newer.FindOrEvicted(self.Node) is { } replacement ? text.Replaced(replacement, newer)
+                newer.IsOfClusterAfter(Current!) ? text.LeftBehind(newer, rejoins: false)
+                : newer.FindOrEvicted(self.Node) is { } replacement ? text.Replaced(replacement, newer, Rejoins)
                 : text.Removed(newer));
             return null;
         }

@@ -44,14 +44,21 @@ internal sealed class RefusalText(Identity self)
         $"This node ({Name(self.Member)}) was removed from the cluster. Since configuration {current.Epoch}, the members are "
         + $"{Describe(current)}. The node takes no part any more, and its data directory is not needed any more.";
 
-    public string Replaced(Member known, Configuration current) =>
+    public string Replaced(Member known, Configuration current, bool rejoins) =>
         $"This node ({Name(self.Member)}) was replaced by a new node of the same name, incarnation {known.Incarnation}, in configuration "
-        + $"{current.Epoch}. It takes no part any more, and its data directory is not needed any more.";
+        + $"{current.Epoch} or earlier. "
+        + (rejoins
+            ? "If that node stays silent while a quorum serves, this node sets its data aside and joins again. It does not if "
+                + "self-healing is paused, or if an operator has removed this node."
+            : "It takes no part any more, and its data directory is not needed any more.");
 
-    public string LeftBehind(Configuration current) =>
+    public string LeftBehind(Configuration current, bool rejoins) =>
         $"This node ({Name(self.Member)}) belongs to a cluster that was lost. A new cluster with the members {Describe(current)} has begun with "
         + "its data ('paxos restore' or 'paxos recover'). This node takes no part any more. Keep its data directory until you know that nothing is "
-        + "missing in the new cluster. To add the node, start it with a new, empty directory and --join, and run 'paxos members add'.";
+        + "missing in the new cluster. "
+        + (rejoins
+            ? "If this node runs with paxos.healing.rejoin-after-restore = on, it soon sets its data aside, and joins the new cluster."
+            : "To add the node, start it with a new, empty directory and --join, and run 'paxos members add'.");
 
     public string OfEarlierCluster(Member from) =>
         $"Node {Name(from)} belongs to an earlier cluster '{self.Cluster}', from before a restore or a recovery, and is ignored. To add it, "

@@ -19,7 +19,8 @@ internal sealed class VoteReport(PaxosSettings settings, StatusBoard board, Memb
     {
         lock (gate)
         {
-            if (!(settings.AutoJoin || settings.Join) || board.State != NodeState.Running)
+            // Programs that change the members themselves rely on a joining learner being ready.
+            if ((!settings.AutoJoin && settings.Healing is null) || board.State != NodeState.Running)
                 return null;
             // The configuration of a node that is behind may be old. Such a node is not ready anyway.
             var first = board.Logs.Membership.Board;

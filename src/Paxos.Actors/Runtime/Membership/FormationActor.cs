@@ -49,6 +49,7 @@ internal sealed class FormationActor : JournaledActor
             inheritedId: node.InheritedId)
         {
             Rules = node.Settings.NewestLogRules,
+            Rejoins = node.Settings is { AutoJoin: true, Healing: not null },
             Search = node.Settings.AutoJoin ? new ClusterSearch(node.Self) : null,
         };
         senders = new RecentSenders(node, formation);
