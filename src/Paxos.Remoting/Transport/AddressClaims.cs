@@ -4,37 +4,37 @@ using Akka.Actor;
 namespace Paxos.Remoting;
 
 /// <summary>
-/// Keeps a stale process from speaking with the address of a connected member. Akka.Remote would take it for a restart, and quarantine
-/// the member. Of two such processes, the one that answers at the address counts. Any thread may use this class.
+/// Keeps a stale process from speaking with the address of a live one. Akka.Remote would take it for a restart, and quarantine the live
+/// process. Of two such processes, the one that answers at the address counts. Any thread may use this class.
 /// </summary>
 internal sealed class AddressClaims(ActorSystem system)
 {
-    private readonly Lock gate = new();
-    private readonly Dictionary<Connection, (Address Address, ulong Uid)> claims = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<Address, ulong?> owners = [];
-    private readonly HashSet<Address> asked = [];
+    // Short, because a member behind NAT cannot be asked, and each of its connections waits for this long.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    /// <param name="frame">The first frame of the connection.</param>
-    /// <exception cref="AuthenticationException">The connection must end. After a real restart, the next one is admitted.</exception>
+    private readonly Lock gate = new();
+    private readonly Dictionary<Connection, (string Host, int Port, ulong Uid)> claims = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>Checks the first frame of a connection. It blocks while it asks at the address.</summary>
+    /// <exception cref="AuthenticationException">The connection must end.</exception>
     public void Admit(Connection connection, ReadOnlySpan<byte> frame)
     {
         if (MessageGuard.HandshakeIn(frame) is not var (host, port, uid))
             return;
-        var address = new Address(connection.LocalAddress.Protocol, system.Name, host, port);
+        bool hasRival;
         lock (gate)
         {
-            if (connection.Client is null || !PeerLinks.AnyTo(system, host, port) || owners.GetValueOrDefault(address) == uid
-                || !claims.Values.Any(claim => claim.Address == address && claim.Uid != uid))
-            {
-                claims[connection] = (address, uid);
-                if (owners.GetValueOrDefault(address) == uid)
-                    owners.Remove(address);
-                return;
-            }
-            if (asked.Add(address))
-                _ = Task.Run(() => AskAsync(address));
+            hasRival = claims.Values.Any(claim => (claim.Host, claim.Port) == (host, port) && claim.Uid != uid);
+            claims[connection] = (host, port, uid);
         }
-        throw new AuthenticationException($"another process with the address {host}:{port} is still connected");
+        // A node that has just started does not know the members yet.
+        var isMember = PeerLinks.AnyTo(system, host, port);
+        if (connection.Client is null || !(isMember || hasRival))
+            return;
+        var owner = OwnerOf(new Address(connection.LocalAddress.Protocol, system.Name, host, port));
+        // A paused member does not answer. It keeps its address until its connection ends.
+        if (owner is null ? isMember && hasRival : owner != uid)
+            throw new AuthenticationException($"another process has its address {host}:{port}");
     }
 
     public void Forget(Connection connection)
@@ -43,14 +43,12 @@ internal sealed class AddressClaims(ActorSystem system)
             claims.Remove(connection);
     }
 
-    private async Task AskAsync(Address address)
+    private ulong? OwnerOf(Address address)
     {
-        var answer = await AddressQuery.Of(system)!.AskAsync(address, PeerLink.ConnectTimeout).ConfigureAwait(false);
-        lock (gate)
-        {
-            // A process that is connected needs no permit, and must not keep one for a time when it is the stale one.
-            owners[address] = claims.ContainsValue((address, answer.Uid ?? 0)) ? null : answer.Uid;
-            asked.Remove(address);
-        }
+        var asking = AddressQuery.Of(system)!.AskAsync(address, Patience);
+        return Task.WaitAny([asking], Patience) == 0 && asking is { IsCompletedSuccessfully: true, Result: var answer }
+            && $"{address.Host}:{address.Port}".Equals(answer.Own, StringComparison.OrdinalIgnoreCase)
+            ? answer.Uid
+            : null;
     }
 }

@@ -238,7 +238,10 @@ internal sealed class Connection : AssociationHandle
         var queue = new SameThreadQueue(() => StartThread(() => Read(listener), "reader"));
         while (!isOver && TryReceive())
         {
-            if (!queue.Run(NotifyAll))
+            // The check of an incoming handshake may block, and no other thread may read meanwhile.
+            if (isNew && Client is not null)
+                NotifyAll();
+            else if (!queue.Run(NotifyAll))
                 return;
         }
         End(listener);

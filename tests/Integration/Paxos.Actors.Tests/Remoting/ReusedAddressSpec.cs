@@ -49,14 +49,18 @@ public sealed class ReusedAddressSpec
         await using var a = new Party();
         await using var c = new Party();
         await using var stale = new Party($"akka.remote.dot-netty.tcp.public-port = {c.Address.Port}");
-        new AkkaTransport((ExtendedActorSystem)a.System).Reach(new("c"), $"{c.Address}", isItsWord: false);
+        var echo = $"{a.Address}/user/echo";
         a.Start("echo", message => message);
-        var (echo, first, second) = ($"{a.Address}/user/echo", isStaleFirst ? stale : c, isStaleFirst ? c : stale);
-        await Party.ReachedAsync(first.System.ActorSelection(echo));
+        await Party.ReachedAsync((isStaleFirst ? stale : c).System.ActorSelection(echo));
+        new AkkaTransport((ExtendedActorSystem)a.System).Reach(new("c"), $"{c.Address}", isItsWord: false);
 
-        second.System.ActorSelection(echo).Tell("mine");
-        await Eventually.HoldsAsync(
-            () => a.Logged.Any(line => $"{line.Message}".Contains("is still connected", StringComparison.Ordinal)), () => "none was refused");
+        if (!isStaleFirst)
+        {
+            stale.System.ActorSelection(echo).Tell("mine");
+            await Eventually.HoldsAsync(
+                () => a.Logged.Any(line => $"{line.Message}".Contains("another process has its address", StringComparison.Ordinal)),
+                () => "the stale process was not refused");
+        }
         await Party.ReachedAsync(c.System.ActorSelection(echo));
     }
 

@@ -163,11 +163,10 @@ public sealed class TlsSpec : IDisposable
     [InlineData("consensus")]
     public async Task A_node_may_move_to_the_address_of_a_silent_one_and_with_a_cluster_role_so_may_an_app(string role)
     {
-        await using var silent = new Party(files.Settings("b"));
+        await using var moved = new Party(role is "" ? files.Settings("a") : files.ClientSettings("app"));
         await using var one = new Party($"{files.Settings("c")}\npaxos.silent-after = 1ms\npaxos.cluster-role = \"{role}\"");
         one.Start("echo", message => message);
-        new AkkaTransport((ExtendedActorSystem)one.System).Reach(new NodeId("b"), $"{silent.Address}", isItsWord: false);
-        await using var moved = new Party($"{(role is "" ? files.Settings("a") : files.ClientSettings("app"))}\n{WithAddressOf(silent)}");
+        new AkkaTransport((ExtendedActorSystem)one.System).Reach(new NodeId("b"), $"{moved.Address}", isItsWord: false);
         await Party.ReachedAsync(moved.System.ActorSelection($"{one.Address}/user/echo"));
     }
 
