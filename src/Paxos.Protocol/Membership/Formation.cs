@@ -55,7 +55,8 @@ internal sealed class Formation
         this.self = self;
         this.isFormed = isFormed;
         text = new RefusalText(self);
-        var named = new Configuration(0, voters.Select(id => new Member(id, default)), learners.Select(id => new Member(id, default)), rule);
+        var named = new Configuration(
+            0, voters.Select(id => new Member(id, default)), learners.Select(id => new Member(id, default)), rule);
         founding = new Founding(self, named, succession, inheritedId);
         members = new KnownMembers(self.Member);
         witness = new JournalWitness(self, process, began, beganAsCountedBy);

@@ -15,7 +15,7 @@ internal sealed class RejoinWatch(NodeContext node, DataDirectory directory, For
     private bool isAddressInUse;
 
     /// <summary>The members that must get a heartbeat, because they stop sending to a node that is out and silent.</summary>
-    /// <remarks>None while the replacement has this node's address. Akka.Remote would take this process for a restart of that one.</remarks>
+    /// <remarks>None while the replacement has this node's address. Akka.Remote would take this process for its restart.</remarks>
     public IEnumerable<KeyValuePair<NodeId, string>> Asked => rejoining is { IsCandidate: true } && !isAddressInUse
         ? addresses.Where(known => known.Key != node.Self.Id && rejoining.Newest.Find(known.Key) is not null)
         : [];

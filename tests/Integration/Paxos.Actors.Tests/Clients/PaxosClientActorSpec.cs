@@ -153,7 +153,8 @@ public sealed class PaxosClientActorSpec
         cluster.StartApp();
         var system = cluster.System("app");
         var config = system.Settings.Config.WithFallback(PaxosExtension.DefaultConfig());
-        var client = system.ActorOf(PaxosClientActor.Props(new ClientSettings(system, config.GetConfig("paxos.client")), new KnownCluster()));
+        var client = system.ActorOf(
+            PaxosClientActor.Props(new ClientSettings(system, config.GetConfig("paxos.client")), new KnownCluster()));
         await VirtualTime.DelayAsync(Moment);
         var value = Give(client);
         await UntilAsync(OperationTimeout + PingInterval - Moment);
