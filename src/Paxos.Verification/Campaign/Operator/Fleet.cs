@@ -50,8 +50,9 @@ internal sealed class Fleet(World world, Site site)
     /// <summary>Ends a run: all founders start with empty disks, but one member keeps running. It may be a founder itself.</summary>
     public async Task WipeFoundersAsync()
     {
-        var wiped = site.Nodes.Take(Voters).Except([site.Members[^1]]).ToList();
-        var survivor = site.Members[^1].Machine.Node!.Status.Incarnation;
+        var kept = world.Random.Pick([site.Members[0], site.Members[^1]]);
+        var wiped = site.Nodes.Take(Voters).Except([kept]).ToList();
+        var survivor = kept.Machine.Node!.Status.Incarnation;
         wiped.ForEach(node => node.IsMember = false);
         await Task.WhenAll(wiped.Select(WipeAsync));
         await world.DelayAsync(5, 5);
