@@ -19,6 +19,8 @@ internal sealed record AddressAnswer(string? Own, string? Problem, bool IsSelf =
     public static AddressAnswer Unreachable(string problem) => new(null, problem) { Finding = LinkFinding.Unreachable };
 
     public static AddressAnswer Silent { get; } = new(null, "no answer") { Finding = LinkFinding.Unusable };
+
+    public bool Names(Address address) => $"{address.Host}:{address.Port}".Equals(Own, StringComparison.OrdinalIgnoreCase);
 }
 
 /// <summary>Asks another actor system for the address that it gives itself, on a connection that Akka.Remote never uses.</summary>
@@ -46,9 +48,7 @@ internal sealed class AddressQuery(SocketTransport transport)
     {
         var own = ((ExtendedActorSystem)transport.System).Provider.DefaultAddress;
         var answer = await AskAsync(own, timeout).ConfigureAwait(false);
-        return answer == AddressAnswer.Silent
-            ? wasTaken
-            : !answer.IsSelf && $"{own.Host}:{own.Port}".Equals(answer.Own, StringComparison.OrdinalIgnoreCase);
+        return answer == AddressAnswer.Silent ? wasTaken : !answer.IsSelf && answer.Names(own);
     }
 
     /// <param name="timeout">For each step after the name lookup.</param>

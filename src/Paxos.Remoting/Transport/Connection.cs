@@ -56,6 +56,9 @@ internal sealed class Connection : AssociationHandle
     /// <summary>The address of the system that has opened the connection. Null: this one has.</summary>
     public IPAddress? Client { get; init; }
 
+    /// <summary>False if the other side or an <see cref="AddressQuery"/> has opened the connection.</summary>
+    public bool IsOpenedByAkka { get; set; }
+
     /// <summary>Does the TLS handshake that the other side has begun. If it fails, the connection is closed.</summary>
     public bool TryAccept()
     {

@@ -112,8 +112,12 @@ internal sealed class SocketTransport : Transport
         return (local, listener);
     }
 
-    public override async Task<AssociationHandle> Associate(Address remoteAddress) =>
-        await AssociateAsync(remoteAddress, ip: null).ConfigureAwait(false);
+    public override async Task<AssociationHandle> Associate(Address remoteAddress)
+    {
+        var connection = await AssociateAsync(remoteAddress, ip: null).ConfigureAwait(false);
+        connection.IsOpenedByAkka = true;
+        return connection;
+    }
 
     /// <exception cref="SocketException">The host is unknown.</exception>
     public async Task<IPAddress> FindAsync(Address remote) => Reachable(await ResolveAsync(remote.Host!).ConfigureAwait(false));
@@ -153,9 +157,9 @@ internal sealed class SocketTransport : Transport
         return Task.FromResult(true);
     }
 
-    /// <summary>Returns the connections that this system has opened to another one.</summary>
+    /// <summary>Returns the connections that Akka.Remote has opened to another system.</summary>
     public List<Connection> ConnectionsTo(Address other) =>
-        [.. connections.Keys.Where(connection => (connection.RemoteAddress.Host, connection.RemoteAddress.Port) == (other.Host, other.Port))];
+        [.. connections.Keys.Where(it => it.IsOpenedByAkka && (it.RemoteAddress.Host, it.RemoteAddress.Port) == (other.Host, other.Port))];
 
     public void Forget(Connection connection)
     {
