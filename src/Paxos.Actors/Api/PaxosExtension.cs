@@ -62,7 +62,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         SettingWarnings.Log(system, Settings.Warnings);
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         if (setup.Transport is null)
-            AkkaTransport.Check(system, Settings);
+            RemotingCheck.Check(system, Settings);
         directory = DataDirectory.Open(
             Settings.DataDirectory,
             Settings.Cluster,

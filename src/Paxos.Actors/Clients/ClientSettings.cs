@@ -48,7 +48,7 @@ internal sealed class ClientSettings
         SessionMaxInFlight = log.AtLeastOne("session-max-in-flight");
         if (SilentAfter <= PingInterval)
             throw reader.Wrong("silent-after", "must be longer than paxos.client.ping-interval. Otherwise a member that answers would count as silent");
-        AkkaTransport.CheckFrame(system);
+        RemotingCheck.CheckFrame(system);
         // A node checks its certificate itself.
         if (Tls.Of(system) is { IsChecked: false } tls && tls.CheckAsPeer(host: null, _ => null) is { } problem)
             system.Log.Warning("Members with the same authority would refuse the connections of this app, because {0}.", problem);
