@@ -32,16 +32,23 @@ internal sealed class SleepingScheduler : ActionScheduler, IDisposable
 
     public override TimeSpan HighResMonotonicClock => Stopwatch.GetElapsedTime(0);
 
-    protected override DateTimeOffset TimeNow => DateTimeOffset.Now;
+    protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
 
-    /// <summary>Drops the timers that are not due yet.</summary>
+    /// <summary>Fires the remaining timers once, as Akka's scheduler does, so that no task waits for one for ever.</summary>
     public void Dispose()
     {
+        List<Alarm> remaining;
         lock (alarms)
         {
             isDisposed = true;
+            remaining = [.. alarms];
             alarms.Clear();
             Monitor.Pulse(alarms);
+        }
+        foreach (var alarm in remaining)
+        {
+            alarm.Registration.Unregister();
+            alarm.Fire();
         }
     }
 
@@ -54,9 +61,9 @@ internal sealed class SleepingScheduler : ActionScheduler, IDisposable
             if (isDisposed)
                 throw new SchedulerException("The scheduler has ended.");
             Add(alarm, HighResMonotonicClock, delay);
+            // A cancelled timer must neither wake the thread nor keep its message alive.
+            alarm.Registration = alarm.Cancelled.UnsafeRegister(static alarm => ((Alarm)alarm!).Remove(), alarm);
         }
-        // A cancelled timer must neither wake the thread nor keep its message alive.
-        alarm.Cancelled.UnsafeRegister(static alarm => ((Alarm)alarm!).Remove(), alarm);
     }
 
     private void Add(Alarm alarm, TimeSpan from, TimeSpan delay)
@@ -102,6 +109,8 @@ internal sealed class SleepingScheduler : ActionScheduler, IDisposable
                 // After a pause of the process, a repeated timer fires once, and not once for each interval that has passed.
                 if (alarm.Interval is { } interval)
                     Add(alarm, now - alarm.Due < interval ? alarm.Due : now, interval);
+                else
+                    alarm.Registration.Unregister();
             }
             return !isDisposed;
         }
@@ -120,6 +129,9 @@ internal sealed class SleepingScheduler : ActionScheduler, IDisposable
 
         public CancellationToken Cancelled => cancelled;
 
+        /// <summary>Keeps this alarm alive for as long as its cancelable, which many timers may share.</summary>
+        public CancellationTokenRegistration Registration { get; set; }
+
         public void Remove()
         {
             lock (owner.alarms)
@@ -132,6 +144,10 @@ internal sealed class SleepingScheduler : ActionScheduler, IDisposable
             {
                 if (!cancelled.IsCancellationRequested)
                     action();
+            }
+            catch (SchedulerException) when (owner.isDisposed)
+            {
+                // The action has tried to set its next timer.
             }
             catch (Exception e)
             {

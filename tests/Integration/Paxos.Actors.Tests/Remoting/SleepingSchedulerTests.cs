@@ -74,6 +74,35 @@ public sealed class SleepingSchedulerTests : IDisposable
         Assert.Throws<SchedulerException>(() => Actions.ScheduleOnce(Soon, () => fired.Add("late")));
     }
 
+    [Fact]
+    public void Timers_that_are_not_cancelled_fire_once_at_the_end()
+    {
+        Actions.ScheduleOnce(Never, () => fired.Add("once"));
+        Actions.ScheduleRepeatedly(Never, Soon, () => fired.Add("repeated"));
+        Actions.ScheduleOnceCancelable(Never, () => fired.Add("cancelled")).Cancel();
+        scheduler.Dispose();
+        Assert.Equal(["once", "repeated"], fired);
+    }
+
+    [Fact]
+    public void A_shared_cancelable_keeps_no_delivered_message()
+    {
+        using var shared = new Cancelable(Actions);
+        var message = Deliver(shared);
+        Actions.ScheduleOnce(Soon, () => Actions.ScheduleOnce(Soon, () => fired.Add("later")));
+        Assert.Equal("later", Next());
+        GC.Collect();
+        Assert.False(message.IsAlive);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private WeakReference Deliver(ICancelable cancelable)
+    {
+        var message = new object();
+        ((ITellScheduler)scheduler).ScheduleTellOnce(TimeSpan.Zero, ActorRefs.Nobody, message, ActorRefs.NoSender, cancelable);
+        return new WeakReference(message);
+    }
+
     [MethodImpl(MethodImplOptions.NoInlining)]
     private WeakReference ScheduleAndCancel()
     {
