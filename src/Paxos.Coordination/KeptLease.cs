@@ -68,6 +68,9 @@ internal sealed class KeptLease
     /// <summary>Completes when the lease has ended, with the reason. Null: the owner has released it.</summary>
     public Task<LossReason?> Ended => ended.Task;
 
+    /// <summary>Set when the owner begins to release the lease, also after it has lost it.</summary>
+    public TaskCompletionSource Releasing { get; } = new();
+
     /// <summary>Cancelled when the lease has ended.</summary>
     public CancellationToken Lost { get; }
 

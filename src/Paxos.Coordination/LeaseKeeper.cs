@@ -59,6 +59,9 @@ internal sealed class LeaseKeeper
         string name, string owner, LeaseTimes times, bool waits, string note, Action<Task>? onWithdrawal, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
+        using var holding = calls.Sessions.Holdings.Add();
+        if (calls.Sessions.Holdings.Ending.IsCancellationRequested)
+            throw new NotAppliedException(NotAppliedReason.NoQuorum, "The actor system is ending.");
         var attempt = Incarnations.Draw(Platform).Number;
         var command = new LeaseCommand.Acquire(name, owner, attempt, (ulong)times.Timeout.TotalMilliseconds, waits, note);
         if (command.Problem is { } problem)
@@ -120,7 +123,9 @@ internal sealed class LeaseKeeper
     /// <exception cref="OperationCanceledException">There was no answer. The lease ends after its timeout.</exception>
     public async Task ReleaseAsync(KeptLease lease, CancellationToken ct)
     {
+        using var holding = calls.Sessions.Holdings.Add();
         lease.End(null);
+        lease.Releasing.TrySetResult();
         var cluster = calls.InThisCluster();
         if (!lease.ClusterLeft.IsCancellationRequested)
             await CallUntilAcceptedAsync(cluster, new LeaseCommand.Release(lease.Ticket), null, ct).ConfigureAwait(false);
@@ -221,6 +226,7 @@ internal sealed class LeaseKeeper
     // If the repetition is the first copy to be applied, it holds the lease until the release that follows.
     private async Task WithdrawAsync(IMachineCalls cluster, LeaseCommand.Acquire command, TimeSpan within)
     {
+        using var holding = calls.Sessions.Holdings.Add();
         try
         {
             using var asking = new CancellationTokenSource(within, clock.Time);
@@ -380,9 +386,15 @@ internal sealed class LeaseKeeper
 
     private async Task RemoveAsync(KeptLease lease)
     {
-        await using (lease.ClusterLeft.Register(() => lease.End(LossReason.Expired)).ConfigureAwait(false))
+        var holdings = calls.Sessions.Holdings;
+        using var holding = holdings.Add();
+        using var unrenewable = CancellationTokenSource.CreateLinkedTokenSource(lease.ClusterLeft, holdings.Ending, calls.Sessions.Stopped);
+        await using (unrenewable.Token.Register(() => lease.End(LossReason.Expired)).ConfigureAwait(false))
             await lease.Ended.ConfigureAwait(false);
         lock (gate)
             leases.Remove(lease);
+        // Only the owner may release the lease, because its work may still run.
+        if (holdings.Ending.IsCancellationRequested)
+            await lease.Releasing.Task.ConfigureAwait(false);
     }
 }

@@ -1,12 +1,16 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Paxos.Actors;
+using Paxos.Actors.Clients;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
+using Paxos.Remoting;
 
 namespace Paxos.Hosting;
 
@@ -25,8 +29,10 @@ public static class PaxosHostingExtensions
             builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("hostname", own.Host), ("port", own.Port)), HoconAddMode.Append);
         if (options.Setup is { } setup)
             builder.AddSetup(setup);
-        builder.AddSetup(NodeListenGuard.Setup).WithDefaults();
-        return ClusterRole.In(builder.Configuration.Value) is "" ? builder.WithExtension<PaxosExtensionProvider>() : builder.WithExtension<PaxosByRoleProvider>();
+        builder.WithGuard(NodeListenGuard.Check).WithDefaults();
+        return ClusterRole.In(builder.Configuration.Value) is ""
+            ? builder.WithPaxosExtension<PaxosExtensionProvider>()
+            : builder.WithPaxosExtension<PaxosByRoleProvider>();
     }
 
     /// <inheritdoc cref="WithPaxos(AkkaConfigurationBuilder, PaxosOptions)"/>
@@ -37,6 +43,14 @@ public static class PaxosHostingExtensions
         return builder.WithPaxos(options);
     }
 
+    /// <inheritdoc cref="WithPaxos(AkkaConfigurationBuilder, PaxosOptions)"/>
+    /// <param name="section">Has the properties of <see cref="PaxosOptions"/> as its keys.</param>
+    /// <param name="configure">Changes the options afterwards.</param>
+    /// <exception cref="PaxosConfigurationException">The section is missing, or has an unknown key or a wrong value.</exception>
+    public static AkkaConfigurationBuilder WithPaxos(
+        this AkkaConfigurationBuilder builder, IConfiguration section, Action<PaxosOptions>? configure = null) =>
+        builder.WithPaxos(StrictBinder.Bind(section, configure));
+
     /// <summary>
     /// Lets the app call a Paxos cluster of which it is not a member. Remoting is turned on, with the settings that Paxos recommends, and
     /// listens on any free port. Settings that the app has made before override this.
@@ -45,7 +59,7 @@ public static class PaxosHostingExtensions
     {
         builder.AddHocon(options.ToHocon(), HoconAddMode.Prepend);
         builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("port", 0)), HoconAddMode.Append);
-        return builder.WithDefaults().WithExtension<PaxosClientProvider>();
+        return builder.WithGuard(ClientSettings.Check).WithDefaults().WithPaxosExtension<PaxosClientProvider>();
     }
 
     /// <inheritdoc cref="WithPaxosClient(AkkaConfigurationBuilder, PaxosClientOptions)"/>
@@ -55,6 +69,14 @@ public static class PaxosHostingExtensions
         configure(options);
         return builder.WithPaxosClient(options);
     }
+
+    /// <inheritdoc cref="WithPaxosClient(AkkaConfigurationBuilder, PaxosClientOptions)"/>
+    /// <param name="section">Has the properties of <see cref="PaxosClientOptions"/> as its keys.</param>
+    /// <param name="configure">Changes the options afterwards.</param>
+    /// <exception cref="PaxosConfigurationException">The section is missing, or has an unknown key or a wrong value.</exception>
+    public static AkkaConfigurationBuilder WithPaxosClient(
+        this AkkaConfigurationBuilder builder, IConfiguration section, Action<PaxosClientOptions>? configure = null) =>
+        builder.WithPaxosClient(StrictBinder.Bind(section, configure));
 
     /// <summary>
     /// Changes the times of the lease for the split brain resolver, cluster singletons and shards. The app names the lease as their
@@ -99,8 +121,7 @@ public static class PaxosHostingExtensions
             : new InvalidOperationException("This node is a client, because it lacks the role in paxos.cluster-role. Inject IPaxos.")));
         services.TryAddSingleton(provider => Started<PaxosClient>(provider) ?? throw Missing("WithPaxosClient"));
         services.TryAddSingleton<IPaxos>(provider =>
-            Started<PaxosByRole>(provider)?.Client
-            ?? (IPaxos?)Started<PaxosExtension>(provider) ?? Started<PaxosClient>(provider) ?? throw Missing("WithPaxos or WithPaxosClient"));
+            RegisteredGateway.PaxosOf(provider.GetRequiredService<ActorSystem>()) ?? throw Missing("WithPaxos or WithPaxosClient"));
         services.TryAddSingleton(provider => provider.GetRequiredService<IPaxos>().Registers);
         return services;
     }
@@ -111,6 +132,19 @@ public static class PaxosHostingExtensions
 
     private static InvalidOperationException Missing(string method) =>
         new($"The actor system was created without Paxos. Call {method} in AddAkka.");
+
+    // Akka.NET creates the extensions in this order.
+    private static AkkaConfigurationBuilder WithPaxosExtension<T>(this AkkaConfigurationBuilder builder)
+        where T : IExtensionId =>
+        builder.WithExtension<T>().WithExtension<RegisteredGateway.Provider>().AddStartup((system, _) => HostedStop.Install(system));
+
+    // An actor system has one setup of each type, but may be a node and a client.
+    private static AkkaConfigurationBuilder WithGuard(this AkkaConfigurationBuilder builder, Action<ActorSystem> check)
+    {
+        var earlier = builder.Setups.OfType<ListenGuard>().SingleOrDefault();
+        builder.Setups.RemoveWhere(setup => setup == earlier);
+        return builder.AddSetup(new ListenGuard(earlier?.Check + check));
+    }
 
     private static AkkaConfigurationBuilder WithDefaults(this AkkaConfigurationBuilder builder) =>
         builder

@@ -1,4 +1,5 @@
 using Paxos.Actors;
+using Paxos.Actors.Exceptions;
 
 namespace Paxos.Hosting;
 
@@ -53,6 +54,9 @@ public sealed class PaxosOptions
     /// <summary>The directory in which this node keeps its data. Each node needs its own.</summary>
     public string? DataDirectory { get; set; }
 
+    /// <summary>Where a new node keeps its logs. Those of an existing node stay until <c>paxos journal move</c> moves them.</summary>
+    public PaxosJournal? Journal { get; set; }
+
     /// <summary>How long an operation may take.</summary>
     public TimeSpan? OperationTimeout { get; set; }
 
@@ -73,5 +77,24 @@ public sealed class PaxosOptions
         ("healing", Healing?.ToSettings()),
         ("address", Address),
         ("data-dir", DataDirectory),
+        ("journal-plugin", JournalPlugin()),
         ("operation-timeout", Hocon.Duration(OperationTimeout)));
+
+    private string? JournalPlugin() => Journal switch
+    {
+        null => null,
+        PaxosJournal.Sql => "paxos.journal",
+        PaxosJournal.Segments => "paxos.segment-journal",
+        _ => throw new PaxosConfigurationException($"The option Journal is {Journal}. Use Sql or Segments."),
+    };
+}
+
+/// <summary>A journal plugin of Akka.Persistence. Both sync every write before it is acknowledged.</summary>
+public enum PaxosJournal
+{
+    /// <summary>Akka.Persistence.Sql with SQLite, the default.</summary>
+    Sql,
+
+    /// <summary>Append-only files, as in <c>paxos node</c>. They have the lower latency.</summary>
+    Segments,
 }

@@ -8,6 +8,7 @@ using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol;
+using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
@@ -24,11 +25,13 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
     {
         var defaults = PaxosSettings.Defaults();
         SettingWarnings.Log(system, SettingWarnings.Of(system.Settings.Config, defaults));
+        ListenGuard.ThrowIfRefused(system);
         system.Settings.InjectTopLevelFallback(defaults);
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         Calls = new ClientCalls(system, new ClientSettings(system, system.Settings.Config.GetConfig("paxos.client")), setup.Clock);
         Registers = new ReplicatedRegisters(new RemoteRegisters(Calls));
         leases = new RemoteMachine(Calls, LeaseGroup.Name);
+        OrderlyStop.Of(system).AwaitRelease([Calls.Sessions.Holdings]);
     }
 
     /// <exception cref="PaxosConfigurationException">A setting is wrong. The message says what to do.</exception>

@@ -57,6 +57,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         Ports = PortCounts.Of(system);
         var defaults = DefaultConfig();
         SettingWarnings.Log(system, SettingWarnings.Of(system.Settings.Config, defaults));
+        ListenGuard.ThrowIfRefused(system);
         system.Settings.InjectTopLevelFallback(defaults);
         Settings = NodeSetup.ReadSettings(system);
         SettingWarnings.Log(system, Settings.Warnings);
@@ -109,6 +110,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         // In this phase, the app has ended its own services, but the node has not left Akka.Cluster yet.
         CoordinatedShutdown.Get(system)
             .AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "paxos-leaders", () => HandOverAsync(system));
+        OrderlyStop.Of(system).AwaitRelease(groups.All.Select(group => group.Holdings));
     }
 
     /// <summary>Returns every setting with its default.</summary>

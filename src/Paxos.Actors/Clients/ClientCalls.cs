@@ -14,6 +14,8 @@ namespace Paxos.Actors.Clients;
 /// <summary>Calls of an app, from any thread, for a cluster of which the app is not a member.</summary>
 internal sealed class ClientCalls
 {
+    public const string ActorName = "paxos-client";
+
     private readonly IActorRef actor;
     private readonly CancellationToken ended;
     private readonly CancellationToken boundTo;
@@ -23,7 +25,7 @@ internal sealed class ClientCalls
     {
         Patience = settings.OperationTimeout * 2;
         var cluster = new KnownCluster();
-        actor = system.ActorOf(PaxosClientActor.Props(settings, cluster), "paxos-client");
+        actor = system.ActorOf(PaxosClientActor.Props(settings, cluster), ActorName);
         var ending = new CancellationTokenSource();
         ended = ending.Token;
         system.RegisterOnTermination(ending.Cancel);

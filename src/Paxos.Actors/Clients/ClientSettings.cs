@@ -15,25 +15,34 @@ internal sealed class ClientSettings
 {
     private const string Path = "paxos.client";
 
+    private readonly DiscoverySettings? discovery;
+
     /// <exception cref="PaxosConfigurationException">A setting is wrong. The message names it.</exception>
     public ClientSettings(ActorSystem system, Config section)
+        : this(system, section, system.Settings.Config.GetConfig("paxos.log"))
+    {
+        Discovery = AddressSource.ForClient(system, discovery);
+        // A node checks its certificate itself.
+        if (Tls.Of(system) is { IsChecked: false } tls && tls.CheckAsPeer(host: null, _ => null) is { } problem)
+            system.Log.Warning("Members with the same authority would refuse the connections of this app, because {0}.", problem);
+    }
+
+    private ClientSettings(ActorSystem system, Config section, Config logSection)
     {
         StartCheck.RefuseArtery(system.Settings.Config);
-        var own = ((ExtendedActorSystem)system).Provider.DefaultAddress;
-        if (own.Host is null)
+        if (((ExtendedActorSystem)system).Provider.DefaultAddress is { Host: null })
         {
             throw new PaxosConfigurationException(
                 "This actor system has no remoting, so it cannot reach the members. Set akka.actor.provider = remote (or cluster).");
         }
         var reader = new SettingReader(section, Path);
-        var discovery = DiscoverySettings.Read(reader.Section("discovery"), $"{Path}.discovery", ClusterRole.In(system.Settings.Config));
-        Discovery = AddressSource.ForClient(system, discovery);
+        discovery = DiscoverySettings.Read(reader.Section("discovery"), $"{Path}.discovery", ClusterRole.In(system.Settings.Config));
         // All nodes of an Akka.Cluster have the same name.
         SystemName = discovery?.Method == DiscoverySettings.AkkaCluster ? system.Name : reader.Text("system");
         Contacts = [.. reader.Texts("contacts").Select(contact =>
             AkkaTransport.AddressIn(system, contact, SystemName)
             ?? throw reader.Wrong("contacts", $"has '{contact}', which is no address: write HOST:PORT of a member's remoting"))];
-        if (Contacts.IsEmpty && Discovery is null)
+        if (Contacts.IsEmpty && discovery is null)
             throw reader.Wrong("contacts", "is empty: name HOST:PORT of the members' remoting, or set paxos.client.discovery");
         Token = reader.Text("token");
         if (Token.Length > 0 && !new TransportReader(system.Settings.Config).Flag("akka.remote.dot-netty.tcp.enable-ssl"))
@@ -44,14 +53,11 @@ internal sealed class ClientSettings
         MaxInFlightBytes = reader.AtLeastOne("max-in-flight-bytes");
         PingInterval = reader.Duration("ping-interval");
         SilentAfter = reader.Duration("silent-after");
-        var log = new SettingReader(system.Settings.Config.GetConfig("paxos.log"), "paxos.log");
+        var log = new SettingReader(logSection, "paxos.log");
         SessionMaxInFlight = log.AtLeastOne("session-max-in-flight");
         if (SilentAfter <= PingInterval)
             throw reader.Wrong("silent-after", "must be longer than paxos.client.ping-interval. Otherwise a member that answers would count as silent");
         RemotingCheck.CheckFrame(system);
-        // A node checks its certificate itself.
-        if (Tls.Of(system) is { IsChecked: false } tls && tls.CheckAsPeer(host: null, _ => null) is { } problem)
-            system.Log.Warning("Members with the same authority would refuse the connections of this app, because {0}.", problem);
     }
 
     public ImmutableArray<Address> Contacts { get; }
@@ -78,4 +84,12 @@ internal sealed class ClientSettings
     public TimeSpan SilentAfter { get; }
 
     public int SessionMaxInFlight { get; }
+
+    /// <summary>Checks the settings of a system whose remoting has not started yet.</summary>
+    /// <exception cref="PaxosConfigurationException">A setting is wrong.</exception>
+    public static void Check(ActorSystem system)
+    {
+        var config = system.Settings.Config.WithFallback(PaxosSettings.Defaults());
+        _ = new ClientSettings(system, config.GetConfig(Path), config.GetConfig("paxos.log"));
+    }
 }

@@ -196,7 +196,7 @@ internal sealed class AkkaTransport : ITransport
     /// akka.tcp. While a cluster switches to TLS, it has systems of both kinds.
     /// </summary>
     public static Address Reachable(ActorSystem system, Address address) =>
-        address.WithProtocol(((ExtendedActorSystem)system).Provider.DefaultAddress.Protocol);
+        address.WithProtocol(((ExtendedActorSystem)system).Provider.DefaultAddress?.Protocol ?? address.Protocol);
 
     private string? OwnerOf(string host, int port, IReadOnlyList<string> nodes)
     {

@@ -19,8 +19,7 @@ internal static class RemotingCheck
         StartCheck.RefuseArtery(system.Settings.Config);
         var own = AkkaTransport.AddressOf(system, settings.Self);
         var actual = system.Provider.DefaultAddress;
-        foreach (var member in settings.Members.Values.Where(member => member.Address is not ""))
-            AkkaTransport.AddressOf(system, member);
+        CheckMembers(system, settings);
         if (actual.Host is null)
         {
             throw new PaxosConfigurationException(
@@ -28,9 +27,6 @@ internal static class RemotingCheck
         }
         if (own != actual)
         {
-            // This refusal comes first, because it may be the reason why remoting does not listen (NodeListenGuard).
-            if (actual.Port == 0)
-                OpenPort.Check(settings, StartCheck.OpenPortOf(system, system.Settings.Config));
             throw new PaxosConfigurationException(
                 $"The setting {settings.AddressSetting} means {own}, but this actor system has the address {actual}. The other "
                 + "nodes could not reach it. Set akka.remote.dot-netty.tcp.hostname and .port to the member's address.");
@@ -48,6 +44,12 @@ internal static class RemotingCheck
         }
         WarnOfLoopback(system);
         CheckFrame(system);
+    }
+
+    public static void CheckMembers(ActorSystem system, PaxosSettings settings)
+    {
+        foreach (var member in settings.Members.Values.Where(member => member.Address is not ""))
+            AkkaTransport.AddressOf(system, member);
     }
 
     // Debian's /etc/hosts gives a machine's own name the address 127.0.1.1, where no other machine can reach it.

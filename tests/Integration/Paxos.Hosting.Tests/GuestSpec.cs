@@ -39,6 +39,15 @@ public sealed class GuestSpec : IAsyncLifetime
     public void The_docs_list_each_setting_of_Akka_that_is_changed_for_the_whole_app() => Assert.Equal(
         [
             "actor.deployment",
+            "coordinated-shutdown.phases.actor-system-terminate.depends-on",
+            "coordinated-shutdown.phases.before-service-unbind.depends-on",
+            "coordinated-shutdown.phases.paxos-app-actors.depends-on",
+            "coordinated-shutdown.phases.paxos-app-actors.timeout",
+            "coordinated-shutdown.phases.paxos-earlier-services.depends-on",
+            "coordinated-shutdown.phases.paxos-earlier-services.timeout",
+            "coordinated-shutdown.phases.paxos-later-services.timeout",
+            "coordinated-shutdown.phases.paxos-releases.depends-on",
+            "coordinated-shutdown.phases.paxos-releases.timeout",
             "remote.default-remote-dispatcher.executor",
             "remote.dot-netty.tcp.maximum-frame-size",
             "remote.dot-netty.tcp.receive-buffer-size",
@@ -121,6 +130,8 @@ public sealed class GuestSpec : IAsyncLifetime
     [Theory]
     [InlineData("paxos.node = \"\"", "paxos.node is not set")]
     [InlineData("paxos.operation-timeout = soon", "paxos.operation-timeout")]
+    [InlineData("paxos.members.b.address = nowhere", "paxos.members.b.address")]
+    [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 64000b", "maximum-frame-size")]
     [InlineData("akka.remote.artery.enabled = on", "akka.remote.artery.enabled is on")]
     [InlineData("akka.remote.dot-netty.tcp { hostname = \"0.0.0.0\", public-hostname = \"127.0.0.1\" }", "Everyone who reaches 0.0.0.0")]
     public async Task A_wrong_setting_is_reported_before_remoting_opens_its_port(string setting, string says)
@@ -129,6 +140,18 @@ public sealed class GuestSpec : IAsyncLifetime
         using var taken = new TcpListener(IPAddress.Loopback, ports[0]);
         taken.Start();
         var wrong = await Assert.ThrowsAsync<PaxosConfigurationException>(() => StartAsync(akka => WithNode(akka).AddHocon(setting, HoconAddMode.Prepend)));
+        Assert.Contains(says, wrong.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("nowhere", 5, "paxos.client.contacts")]
+    [InlineData("127.0.0.1:1", -5, "paxos.client.operation-timeout")]
+    public async Task A_wrong_option_of_a_client_is_reported_before_remoting_opens_its_port(string contact, int seconds, string says)
+    {
+        using var taken = FreePorts.Listen();
+        var options = new PaxosClientOptions { Contacts = [contact], OperationTimeout = TimeSpan.FromSeconds(seconds) };
+        var wrong = await Assert.ThrowsAsync<PaxosConfigurationException>(
+            () => StartAsync(akka => akka.WithRemoting("127.0.0.1", taken.Port).WithPaxosClient(options)));
         Assert.Contains(says, wrong.Message, StringComparison.Ordinal);
     }
 

@@ -5,8 +5,13 @@ using Paxos.Actors.Exceptions;
 namespace Paxos.Actors.Messaging;
 
 /// <summary>Lets actors use registers and state machines by messages, on a member or through a <see cref="PaxosClient"/>.</summary>
-public static class PaxosGateway
+/// <remarks>With Akka.Hosting, this type is the key of a gateway in the <c>ActorRegistry</c>.</remarks>
+public sealed class PaxosGateway
 {
+    private PaxosGateway()
+    {
+    }
+
     /// <summary>Returns the props of an actor that answers each <see cref="GatewayRequest"/>. The calls of one sender run in their order.</summary>
     /// <param name="maxWaiting">How many calls of one sender may be unanswered. Further ones fail as overloaded.</param>
     public static Props Props(IPaxos paxos, int maxWaiting = 1000)
@@ -25,6 +30,16 @@ internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor
 
     // The open watches of each subscriber.
     private readonly Dictionary<IActorRef, List<Watch>> watches = [];
+
+    private TaskCompletionSource? drained;
+
+    /// <summary>Completes when the gateway has no unanswered call.</summary>
+    public static Task DrainAsync(IActorRef gateway)
+    {
+        var drain = new Drain(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        gateway.Tell(drain, ActorRefs.NoSender);
+        return drain.Done.Task;
+    }
 
     protected override void OnReceive(object message)
     {
@@ -55,10 +70,15 @@ internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor
                 if (reply is RequestFailed)
                     End(watch.Subscription.Subscriber, watch.Equals);
                 break;
+            case Drain drain:
+                drained = drain.Done;
+                break;
             default:
                 Unhandled(message);
                 break;
         }
+        if (calls.Count == 0)
+            drained?.TrySetResult();
     }
 
     protected override void PostStop()
@@ -163,6 +183,8 @@ internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor
     }
 
     private sealed record Watch(GatewaySubscription Subscription, CancellationTokenSource Ending);
+
+    private sealed record Drain(TaskCompletionSource Done) : INoSerializationVerificationNeeded;
 
     private sealed record CallEnded(GatewayActor Gateway, IActorRef Sender, GatewayReply Reply) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 

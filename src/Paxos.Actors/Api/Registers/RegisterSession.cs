@@ -35,7 +35,7 @@ internal sealed class RegisterSession(ReplicatedRegisters store, LogSession sess
 
     public ValueTask DisposeAsync()
     {
-        if (!Ended.IsCancellationRequested)
+        if (!session.IsLost)
             return new(session.CloseAsync());
         // The owner is probably cut off, and does not wait.
         _ = store.TryCloseSessionAsync(Id);

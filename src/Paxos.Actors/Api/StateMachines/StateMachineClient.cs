@@ -100,7 +100,7 @@ internal class StateMachineClient<TCommand, TResult>(
 
         public async ValueTask DisposeAsync()
         {
-            if (Interlocked.Exchange(ref isDisposed, 1) == 0 && !Ended.IsCancellationRequested)
+            if (Interlocked.Exchange(ref isDisposed, 1) == 0 && !session.IsLost)
                 await session.CloseAsync().ConfigureAwait(false);
         }
     }

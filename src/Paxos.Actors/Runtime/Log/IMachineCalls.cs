@@ -1,5 +1,6 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
+using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -43,6 +44,8 @@ internal interface ISessionCalls
 internal sealed record SessionContext(
     TimeSpan OperationTimeout, int MaxInFlight, TimeProvider Clock, Platform Platform, CancellationToken Stopped)
 {
+    public Holdings Holdings { get; init; } = new();
+
     /// <summary>Returns a token that is canceled when a client leaves its present cluster for an unrelated one.</summary>
     public Func<CancellationToken> ClusterLeft { get; init; } = () => default;
 }

@@ -18,7 +18,10 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     private const int MaxKeyBytes = 128;
 
     public SessionContext Sessions { get; } = new(
-        settings.OperationTimeout, settings.Log.Sessions.SessionMaxInFlight, clock ?? settings.Time, settings.Platform, group.Ended);
+        settings.OperationTimeout, settings.Log.Sessions.SessionMaxInFlight, clock ?? settings.Time, settings.Platform, group.Ended)
+    {
+        Holdings = group.Holdings,
+    };
 
     private bool ContinuesInline { get; init; }
 

@@ -19,6 +19,7 @@ internal sealed class LogSession
     private readonly SessionContext context;
     private readonly TimeSpan timeout;
     private readonly CancellationTokenSource ended = new();
+    private readonly TaskCompletionSource closing = new();
     private readonly Lock gate = new();
 
     // The numbers of the commands that wait for their results.
@@ -41,6 +42,9 @@ internal sealed class LogSession
 
     /// <summary>Canceled before the log ends the session, as far as this process can tell, or when its actor system ends.</summary>
     public CancellationToken Ended => ended.Token;
+
+    /// <summary>True if the log has ended the session, or cannot be reached. The owner need not wait for a close then.</summary>
+    public bool IsLost => Ended.IsCancellationRequested && !context.Holdings.Ending.IsCancellationRequested;
 
     /// <summary>The time since the last renewal that the log has confirmed, measured from when the renewal was sent.</summary>
     public TimeSpan Silence
@@ -120,6 +124,8 @@ internal sealed class LogSession
     /// <summary>Ends the session. If the log cannot be reached, the log ends the session after its timeout.</summary>
     public async Task CloseAsync()
     {
+        using var holding = context.Holdings.Add();
+        closing.TrySetResult();
         // First, because a lock of this session can belong to another session as soon as the log has the command.
         End();
         await CloseAsync(calls, Number).ConfigureAwait(false);
@@ -140,6 +146,7 @@ internal sealed class LogSession
     // The caller has stopped waiting. Without this, the session would stay open until its timeout.
     private static async Task CloseLateAsync(ISessionCalls calls, Task<Value> opening)
     {
+        using var holding = calls.Sessions.Holdings.Add();
         await ((Task)opening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (opening.IsCompletedSuccessfully)
             await CloseAsync(calls, NumberIn(await opening.ConfigureAwait(false))).ConfigureAwait(false);
@@ -189,6 +196,9 @@ internal sealed class LogSession
     private async Task KeepAliveAsync()
     {
         using var timer = new PeriodicTimer(IntervalOf(timeout), context.Platform.Time);
+        using var holding = context.Holdings.Add();
+        await using var whenEnding = context.Holdings.Ending.UnsafeRegister(static session => ((LogSession)session!).End(), this)
+            .ConfigureAwait(false);
         await using var whenStopped = context.Stopped.UnsafeRegister(static session => ((LogSession)session!).End(), this)
             .ConfigureAwait(false);
         await using var whenLeft = context.ClusterLeft().UnsafeRegister(static session => ((LogSession)session!).End(), this)
@@ -212,6 +222,9 @@ internal sealed class LogSession
         {
             // The session has ended.
         }
+        // Only the owner may close the session, because it may still use a lock of the session.
+        if (context.Holdings.Ending.IsCancellationRequested)
+            await closing.Task.ConfigureAwait(false);
     }
 
     private async Task RenewAsync(Command.KeepAlive signOfLife)

@@ -28,6 +28,8 @@ internal sealed class LogGroup : IDisposable
 
     public LogBoard Board { get; }
 
+    public Holdings Holdings { get; } = new();
+
     public GroupState State => Board.State;
 
     /// <summary>Takes commands and reads from any thread.</summary>

@@ -1,0 +1,100 @@
+using Akka;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+using Paxos.Actors.Clients;
+using Paxos.Actors.Messaging;
+using Paxos.Actors.Platforms;
+using Paxos.Actors.State;
+using Paxos.Actors.Transport;
+
+namespace Paxos.Actors;
+
+/// <summary>Runs the phases of the coordinated shutdown that remoting.conf defines.</summary>
+/// <remarks>
+/// Invariant: a node or a client serves until the app has stopped, and releases only what the app has disposed. Without these phases,
+/// Akka.NET stops the actors of Paxos and those of the app at the same time.
+/// </remarks>
+internal sealed class OrderlyStop : IExtension
+{
+    public const string LaterServices = "paxos-later-services";
+    public const string EarlierServices = "paxos-earlier-services";
+
+    private const string AppActors = "paxos-app-actors";
+    private const string Releases = "paxos-releases";
+
+    private static readonly string[] OwnActors = [AkkaTransport.EndpointName, ReceptionistActor.Name, ClientCalls.ActorName];
+
+    private readonly ExtendedActorSystem system;
+
+    private OrderlyStop(ExtendedActorSystem system)
+    {
+        this.system = system;
+        Add(AppActors, "the app's actors to stop", StopActorsAsync);
+        Add(Releases, "the app's last messages to a gateway", DrainGatewaysAsync);
+    }
+
+    public static OrderlyStop Of(ActorSystem system) => system.WithExtension<OrderlyStop, Provider>();
+
+    public void AwaitRelease(IEnumerable<Holdings> all) => Add(
+        Releases,
+        "the release of the app's locks and sessions. They expire after their timeouts",
+        () => Task.WhenAll(all.Select(holdings => holdings.EndAsync())));
+
+    /// <summary>Adds a task that a shutdown skips if downing has caused it.</summary>
+    /// <param name="awaited">Completes the sentence "Paxos has stopped waiting for ...".</param>
+    public void Add(string phase, string awaited, Func<Task> run)
+    {
+        // The app's actors outlive such a shutdown.
+        if (!system.Settings.CoordinatedShutdownTerminateActorSystem)
+            return;
+        if (!system.Settings.Config.HasPath($"akka.coordinated-shutdown.phases.{phase}"))
+            return;
+        try
+        {
+            CoordinatedShutdown.Get(system).AddTask(phase, phase, () => RunAsync(phase, awaited, run));
+        }
+        catch (ConfigurationException)
+        {
+            // The app has added the settings after Akka.NET read the phases.
+        }
+    }
+
+    private async Task<Done> RunAsync(string phase, string awaited, Func<Task> run)
+    {
+        var shutdown = CoordinatedShutdown.Get(system);
+        if (shutdown.ShutdownReason is CoordinatedShutdown.ClusterDowningReason || system.WhenTerminated.IsCompleted)
+            return Done.Instance;
+        try
+        {
+            // A little less than the phase may take, because Akka's own warning does not name the cause.
+            await run().WaitAsync(shutdown.Timeout(phase) * 0.95, Platform.Of(system).Time).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            Logging.GetLogger(system, typeof(OrderlyStop)).Warning(
+                "Paxos has stopped waiting for {0} (akka.coordinated-shutdown.phases.{1}.timeout).", awaited, phase);
+        }
+        return Done.Instance;
+    }
+
+    private Task StopActorsAsync()
+    {
+        List<IActorRef> actors = [.. ChildrenOf(system.Guardian).Where(actor => !OwnActors.Contains(actor.Path.Name) && !IsGateway(actor))];
+        actors.ForEach(system.Stop);
+        return Task.WhenAll(actors.Select(actor => actor.WatchAsync()));
+    }
+
+    private Task DrainGatewaysAsync() => Task.WhenAll(
+        ChildrenOf(system.Guardian).Concat(ChildrenOf(system.SystemGuardian)).Where(IsGateway).Select(GatewayActor.DrainAsync));
+
+    private static IEnumerable<IActorRef> ChildrenOf(IActorRef guardian) =>
+        ((ActorRefWithCell)guardian).Children.OrderBy(actor => actor.Path.Name, StringComparer.Ordinal);
+
+    private static bool IsGateway(IActorRef actor) => (actor as ActorRefWithCell)?.Underlying.Props.Type == typeof(GatewayActor);
+
+    private sealed class Provider : ExtensionIdProvider<OrderlyStop>
+    {
+        public override OrderlyStop CreateExtension(ExtendedActorSystem system) => new(system);
+    }
+}

@@ -1,0 +1,72 @@
+using System.Collections;
+using Microsoft.Extensions.Configuration;
+using Paxos.Actors;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Settings;
+
+namespace Paxos.Hosting;
+
+/// <summary>Binds options to a section of the app's configuration, and refuses what the binder of .NET would ignore or misread.</summary>
+internal static class StrictBinder
+{
+    /// <exception cref="PaxosConfigurationException">The message names the key.</exception>
+    public static T Bind<T>(IConfiguration section, Action<T>? configure)
+        where T : new()
+    {
+        if (section is IConfigurationSection named && !section.GetChildren().Any())
+            throw new PaxosConfigurationException($"The configuration has no section '{named.Path}', or it is empty.");
+        CheckKeys(section, typeof(T));
+        var options = new T();
+        try
+        {
+            section.Bind(options);
+        }
+        catch (InvalidOperationException e)
+        {
+            throw new PaxosConfigurationException(e.Message, e);
+        }
+        configure?.Invoke(options);
+        return options;
+    }
+
+    private static void CheckKeys(IConfiguration section, Type options)
+    {
+        var known = options.GetProperties()
+            .Where(property => property.PropertyType != typeof(PaxosSetup))
+            .ToDictionary(property => property.Name, property => property.PropertyType, StringComparer.OrdinalIgnoreCase);
+        foreach (var entry in section.GetChildren())
+        {
+            if (!known.TryGetValue(entry.Key, out var type))
+                throw Wrong(entry, $"is unknown.{Spelling.Hint(entry.Key, known.Keys)} The keys are {string.Join(", ", known.Keys)}");
+            CheckValue(entry, Nullable.GetUnderlyingType(type) ?? type);
+        }
+    }
+
+    private static void CheckValue(IConfigurationSection entry, Type type)
+    {
+        if (type == typeof(string) || type.IsValueType)
+            CheckScalar(entry, type);
+        else if (entry.Value is { Length: > 0 })
+            throw Wrong(entry, $"has a single value, but needs {(type == typeof(IList<string>) ? "a list" : "a section")}");
+        else if (type.IsAssignableTo(typeof(IEnumerable)))
+            entry.GetChildren().ToList().ForEach(item => CheckScalar(item, typeof(string)));
+        else
+            CheckKeys(entry, type);
+    }
+
+    private static void CheckScalar(IConfigurationSection entry, Type type)
+    {
+        if (entry.GetChildren().Any())
+            throw Wrong(entry, "is a section, but needs a single value");
+        if (entry.Value?.Trim() is not { Length: > 0 } text)
+            return;
+        // .NET reads a bare number as days.
+        if (type == typeof(TimeSpan) && !text.Contains(':'))
+            throw Wrong(entry, $"is '{text}'. Write a duration as hours, minutes and seconds, such as 00:00:10");
+        if (type.IsEnum && !Enum.GetNames(type).Contains(text, StringComparer.OrdinalIgnoreCase))
+            throw Wrong(entry, $"is '{text}'. Use {string.Join(" or ", Enum.GetNames(type))}");
+    }
+
+    private static PaxosConfigurationException Wrong(IConfigurationSection entry, string problem) =>
+        new($"The configuration key '{entry.Path}' {problem}.");
+}

@@ -1,0 +1,43 @@
+using Akka.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Hosting.Tests;
+
+public sealed class ConfigurationTests
+{
+    private readonly AkkaConfigurationBuilder akka = new(new ServiceCollection(), "orders");
+
+    [Fact]
+    public void A_section_gives_the_options_and_code_overrides_it()
+    {
+        var section = Section("paxos:node=a", "Paxos:Members:B_2=host:1", "Paxos:Journal=segments", "Paxos:Healing:Voters=5");
+        var config = akka.WithPaxos(section, options => options.Node = "B_2").Configuration.Value.GetConfig("paxos");
+        Assert.Equal("B_2", config.GetString("node"));
+        Assert.Equal("host:1", config.GetString("members.B_2.address"));
+        Assert.Equal("paxos.segment-journal", config.GetString("journal-plugin"));
+        Assert.Equal(5, config.GetInt("healing.voters"));
+    }
+
+    [Theory]
+    [InlineData("Paxso:Node=a", "no section 'Paxos'")]
+    [InlineData("Paxos:Boostrap=true", "'Paxos:Boostrap' is unknown. Did you mean 'Bootstrap'?")]
+    [InlineData("Paxos:Healing:Voter=3", "'Paxos:Healing:Voter' is unknown. Did you mean 'Voters'?")]
+    [InlineData("Paxos:Healing=true", "needs a section")]
+    [InlineData("Paxos:Founders=a,b", "needs a list")]
+    [InlineData("Paxos:Members:a:Address=host:1", "'Paxos:Members:a' is a section")]
+    [InlineData("Paxos:OperationTimeout=10", "00:00:10")]
+    [InlineData("Paxos:Journal=segment", "Use Sql or Segments")]
+    [InlineData("Paxos:Bootstrap=maybe", "Paxos:Bootstrap")]
+    public void A_mistake_is_reported_with_its_key(string entry, string says) =>
+        Assert.Contains(says, Assert.Throws<PaxosConfigurationException>(() => akka.WithPaxos(Section(entry))).Message);
+
+    [Fact]
+    public void A_client_reports_a_misspelled_key_too() => Assert.Contains(
+        "Did you mean 'Contacts'?",
+        Assert.Throws<PaxosConfigurationException>(() => akka.WithPaxosClient(Section("Paxos:Contact:0=host:1"))).Message);
+
+    private static IConfigurationSection Section(params string[] entries) =>
+        new ConfigurationBuilder().AddCommandLine(entries).Build().GetSection("Paxos");
+}
