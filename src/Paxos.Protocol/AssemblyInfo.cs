@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 
 // Only what apps need is public.
 [assembly: InternalsVisibleTo("Paxos.Actors")]
+[assembly: InternalsVisibleTo("Paxos.AspNetCore")]
 [assembly: InternalsVisibleTo("Paxos.Coordination")]
 [assembly: InternalsVisibleTo("Paxos.Coordination.Tests")]
 [assembly: InternalsVisibleTo("Paxos.TestKit")]

@@ -1,6 +1,6 @@
 using Paxos.Actors.Exceptions;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Logs who changed the members or the users. Refused changes are not logged.</summary>
 internal sealed class AuditLog(Action<string> log)
@@ -9,7 +9,8 @@ internal sealed class AuditLog(Action<string> log)
     /// <param name="hasChanged">Returns false if nothing was changed.</param>
     public async Task<T> RecordAsync<T>(HttpContext context, string what, Task<T> change, Func<T, bool> hasChanged)
     {
-        var who = Caller.Of(context) is { User.Name: var name } ? $"User {name}" : "A client without a name";
+        var name = Caller.Of(context)?.User.Name ?? context.User.Identity?.Name;
+        var who = name is null ? "A client without a name" : $"User {string.Concat(name.Select(c => char.IsControl(c) ? '?' : c))}";
         var line = $"{who} at {context.Connection.RemoteIpAddress} {what}";
         try
         {

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Serves <c>GET /v1/backup</c>.</summary>
 /// <param name="backup">Writes a backup to a stream.</param>

@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>A ballot in a JSON document. It may be null, and the default value means that the document has no such field.</summary>
 [JsonConverter(typeof(Converter))]

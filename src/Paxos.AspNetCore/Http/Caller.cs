@@ -2,7 +2,7 @@ using Paxos.Actors.Clients;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>The user who sent a request.</summary>
 internal sealed record Caller(User User, UserDirectory Users)

@@ -1,6 +1,6 @@
 using Paxos.Actors.Monitoring;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>The JSON form of <see cref="HealingStatus"/>.</summary>
 internal sealed record HealingDocument(int WantedVoters, bool Paused, IReadOnlyList<string> Waits, IReadOnlyList<HealingChange> Changes)

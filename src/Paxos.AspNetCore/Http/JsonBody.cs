@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Reads a request's body as a JSON object. Field names are matched and reported like those of query parameters.</summary>
 internal static class JsonBody
@@ -21,7 +21,7 @@ internal static class JsonBody
         }
         catch (JsonException e)
         {
-            throw new ArgumentException($"The field '{e.Path?.TrimStart('$', '.')}' has the wrong type. {OpenApiRoute.Path} has the types.", e);
+            throw new ArgumentException($"The field '{e.Path?.TrimStart('$', '.')}' has the wrong type. {RequestTarget.OpenApi} has the types.", e);
         }
         catch (InvalidOperationException e)
         {

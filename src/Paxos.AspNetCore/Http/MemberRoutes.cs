@@ -2,7 +2,7 @@ using Paxos.Actors.Members;
 using Paxos.Actors.Monitoring;
 using Paxos.Protocol;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>The body of <c>POST /v1/members</c>.</summary>
 /// <param name="Action">add, remove, promote or replace.</param>
@@ -12,7 +12,7 @@ internal sealed record MemberRequest(string? Action, string? Id, string? Address
 internal sealed record LeaderRequest(string? Id);
 
 /// <summary>Serves <c>POST /v1/members</c>, <c>POST /v1/leader</c> and <c>POST /v1/healing</c>.</summary>
-internal sealed class MemberRoutes(IMembers members, Func<NodeStatus> status, AuditLog audit)
+internal sealed class MemberRoutes(Func<IMembers> members, Func<NodeStatus> status, AuditLog audit)
 {
     public const string Members = "/v1/members";
     public const string Leader = "/v1/leader";
@@ -30,7 +30,7 @@ internal sealed class MemberRoutes(IMembers members, Func<NodeStatus> status, Au
 
     private async Task<Problem?> ChangeAsync(HttpContext context)
     {
-        var request = await JsonBody.ReadAsync(context, Json.Http.MemberRequest, MaxBytes);
+        var request = await JsonBody.ReadAsync(context, AdminJson.Http.MemberRequest, MaxBytes);
         var node = Node(request.Id);
         if (request.Action is null)
             return Problem.BadRequest($"The field 'action' is missing. Use one of {string.Join(", ", Actions)}.");
@@ -41,46 +41,46 @@ internal sealed class MemberRoutes(IMembers members, Func<NodeStatus> status, Au
         var ct = context.RequestAborted;
         var change = action switch
         {
-            "add" => members.AddAsync(node, address, ct),
-            "remove" => members.RemoveAsync(node, ct),
-            "promote" => members.PromoteAsync(node, ct),
-            _ => members.ReplaceAsync(node, address, ct),
+            "add" => members().AddAsync(node, address, ct),
+            "remove" => members().RemoveAsync(node, ct),
+            "promote" => members().PromoteAsync(node, ct),
+            _ => members().ReplaceAsync(node, address, ct),
         };
         var configuration = await audit.RecordAsync(context, $"changed the members: {action} {node}", change, _ => true);
         var document = ConfigurationDocument.From(configuration);
-        await context.Response.WriteAsJsonAsync(document, Json.Http.ConfigurationDocument, cancellationToken: ct);
+        await context.Response.WriteAsJsonAsync(document, AdminJson.Http.ConfigurationDocument, cancellationToken: ct);
         return null;
     }
 
     private async Task<Problem?> LeadAsync(HttpContext context)
     {
-        var node = Node((await JsonBody.ReadAsync(context, Json.Http.LeaderRequest, MaxBytes)).Id);
+        var node = Node((await JsonBody.ReadAsync(context, AdminJson.Http.LeaderRequest, MaxBytes)).Id);
         await audit.RecordAsync(context, $"made {node} the leader", TransferAsync(), _ => true);
         var http = status().Groups[0].Voters.FirstOrDefault(voter => voter.Id == node)?.Http;
         await context.Response.WriteAsJsonAsync(
-            new LeaderDocument(node.ToString(), http), Json.Http.LeaderDocument, cancellationToken: context.RequestAborted);
+            new LeaderDocument(node.ToString(), http), AdminJson.Http.LeaderDocument, cancellationToken: context.RequestAborted);
         return null;
 
         async Task<NodeId> TransferAsync()
         {
-            await members.TransferLeadershipAsync(node, context.RequestAborted);
+            await members().TransferLeadershipAsync(node, context.RequestAborted);
             return node;
         }
     }
 
     private async Task<Problem?> PauseAsync(HttpContext context)
     {
-        var request = await JsonBody.ReadAsync(context, Json.Http.PauseDocument, MaxBytes);
+        var request = await JsonBody.ReadAsync(context, AdminJson.Http.PauseDocument, MaxBytes);
         if (request.Paused is not { } isPaused)
             return Problem.BadRequest("The field 'paused' is missing. Use true or false.");
         var ct = context.RequestAborted;
         await audit.RecordAsync(context, isPaused ? "paused self-healing" : "resumed self-healing", SetAsync(), _ => true);
-        await context.Response.WriteAsJsonAsync(request, Json.Http.PauseDocument, cancellationToken: ct);
+        await context.Response.WriteAsJsonAsync(request, AdminJson.Http.PauseDocument, cancellationToken: ct);
         return null;
 
         async Task<bool> SetAsync()
         {
-            await (isPaused ? members.PauseHealingAsync(ct) : members.ResumeHealingAsync(ct));
+            await (isPaused ? members().PauseHealingAsync(ct) : members().ResumeHealingAsync(ct));
             return isPaused;
         }
     }

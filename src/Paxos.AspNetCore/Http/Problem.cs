@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Paxos.Actors.Exceptions;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>An error response (RFC 9457). 503: the operation was certainly not applied. 504: the outcome is unknown.</summary>
 internal sealed record Problem(int Status, string Type, string Title, string Detail)
@@ -112,7 +112,7 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
             context.Response.Headers.ETag = ETag;
         if (Status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests)
             context.Response.Headers.RetryAfter = $"{RetryAfterSeconds}";
-        await context.Response.WriteAsJsonAsync(this, Json.Http.Problem, ContentType, context.RequestAborted);
+        await context.Response.WriteAsJsonAsync(this, AdminJson.Http.Problem, ContentType, context.RequestAborted);
     }
 
     private static string TypeOf(NotAppliedReason reason) => reason switch

@@ -2,7 +2,7 @@ using System.Globalization;
 using Paxos.Actors.Settings;
 using Paxos.Remoting;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Parses the values of query parameters. Letter case and surrounding spaces do not matter.</summary>
 internal static class QueryValues

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Unicode;
 using Paxos.Actors.Exceptions;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 internal static class RequestBody
 {
@@ -41,10 +41,11 @@ internal static class RequestBody
     private static async Task<byte[]?> ReadWithinAsync(HttpContext context, int limit)
     {
         var request = context.Request;
-        var memory = RequestMemory.Of(context);
+        // An app does not count the bytes, because its routes take only small bodies.
+        var memory = context.Features.Get<RequestMemory>();
         if (request.ContentLength is { } length)
         {
-            memory.Reserve((int)length);
+            memory?.Reserve((int)length);
             // Kestrel makes sure that the body has exactly this length.
             var exact = GC.AllocateUninitializedArray<byte>((int)length);
             await request.Body.ReadExactlyAsync(exact, context.RequestAborted);
@@ -62,7 +63,7 @@ internal static class RequestBody
             if (size < buffer.Length)
                 return buffer.AsSpan(0, size).ToArray();
             var larger = 2 * size < limit ? 2 * size : limit + 1;
-            memory.Reserve(larger);
+            memory?.Reserve(larger);
             Array.Resize(ref buffer, larger);
         }
     }

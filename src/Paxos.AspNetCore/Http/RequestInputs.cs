@@ -1,6 +1,6 @@
 using Paxos.Actors.Settings;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>
 /// The query parameters and headers that one operation reads. It reports all others, so that none is silently ignored.

@@ -2,11 +2,11 @@ using Microsoft.AspNetCore.Http.Features;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Limits;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Counts the bytes that one request keeps in memory, until the request ends.</summary>
 /// <param name="all">The bytes of all requests.</param>
-internal sealed class RequestMemory(ClientLimits limits, SharedBuffer all) : IDisposable
+internal sealed class RequestMemory(SharedBuffer all, int pieceBytes, Func<Exception> refuse) : IDisposable
 {
     /// <summary>This many bytes are never refused, so that small requests go on while large ones are at the limit.</summary>
     public const int FreeBytes = 4096;
@@ -22,7 +22,7 @@ internal sealed class RequestMemory(ClientLimits limits, SharedBuffer all) : IDi
     public void Reserve(int bytes)
     {
         if (!TryHold(bytes, maxLoad: 1))
-            throw limits.RefuseBytes();
+            throw refuse();
     }
 
     /// <summary>Reserves the bytes of the answer to a write that is applied already. They may exceed the limit a little.</summary>
@@ -31,15 +31,14 @@ internal sealed class RequestMemory(ClientLimits limits, SharedBuffer all) : IDi
     {
         if (!TryHold(bytes, MaxLoadAfterWrite))
             throw new OutcomeUnknownException(
-                $"The request was applied, but there is no room for its answer. {limits.RefuseBytes().Message}");
+                $"The request was applied, but there is no room for its answer. {refuse().Message}");
     }
 
     /// <summary>Writes a value in pieces. Kestrel copies all bytes of a write, and keeps them until the client has read them.</summary>
     public async Task WriteAsync(Stream body, ReadOnlyMemory<byte> value, CancellationToken ct)
     {
-        var piece = limits.ConnectionBufferBytes;
-        for (; value.Length > piece; value = value[piece..])
-            await body.WriteAsync(value[..piece], ct);
+        for (; value.Length > pieceBytes; value = value[pieceBytes..])
+            await body.WriteAsync(value[..pieceBytes], ct);
         await body.WriteAsync(value, ct);
     }
 

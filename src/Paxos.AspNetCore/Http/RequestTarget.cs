@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Paxos.Actors.Decisions;
 using Paxos.Protocol.Registers;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>
 /// Parses the raw target of a request. In Kestrel's path, two different names could become the same, because it removes "." and ".." and
@@ -11,6 +11,9 @@ namespace Paxos.Node.Http;
 /// </summary>
 internal static class RequestTarget
 {
+    public const string Registers = "/v1/registers/";
+    public const string OpenApi = "/openapi.json";
+
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Returns the path, still encoded. A proxy may send a scheme and a host before it.</summary>
@@ -31,7 +34,7 @@ internal static class RequestTarget
     {
         if (Decode(Rest(context)) is not { } name)
             throw new ArgumentException("The name is not percent-encoded UTF-8: write a byte as % and two hexadecimal digits.");
-        var wrong = Resource.Of(context)!.Path == RegisterRoutes.Prefix ? RegisterKey.Problem(name) : InstanceName.Problem(name);
+        var wrong = Resource.Of(context)!.Path == Registers ? RegisterKey.Problem(name) : InstanceName.Problem(name);
         return wrong is null ? name : throw new ArgumentException(name.Length == 0 ? $"{wrong} The path ends with a slash." : wrong);
     }
 

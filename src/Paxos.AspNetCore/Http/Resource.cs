@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Routing.Matching;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Writes the response and returns null, or returns the error.</summary>
 internal delegate Task<Problem?> Handler(HttpContext context);

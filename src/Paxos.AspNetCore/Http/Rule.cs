@@ -1,4 +1,4 @@
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>What a request needs if the cluster has users.</summary>
 internal enum Rule

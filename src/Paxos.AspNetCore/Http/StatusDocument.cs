@@ -2,9 +2,8 @@ using System.Text.Json.Serialization;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
-using Paxos.ZooKeeper;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <param name="Leader">The leader of the first group, if this node can reach it.</param>
 /// <param name="Settled"><see cref="NodeStatus.HasSettled"/>. Left out if it is false.</param>
@@ -19,11 +18,11 @@ internal sealed record StatusDocument(
     IReadOnlyList<GroupDocument> Groups,
     IReadOnlyList<PeerDocument> Peers,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Settled = false,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ZooKeeperStatus? ZooKeeper = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ZooKeeperDocument? ZooKeeper = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] HealingDocument? Healing = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Notices = null)
 {
-    public static StatusDocument From(NodeStatus status, ZooKeeperStatus? zooKeeper) => new(
+    public static StatusDocument From(NodeStatus status, ZooKeeperDocument? zooKeeper) => new(
         status.Cluster,
         status.Node.ToString(),
         status.Incarnation?.ToString(),
@@ -46,6 +45,8 @@ internal sealed record StatusDocument(
         _ => "failed",
     };
 }
+
+internal sealed record ZooKeeperDocument(string Address, bool IsServing, int Clients, int Watches, int Sessions, int Znodes);
 
 internal sealed record LeaderDocument(string Id, string? Http)
 {

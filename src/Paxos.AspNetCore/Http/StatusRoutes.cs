@@ -1,32 +1,35 @@
 using Paxos.Actors.Monitoring;
-using Paxos.ZooKeeper;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Serves <c>/v1/status</c> and <c>/health/*</c> without asking other nodes.</summary>
-internal sealed class StatusRoutes(IDecisions decisions, ZooKeeperAdmin? zooKeeper)
+internal sealed class StatusRoutes(Func<NodeStatus> status)
 {
     public const string Status = "/v1/status";
     public const string Live = "/health/live";
     public const string Ready = "/health/ready";
 
+    public Func<ZooKeeperDocument?> ZooKeeper { get; init; } = () => null;
+
+    public Action<IHeaderDictionary> AddLiveHeaders { get; init; } = _ => { };
+
     public void Map(IEndpointRouteBuilder app)
     {
         Resource.Map(app, Status, Rule.User).GetAndHead(ReadAsync);
         Resource.Map(app, Live, Rule.Open).GetAndHead(SayLiveAsync);
-        Resource.Map(app, Ready, Rule.Open).GetAndHead(async context => NotReady(decisions.Status) ?? await WriteAsync(context, "ready\n"));
+        Resource.Map(app, Ready, Rule.Open).GetAndHead(async context => NotReady(status()) ?? await WriteAsync(context, "ready\n"));
     }
 
     private async Task<Problem?> ReadAsync(HttpContext context)
     {
-        var document = StatusDocument.From(decisions.Status, zooKeeper?.Status);
-        await context.Response.WriteAsJsonAsync(document, Json.Http.StatusDocument, cancellationToken: context.RequestAborted);
+        var document = StatusDocument.From(status(), ZooKeeper());
+        await context.Response.WriteAsJsonAsync(document, AdminJson.Http.StatusDocument, cancellationToken: context.RequestAborted);
         return null;
     }
 
-    private static Task<Problem?> SayLiveAsync(HttpContext context)
+    private Task<Problem?> SayLiveAsync(HttpContext context)
     {
-        context.Response.Headers[RepeatHeaders.Clock] = RepeatHeaders.ReadClock();
+        AddLiveHeaders(context.Response.Headers);
         return WriteAsync(context, "live\n");
     }
 

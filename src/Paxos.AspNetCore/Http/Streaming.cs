@@ -1,4 +1,4 @@
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 internal static class Streaming
 {

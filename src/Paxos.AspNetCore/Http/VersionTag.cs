@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Paxos.Node.Http;
+namespace Paxos.AspNetCore.Http;
 
 /// <summary>Converts versions to and from entity tags.</summary>
 internal static class VersionTag

@@ -53,5 +53,5 @@ internal sealed record LogLine(DateTime Time, string Level, string Message, stri
 internal sealed partial class LogJson : JsonSerializerContext
 {
     public static LogJson OneLine { get; } =
-        new(new JsonSerializerOptions(Http.Json.Plain(indented: false)) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull });
+        new(new JsonSerializerOptions(AdminJson.Plain(indented: false)) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull });
 }

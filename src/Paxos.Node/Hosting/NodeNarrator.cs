@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Paxos.Actors.Monitoring;
 using Paxos.Node.Configuration;
-using Paxos.Node.Http;
 
 namespace Paxos.Node.Hosting;
 

@@ -22,20 +22,6 @@ internal sealed class BrowserGuard(IEnumerable<string> hosts, NodePages pages)
         // always send a host. A health check with HTTP/1.0 may not.
         if (request.Host.HasValue && !IPAddress.TryParse(request.Host.Host, out _) && !HostString.MatchesAny(request.Host.Host, names))
             return Problem.UnknownHost(request.Host.Host);
-        return IsForeign(request) && !pages.Sent(request) ? Problem.ForeignOrigin(request.Host.Value ?? "") : null;
+        return WebOrigin.IsForeign(request) && !pages.Sent(request) ? Problem.ForeignOrigin(request.Host.Value ?? "") : null;
     }
-
-    private static bool IsForeign(HttpRequest request)
-    {
-        // The browser compares the two sites, but tells the result only to HTTPS and localhost.
-        if (request.Headers["Sec-Fetch-Site"] is [{ } site])
-            return site is not ("same-origin" or "none") && !IsLink(request);
-        // The scheme may differ, because a proxy may end TLS in front of the node.
-        return request.Headers.Origin is { Count: > 0 } origin
-            && !string.Equals(origin, $"http://{request.Host}", StringComparison.OrdinalIgnoreCase)
-            && !string.Equals(origin, $"https://{request.Host}", StringComparison.OrdinalIgnoreCase);
-    }
-
-    // The visitor follows a link. The page with the link cannot read the answer.
-    private static bool IsLink(HttpRequest request) => HttpMethods.IsGet(request.Method) && request.Headers["Sec-Fetch-Dest"] == "document";
 }

@@ -103,7 +103,7 @@ internal sealed class ClientLimits : ILoggerFactory
     /// <summary>Begins to count the bytes of a request. The caller disposes of the result when the request ends.</summary>
     public RequestMemory Begin(HttpContext context)
     {
-        var memory = new RequestMemory(this, buffered);
+        var memory = new RequestMemory(buffered, ConnectionBufferBytes, RefuseBytes);
         context.Features.Set(memory);
         return memory;
     }

@@ -95,13 +95,19 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
         ZooKeeperRoutes.Map(app, setup.ZooKeeper);
         new ScenarioRoutes().Map(app);
         new DecisionRoute(decisions).Map(app);
-        new StatusRoutes(decisions, setup.ZooKeeper).Map(app);
+        new StatusRoutes(() => decisions.Status)
+        {
+            ZooKeeper = () => setup.ZooKeeper?.Status is { } it
+                ? new(it.Address, it.IsServing, it.Clients, it.Watches, it.Sessions, it.Znodes)
+                : null,
+            AddLiveHeaders = headers => headers[RepeatHeaders.Clock] = RepeatHeaders.ReadClock(),
+        }.Map(app);
         if (setup.Registers is { } registers)
             new RegisterRoutes(registers, HasLeader, setup.Time, app.Lifetime.ApplicationStopping).Map(app);
         if (setup.Lists is { } lists)
             new ListRoutes(lists).Map(app);
         if (setup.Members is { } members)
-            new MemberRoutes(members, () => decisions.Status, audit).Map(app);
+            new MemberRoutes(() => members, () => decisions.Status, audit).Map(app);
         if (setup.Users is { } users)
             new UserRoutes(users, audit).Map(app);
         else

@@ -1,4 +1,3 @@
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -11,17 +10,9 @@ using Paxos.ZooKeeper.Apache;
 
 namespace Paxos.Node.Http;
 
-[JsonSerializable(typeof(Problem))]
-[JsonSerializable(typeof(StatusDocument))]
-[JsonSerializable(typeof(BallotDocument))]
 [JsonSerializable(typeof(ActivityDocument))]
 [JsonSerializable(typeof(RegisterDocument))]
 [JsonSerializable(typeof(RangeDocument))]
-[JsonSerializable(typeof(MemberRequest))]
-[JsonSerializable(typeof(PauseDocument))]
-[JsonSerializable(typeof(LeaderRequest))]
-[JsonSerializable(typeof(ConfigurationDocument))]
-[JsonSerializable(typeof(LeaderDocument))]
 [JsonSerializable(typeof(User))]
 [JsonSerializable(typeof(UsersDocument))]
 [JsonSerializable(typeof(ZNodeDocument))]
@@ -36,11 +27,11 @@ namespace Paxos.Node.Http;
 [JsonSerializable(typeof(LeasePage))]
 internal sealed partial class Json : JsonSerializerContext
 {
-    public static Json Http { get; } = new(Plain(indented: false));
+    public static Json Http { get; } = new(AdminJson.Plain(indented: false));
 
     /// <summary>Leaves out fields that are null.</summary>
     public static Json Compact { get; } =
-        new(new JsonSerializerOptions(Plain(indented: false)) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull });
+        new(new JsonSerializerOptions(AdminJson.Plain(indented: false)) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull });
 
     /// <summary>Refuses unknown and repeated fields.</summary>
     public static Json Strict => field ??= new(new JsonSerializerOptions(JsonSerializerDefaults.Web)
@@ -57,12 +48,4 @@ internal sealed partial class Json : JsonSerializerContext
         await context.Response.WriteAsJsonAsync(document, type, cancellationToken: context.RequestAborted);
         return null;
     }
-
-    public static JsonSerializerOptions Plain(bool indented) => new()
-    {
-        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
-        // This JSON is never put into HTML.
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-        WriteIndented = indented,
-    };
 }

@@ -3,7 +3,7 @@ namespace Paxos.Node.Http;
 /// <summary>Serves docs/reference/openapi.json. The document contains no data of the cluster, so everyone may load it.</summary>
 internal static class OpenApiRoute
 {
-    public const string Path = "/openapi.json";
+    public const string Path = RequestTarget.OpenApi;
 
     public static void Map(IEndpointRouteBuilder app) => Resource.Map(app, Path, Rule.Open).GetAndHead(async context =>
     {

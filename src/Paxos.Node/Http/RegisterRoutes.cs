@@ -9,7 +9,7 @@ namespace Paxos.Node.Http;
 internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLeader, TimeProvider time, CancellationToken stopping)
 {
     public const string All = "/v1/registers";
-    public const string Prefix = All + "/";
+    public const string Prefix = RequestTarget.Registers;
     public const string IdempotencyKey = "Idempotency-Key";
     public const string TtlHeader = "Paxos-TTL";
     public const int MaxIdempotencyKeyBytes = 128;

@@ -1,4 +1,3 @@
-using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 
 namespace Paxos.Node.Http;
@@ -12,10 +11,7 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
     /// <summary>Runs before the router, so that the limits and the browser checks apply to every path.</summary>
     public async Task AdmitAsync(HttpContext context, RequestDelegate next)
     {
-        // Otherwise a page of another site could load a register's value as a script, and so read it.
-        context.Response.Headers.XContentTypeOptions = "nosniff";
-        // A cached answer, also a cached 404, would make a linearizable read stale.
-        context.Response.Headers.CacheControl = "no-store";
+        Responses.Protect(context);
         if ((clients.Refuse(context) ?? browsers.Refuse(context.Request)) is { } problem)
         {
             await problem.WriteAsync(context);
@@ -54,23 +50,9 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
             context.Request.Path = new PathString(path);
             await next(context);
         }
-        catch (Exception) when (context.RequestAborted.IsCancellationRequested)
-        {
-            // The client has closed the connection. Its operation may still happen.
-        }
-        catch (Exception e) when (context.Response.HasStarted)
-        {
-            // The client can only see the error as a broken connection.
-            if (e is not PaxosException)
-                setup.OnMistake(e);
-            context.Abort();
-        }
         catch (Exception e)
         {
-            var problem = Problem.From(e);
-            if (problem is null)
-                setup.OnMistake(e);
-            await (problem ?? Problem.Internal()).WriteAsync(context);
+            await Responses.FailAsync(context, e, setup.OnMistake);
         }
     }
 

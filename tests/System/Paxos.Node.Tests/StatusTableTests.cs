@@ -1,6 +1,5 @@
 using Paxos.Actors.Monitoring;
 using Paxos.Node.Client;
-using Paxos.Node.Http;
 using Paxos.Protocol;
 
 namespace Paxos.Node.Tests;

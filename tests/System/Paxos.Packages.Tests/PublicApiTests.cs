@@ -12,7 +12,10 @@ public sealed class PublicApiTests
     private static readonly ApiGeneratorOptions Options = new() { IncludeAssemblyAttributes = false };
 
     public static readonly string[] Names =
-        ["Paxos.Actors", "Paxos.Coordination", "Paxos.Hosting", "Paxos.Protocol", "Paxos.Remoting", "Paxos.TestKit", "Paxos.Verification", "Paxos.ZooKeeper"];
+    [
+        "Paxos.Actors", "Paxos.AspNetCore", "Paxos.Coordination", "Paxos.Hosting", "Paxos.Protocol", "Paxos.Remoting", "Paxos.TestKit",
+        "Paxos.Verification", "Paxos.ZooKeeper",
+    ];
 
     public static TheoryData<string> Libraries => [.. Names];
 

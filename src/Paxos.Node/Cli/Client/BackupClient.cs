@@ -1,6 +1,5 @@
 using Paxos.Actors;
 using Paxos.Actors.Storage;
-using Paxos.Node.Http;
 
 namespace Paxos.Node.Client;
 
@@ -37,7 +36,7 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
         patience.CancelAfter(Patience);
-        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, BackupRoute.Path));
+        using var request = new HttpRequestMessage(HttpMethod.Get, endpoint.At(BackupRoute.Path));
         var (response, failure) = await node.OpenAsync(request, BackupRoute.ContentType, patience.Token);
         if (response is null)
             return failure!;
@@ -106,5 +105,5 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         }
     }
 
-    private static string Line(Uri endpoint, Answer.Unsettled answer) => $"  {endpoint.GetLeftPart(UriPartial.Authority)}: {answer.Detail}";
+    private static string Line(Uri endpoint, Answer.Unsettled answer) => $"  {endpoint.ToText()}: {answer.Detail}";
 }

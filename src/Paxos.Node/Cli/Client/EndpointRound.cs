@@ -58,5 +58,5 @@ internal static class EndpointRound
         return new Outcome(code, null, null, said);
     }
 
-    private static string Line(Uri endpoint, string detail) => $"  {endpoint.GetLeftPart(UriPartial.Authority)}: {detail}";
+    private static string Line(Uri endpoint, string detail) => $"  {endpoint.ToText()}: {detail}";
 }

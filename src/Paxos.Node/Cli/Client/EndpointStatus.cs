@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Paxos.Node.Http;
 
 namespace Paxos.Node.Client;
 

@@ -1,5 +1,3 @@
-using Paxos.Node.Http;
-
 namespace Paxos.Node.Client;
 
 /// <summary>Describes the self-healing of a cluster for a terminal.</summary>

@@ -52,7 +52,7 @@ internal sealed class ImportClient(NodeClient node, IReadOnlyList<Uri> endpoints
         try
         {
             return await node.SendAsync(
-                () => new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, ZooKeeperRoutes.Import)),
+                () => new HttpRequestMessage(HttpMethod.Get, endpoint.At(ZooKeeperRoutes.Import)),
                 async (response, token) =>
                     response.StatusCode == HttpStatusCode.OK && await response.Content.ReadFromJsonAsync(Json.Http.ImportTarget, token) is { SaslUsers: not null } target
                         ? new Answer.Described(target)
@@ -84,7 +84,7 @@ internal sealed class ImportClient(NodeClient node, IReadOnlyList<Uri> endpoints
     }
 
     private Task<Answer> PostAsync(Uri endpoint, ReadOnlyMemory<byte> body, CancellationToken ct) => node.SendAsync(
-        () => new HttpRequestMessage(HttpMethod.Post, new Uri(endpoint, ZooKeeperRoutes.Import)) { Content = new ReadOnlyMemoryContent(body) },
+        () => new HttpRequestMessage(HttpMethod.Post, endpoint.At(ZooKeeperRoutes.Import)) { Content = new ReadOnlyMemoryContent(body) },
         async (response, token) => response.StatusCode switch
         {
             HttpStatusCode.OK => new Answer.Imported(),

@@ -1,5 +1,3 @@
-using Paxos.Node.Http;
-
 namespace Paxos.Node.Client;
 
 /// <summary>Waits until a node that was added or replaced has caught up, has got its vote, and that change has settled.</summary>

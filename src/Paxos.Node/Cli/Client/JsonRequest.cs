@@ -9,7 +9,7 @@ internal sealed record JsonRequest<T>(HttpMethod Method, string Target, JsonType
 {
     public HttpRequestMessage For(Uri endpoint)
     {
-        var request = new HttpRequestMessage(Method, new Uri(endpoint, Target)) { Content = Body is null ? null : new ByteArrayContent(Body) };
+        var request = new HttpRequestMessage(Method, endpoint.At(Target)) { Content = Body is null ? null : new ByteArrayContent(Body) };
         if (IdempotencyKey is not null)
             request.Headers.Add(RegisterRoutes.IdempotencyKey, IdempotencyKey);
         return request;

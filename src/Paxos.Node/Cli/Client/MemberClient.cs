@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json.Serialization.Metadata;
-using Paxos.Node.Http;
 
 namespace Paxos.Node.Client;
 
@@ -10,23 +9,23 @@ internal sealed class MemberClient(NodeClient node)
     private bool isUnknown;
 
     public Task<Answer> ChangeAsync(Uri endpoint, MemberRequest request, CancellationToken ct) => SendAsync(
-        new Uri(endpoint, MemberRoutes.Members),
-        JsonContent.Create(request, Json.Http.MemberRequest),
-        Json.Http.ConfigurationDocument,
+        endpoint.At(MemberRoutes.Members),
+        JsonContent.Create(request, AdminJson.Http.MemberRequest),
+        AdminJson.Http.ConfigurationDocument,
         configuration => new Answer.Changed(configuration),
         ct);
 
     public Task<Answer> TransferAsync(Uri endpoint, LeaderRequest request, CancellationToken ct) => SendAsync(
-        new Uri(endpoint, MemberRoutes.Leader),
-        JsonContent.Create(request, Json.Http.LeaderRequest),
-        Json.Http.LeaderDocument,
+        endpoint.At(MemberRoutes.Leader),
+        JsonContent.Create(request, AdminJson.Http.LeaderRequest),
+        AdminJson.Http.LeaderDocument,
         leader => new Answer.Led(leader),
         ct);
 
     public Task<Answer> PauseAsync(Uri endpoint, PauseDocument request, CancellationToken ct) => SendAsync(
-        new Uri(endpoint, MemberRoutes.Healing),
-        JsonContent.Create(request, Json.Http.PauseDocument),
-        Json.Http.PauseDocument,
+        endpoint.At(MemberRoutes.Healing),
+        JsonContent.Create(request, AdminJson.Http.PauseDocument),
+        AdminJson.Http.PauseDocument,
         state => new Answer.Document<PauseDocument>(state),
         ct);
 

@@ -39,7 +39,7 @@ internal sealed class NodeClient : IDisposable
     public void Dispose() => http.Dispose();
 
     public Task<Answer> DecideAsync(Uri endpoint, string name, byte[] value, CancellationToken ct) => SendAsync(
-        () => new HttpRequestMessage(HttpMethod.Post, new Uri(endpoint, DecisionRoute.Prefix + RequestTarget.Encode(name)))
+        () => new HttpRequestMessage(HttpMethod.Post, endpoint.At(DecisionRoute.Prefix + RequestTarget.Encode(name)))
         {
             Content = new ByteArrayContent(value) { Headers = { ContentType = new MediaTypeHeaderValue("text/plain", "utf-8") } },
         },
@@ -66,7 +66,7 @@ internal sealed class NodeClient : IDisposable
     {
         try
         {
-            using var response = await http.GetAsync(new Uri(endpoint, StatusRoutes.Live), ct);
+            using var response = await http.GetAsync(endpoint.At(StatusRoutes.Live), ct);
             repeats.OnProbed(endpoint, response);
             return null;
         }
@@ -142,16 +142,16 @@ internal sealed class NodeClient : IDisposable
 
     public static async Task<Problem?> ProblemAsync(HttpResponseMessage response, CancellationToken ct) =>
         response.Content.Headers.ContentType?.MediaType == Problem.ContentType
-            ? await response.Content.ReadFromJsonAsync(Json.Http.Problem, ct)
+            ? await response.Content.ReadFromJsonAsync(AdminJson.Http.Problem, ct)
             : null;
 
     /// <summary>Returns the node's status, or the reason why there is none.</summary>
     public async Task<EndpointStatus> StatusAsync(Uri endpoint, CancellationToken ct)
     {
-        var address = endpoint.GetLeftPart(UriPartial.Authority);
+        var address = endpoint.ToText();
         try
         {
-            using var response = await http.GetAsync(new Uri(endpoint, StatusRoutes.Status), ct);
+            using var response = await http.GetAsync(endpoint.At(StatusRoutes.Status), ct);
             if (response.StatusCode != HttpStatusCode.OK)
             {
                 return new EndpointStatus(address, null, (await ProblemAsync(response, ct))?.Detail ?? NotANode(response))
@@ -159,7 +159,7 @@ internal sealed class NodeClient : IDisposable
                     IsRefused = response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden,
                 };
             }
-            return await response.Content.ReadFromJsonAsync(Json.Http.StatusDocument, ct) is { } status
+            return await response.Content.ReadFromJsonAsync(AdminJson.Http.StatusDocument, ct) is { } status
                 ? new EndpointStatus(address, status, null)
                 : new EndpointStatus(address, null, NotANode(response));
         }
@@ -205,5 +205,11 @@ internal sealed class NodeClient : IDisposable
             : reason;
     }
 
-    private static string NotANode(HttpResponseMessage response) => $"the server there is not a paxos node (HTTP {(int)response.StatusCode})";
+    private static string NotANode(HttpResponseMessage response) =>
+        $"the server there is not a paxos node (HTTP {(int)response.StatusCode})" + response.StatusCode switch
+        {
+            HttpStatusCode.NotFound => ". An app needs MapPaxosAdmin, and its endpoint ends with /paxos",
+            HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => ", or a proxy or the app has refused your credentials",
+            _ => "",
+        };
 }

@@ -10,7 +10,7 @@ internal sealed class RegisterClient(NodeClient node)
 {
     public Task<Answer> ReadAsync(Uri endpoint, string key, Consistency consistency, CancellationToken ct) =>
         node.SendAsync(
-            () => new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, PathOf(key) + Query(consistency, '?'))),
+            () => new HttpRequestMessage(HttpMethod.Get, endpoint.At(PathOf(key) + Query(consistency, '?'))),
             async (response, token) => response.StatusCode switch
             {
                 HttpStatusCode.OK when VersionOf(response) is { } version => new Answer.Found(version, await response.Content.ReadAsByteArrayAsync(token)),
@@ -24,7 +24,7 @@ internal sealed class RegisterClient(NodeClient node)
     public Task<Answer> WriteAsync(Uri endpoint, string key, byte[] value, RegisterOptions options, CancellationToken ct) =>
         NeedsTransaction(options) ? TransactAsync(endpoint, key, value, options, ct) : node.SendAsync(
             () => Conditional(
-                new HttpRequestMessage(HttpMethod.Put, new Uri(endpoint, PathOf(key) + (TtlOf(options) is { } ttl ? $"?ttl={ttl}" : "")))
+                new HttpRequestMessage(HttpMethod.Put, endpoint.At(PathOf(key) + (TtlOf(options) is { } ttl ? $"?ttl={ttl}" : "")))
                 {
                     Content = new ByteArrayContent(value),
                 },
@@ -40,7 +40,7 @@ internal sealed class RegisterClient(NodeClient node)
 
     public Task<Answer> DeleteAsync(Uri endpoint, string key, RegisterOptions options, CancellationToken ct) =>
         NeedsTransaction(options) ? TransactAsync(endpoint, key, value: null, options, ct) : node.SendAsync(
-            () => Conditional(new HttpRequestMessage(HttpMethod.Delete, new Uri(endpoint, PathOf(key))), options),
+            () => Conditional(new HttpRequestMessage(HttpMethod.Delete, endpoint.At(PathOf(key))), options),
             async (response, token) => response.StatusCode switch
             {
                 HttpStatusCode.NoContent => new Answer.Written(null),
@@ -56,7 +56,7 @@ internal sealed class RegisterClient(NodeClient node)
         var query = $"?prefix={Uri.EscapeDataString(prefix)}{Query(consistency, '&')}" + (after is null ? "" : $"&after={Uri.EscapeDataString(after)}")
             + (limit is null ? "" : $"&limit={limit}");
         return node.SendAsync(
-            () => new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, RegisterRoutes.All + query)),
+            () => new HttpRequestMessage(HttpMethod.Get, endpoint.At(RegisterRoutes.All + query)),
             async (response, token) =>
                 response.StatusCode == HttpStatusCode.OK && await response.Content.ReadFromJsonAsync(Json.Http.RangeDocument, token) is { } range
                     ? new Answer.Page(range)

@@ -1,7 +1,5 @@
 using System.Globalization;
 using Paxos.Actors.Leases;
-using Paxos.Node.Http;
-using Paxos.ZooKeeper;
 
 namespace Paxos.Node.Client;
 
@@ -55,7 +53,7 @@ internal static class StatusTable
         return rows.Select(row => string.Join("  ", row.Select((cell, column) => cell.PadRight(widths[column]))).TrimEnd());
     }
 
-    private static string[] ZooKeeper(string node, ZooKeeperStatus server) => server.IsServing
+    private static string[] ZooKeeper(string node, ZooKeeperDocument server) => server.IsServing
         ? [node, server.Address, $"{server.Clients}", $"{server.Watches}", $"{server.Sessions}", $"{server.Znodes}"]
         : [node, $"{server.Address} (no leader)", $"{server.Clients}", "-", "-", "-"];
 

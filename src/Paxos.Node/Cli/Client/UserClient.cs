@@ -18,7 +18,7 @@ internal sealed class UserClient(NodeClient node)
         ChangeAsync(() => new HttpRequestMessage(HttpMethod.Delete, PathOf(endpoint, name)), ct);
 
     public Task<Answer> ListAsync(Uri endpoint, CancellationToken ct) => node.SendAsync(
-        () => new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, UserRoutes.All)),
+        () => new HttpRequestMessage(HttpMethod.Get, endpoint.At(UserRoutes.All)),
         async (response, token) =>
             response.StatusCode == HttpStatusCode.OK && await response.Content.ReadFromJsonAsync(Json.Http.UsersDocument, token) is { } users
                 ? new Answer.Listed(users)

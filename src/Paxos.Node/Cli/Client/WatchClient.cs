@@ -43,7 +43,7 @@ internal sealed class WatchClient(
                     next = After(endpoint);
                     break;
                 }
-                said.Add($"  {endpoint.GetLeftPart(UriPartial.Authority)}: {detail}");
+                said.Add($"  {endpoint.ToText()}: {detail}");
                 if (failure is Answer.Invalid invalid)
                     return new Outcome(invalid.Code, null, endpoint, [said[^1]]);
                 if (failure is not Answer.Unreachable)
@@ -134,7 +134,7 @@ internal sealed class WatchClient(
         var target = isPrefix
             ? $"{RegisterRoutes.All}?prefix={Uri.EscapeDataString(keyOrPrefix)}&watch=true"
             : $"{RegisterClient.PathOf(keyOrPrefix)}?watch=true";
-        var request = new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, target));
+        var request = new HttpRequestMessage(HttpMethod.Get, endpoint.At(target));
         if (cursor.After is { } after)
             request.Headers.TryAddWithoutValidation(RegisterWatch.LastEventId, after.ToString(CultureInfo.InvariantCulture));
         return request;

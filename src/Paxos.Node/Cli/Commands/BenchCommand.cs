@@ -136,7 +136,7 @@ internal static class BenchCommand
         {
             if (status is null)
             {
-                silent.Add($"{endpoint.GetLeftPart(UriPartial.Authority)}: {problem}");
+                silent.Add($"{endpoint.ToText()}: {problem}");
                 continue;
             }
             answering.Add(endpoint);

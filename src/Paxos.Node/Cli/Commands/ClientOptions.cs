@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Paxos.AspNetCore;
 using Paxos.Node.Configuration;
 
 namespace Paxos.Node.Commands;
@@ -75,20 +76,30 @@ internal sealed class ClientOptions
             : throw new UsageException($"{source}: this is no token. 'paxos users add' prints one.");
     }
 
+    // Only the endpoint of an app has a path. Any other path is a mistake, such as /v1.
+    private static (string Host, string Path) SplitPath(string text)
+    {
+        var slash = text.IndexOf('/', text.IndexOf("://", StringComparison.Ordinal) is >= 0 and var scheme ? scheme + 3 : 0);
+        return slash > 0 && text[slash..].TrimEnd('/').EndsWith(PaxosEndpoints.Prefix, StringComparison.Ordinal)
+            ? (text[..slash], text[slash..])
+            : (text, "");
+    }
+
     /// <param name="scheme">For an address without one.</param>
     private static List<Uri> Parse(string source, string endpoints, string scheme, Terminal terminal)
     {
         var parsed = new List<Uri>();
         foreach (var text in HostPort.Split(endpoints))
         {
-            var url = text.Contains("://", StringComparison.Ordinal) ? text : $"{scheme}://{HostPort.Parse(text.TrimEnd('/'), source)}";
+            var (host, path) = SplitPath(text);
+            var url = host.Contains("://", StringComparison.Ordinal) ? host : $"{scheme}://{HostPort.Parse(host.TrimEnd('/'), source)}";
             if (!Uri.TryCreate(url, UriKind.Absolute, out var uri) || (uri.Scheme != Uri.UriSchemeHttp && uri.Scheme != Uri.UriSchemeHttps))
                 throw new UsageException($"{source}: '{text}' is no http://HOST:PORT or https://HOST:PORT.");
             if (uri.PathAndQuery != "/")
                 throw new UsageException($"{source}: '{text}' is no http://HOST:PORT or https://HOST:PORT. Leave out '{uri.PathAndQuery}'.");
             if (uri.UserInfo.Length > 0)
                 terminal.Warn($"{source}: the user and password before {uri.Authority} have no effect. Use --token-file or --certificate.");
-            parsed.Add(new UriBuilder(uri.Scheme, uri.Host, uri.Port).Uri);
+            parsed.Add(new UriBuilder(uri.Scheme, uri.Host, uri.Port, path).Uri);
         }
         if (parsed.Count == 0)
             throw new UsageException($"{source}: it names no endpoint. Write HOST:PORT, or several of them with commas between.");

@@ -46,7 +46,7 @@ internal static class DecideCommand
         }
         if (run.Json)
         {
-            var report = new DecideReport(name, decided.Value, decided.Mine, outcome.Endpoint!.GetLeftPart(UriPartial.Authority));
+            var report = new DecideReport(name, decided.Value, decided.Mine, outcome.Endpoint!.ToText());
             await run.Output.WriteLineAsync(JsonSerializer.Serialize(report, TerminalJson.Indented.DecideReport));
         }
         else

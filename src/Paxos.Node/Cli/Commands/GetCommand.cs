@@ -66,7 +66,7 @@ internal static class GetCommand
         }
         if (run.Json)
         {
-            var report = new RegisterReport(key, found.Version, found.Value, outcome.Endpoint!.GetLeftPart(UriPartial.Authority));
+            var report = new RegisterReport(key, found.Version, found.Value, outcome.Endpoint!.ToText());
             await run.Output.WriteLineAsync(JsonSerializer.Serialize(report, TerminalJson.Indented.RegisterReport));
             return ExitCode.Done;
         }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
 using Paxos.Node.Client;
-using Paxos.Node.Http;
 
 namespace Paxos.Node.Commands;
 

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json;
 using Paxos.Actors.Registers;
 using Paxos.Node.Client;
-using Paxos.Node.Http;
 
 namespace Paxos.Node.Commands;
 
@@ -34,13 +33,13 @@ internal static class HealthCommand
     private static async Task<HealthReport> AskAsync(NodeClient node, Uri endpoint, CancellationToken ct)
     {
         var answer = await node.ProbeAsync(endpoint, ct) ?? await node.SendAsync(
-            () => new HttpRequestMessage(HttpMethod.Get, new Uri(endpoint, StatusRoutes.Ready)),
+            () => new HttpRequestMessage(HttpMethod.Get, endpoint.At(StatusRoutes.Ready)),
             (response, _) => Task.FromResult<Answer?>(response.IsSuccessStatusCode ? new Answer.Ready() : null),
             isWrite: false,
             ct);
         // A node stays ready for a moment after it has lost its quorum, so a read confirms it. Without the permission, readiness must do.
         if (answer is Answer.Ready && await new RegisterClient(node).ReadAsync(endpoint, "health", Consistency.Linearizable, ct) is not Answer.Invalid and var read)
             answer = read;
-        return new HealthReport(endpoint.GetLeftPart(UriPartial.Authority), answer is Answer.Settled, (answer as Answer.Unsettled)?.Detail);
+        return new HealthReport(endpoint.ToText(), answer is Answer.Settled, (answer as Answer.Unsettled)?.Detail);
     }
 }

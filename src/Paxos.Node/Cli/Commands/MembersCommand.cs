@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json;
 using Paxos.Node.Client;
 using Paxos.Node.Configuration;
-using Paxos.Node.Http;
 
 namespace Paxos.Node.Commands;
 

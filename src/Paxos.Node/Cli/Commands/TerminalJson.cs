@@ -26,7 +26,7 @@ namespace Paxos.Node.Commands;
 [JsonSerializable(typeof(DoctorReport))]
 internal sealed partial class TerminalJson : JsonSerializerContext
 {
-    public static TerminalJson Indented { get; } = new(Json.Plain(indented: true));
+    public static TerminalJson Indented { get; } = new(AdminJson.Plain(indented: true));
 
-    public static TerminalJson Line { get; } = new(Json.Plain(indented: false));
+    public static TerminalJson Line { get; } = new(AdminJson.Plain(indented: false));
 }

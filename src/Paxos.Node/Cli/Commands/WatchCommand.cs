@@ -41,7 +41,7 @@ internal static class WatchCommand
             from,
             e => output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(e, TerminalJson.Line.WatchReport) : Printable.Line(Line(e))),
             (endpoint, why) => run.Error.WriteLineAsync(
-                $"{run.Name}: {endpoint.GetLeftPart(UriPartial.Authority)} has stopped sending changes ({why}). The watch continues at another node."));
+                $"{run.Name}: {endpoint.ToText()} has stopped sending changes ({why}). The watch continues at another node."));
         try
         {
             var watching = client.RunAsync(ct);

@@ -113,7 +113,7 @@ internal static class WriteCommands
         };
         if (run.Json)
         {
-            var report = new WriteReport(key, done, version, outcome.Endpoint!.GetLeftPart(UriPartial.Authority));
+            var report = new WriteReport(key, done, version, outcome.Endpoint!.ToText());
             await run.Output.WriteLineAsync(JsonSerializer.Serialize(report, TerminalJson.Indented.WriteReport));
         }
         else if (done && version is { } written)

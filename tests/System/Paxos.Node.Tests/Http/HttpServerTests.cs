@@ -234,7 +234,7 @@ public sealed class HttpServerTests : IAsyncLifetime, IDisposable
 
         // 'paxos status --json' prints what it has read.
         Assert.All((string[])[paxos, raft], text =>
-            Assert.Equal(text, JsonSerializer.Serialize(JsonSerializer.Deserialize(text, Json.Http.StatusDocument)!, Json.Http.StatusDocument)));
+            Assert.Equal(text, JsonSerializer.Serialize(JsonSerializer.Deserialize(text, AdminJson.Http.StatusDocument)!, AdminJson.Http.StatusDocument)));
     }
 
     [Theory]

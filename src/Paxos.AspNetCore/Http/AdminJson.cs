@@ -1,0 +1,27 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Paxos.AspNetCore.Http;
+
+/// <summary>The documents that both <c>paxos node</c> and an app serve.</summary>
+[JsonSerializable(typeof(Problem))]
+[JsonSerializable(typeof(StatusDocument))]
+[JsonSerializable(typeof(BallotDocument))]
+[JsonSerializable(typeof(MemberRequest))]
+[JsonSerializable(typeof(PauseDocument))]
+[JsonSerializable(typeof(LeaderRequest))]
+[JsonSerializable(typeof(ConfigurationDocument))]
+[JsonSerializable(typeof(LeaderDocument))]
+internal sealed partial class AdminJson : JsonSerializerContext
+{
+    public static AdminJson Http { get; } = new(Plain(indented: false));
+
+    public static JsonSerializerOptions Plain(bool indented) => new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
+        // This JSON is never put into HTML.
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        WriteIndented = indented,
+    };
+}
