@@ -1,0 +1,34 @@
+using Paxos.Actors.Messaging;
+using Paxos.AspNetCore;
+using Paxos.Samples.Orders;
+
+var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
+if (builder.Configuration["Paxos:Node"] is null)
+    return await ThreeCopies.RunAsync(args);
+
+builder.Services.AddOrders(builder.Configuration).AddHealthChecks();
+builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireToken(builder.Configuration["OperatorToken"]));
+var app = builder.Build();
+
+// Longer than paxos.operation-timeout, so that the caller learns why a call has failed.
+var patience = TimeSpan.FromSeconds(10);
+app.MapPost("/orders/{id}/claim/{worker}", async (IRequiredActor<OrderDesk> desk, string id, string worker) =>
+    await desk.ActorRef.Ask<ClaimResult>(new Claim(id, worker), patience) switch
+    {
+        ClaimResult.Won won => Results.Text(won.Worker),
+        ClaimResult.Failed failed => Failure(failed.Cause),
+        _ => Results.Problem("The shop is closed.", statusCode: StatusCodes.Status409Conflict),
+    });
+app.MapPut("/settings", async (IRequiredActor<PaxosGateway> gateway, ShopSettings settings) =>
+    await gateway.ActorRef.Ask<GatewayReply>(new Put<ShopSettings>(ShopSettings.Key, settings), patience) is RequestFailed failed
+        ? Failure(failed.Cause)
+        : Results.NoContent());
+app.MapGet("/truck", async (IRegister<Truck> last) => (await last.ReadAsync())?.Value);
+app.MapHealthChecks("/ready");
+app.MapPaxosAdmin("operators");
+await app.RunAsync();
+return 0;
+
+// A claim and a change of the settings are both safe to repeat.
+static IResult Failure(Exception cause) => Results.Problem(
+    cause.Message, statusCode: cause is ArgumentException ? StatusCodes.Status400BadRequest : StatusCodes.Status503ServiceUnavailable);

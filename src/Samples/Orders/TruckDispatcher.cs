@@ -1,0 +1,62 @@
+namespace Paxos.Samples.Orders;
+
+/// <summary>The last truck that has left, and the copy of the service that sent it.</summary>
+internal sealed record Truck(long Number, string SentBy)
+{
+    public const string Key = "truck";
+}
+
+internal interface IWarehouse
+{
+    /// <summary>Must ignore a number that it has seen, because the next dispatcher repeats the call after a crash.</summary>
+    Task SendTruckAsync(long number, CancellationToken ct);
+}
+
+internal sealed class LoggingWarehouse(ILogger<LoggingWarehouse> log) : IWarehouse
+{
+    public Task SendTruckAsync(long number, CancellationToken ct)
+    {
+        log.LogDebug("Truck {Number} leaves.", number);
+        return Task.CompletedTask;
+    }
+}
+
+/// <summary>Runs in every copy of the service. The elected one sends a truck each second.</summary>
+internal sealed class TruckDispatcher(PaxosExtension paxos, IRegister<Truck> last, IWarehouse warehouse, ILogger<TruckDispatcher> log)
+    : BackgroundService
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            try
+            {
+                await LeadAsync(paxos.Settings.Node.ToString(), stoppingToken);
+            }
+            catch (Exception e) when (e is PaxosException or OperationCanceledException && !stoppingToken.IsCancellationRequested)
+            {
+                log.LogWarning("The dispatcher campaigns again: {Reason}", e.Message);
+                await Task.Delay(Interval, stoppingToken);
+            }
+        }
+    }
+
+    private async Task LeadAsync(string self, CancellationToken stopping)
+    {
+        // Disposing resigns, so after an orderly stop the next copy leads at once.
+        await using var leadership = await paxos.Election("dispatcher").CampaignAsync(self, stopping);
+        using var leading = CancellationTokenSource.CreateLinkedTokenSource(stopping, leadership.Lost);
+        log.LogInformation("Copy {Node} sends the trucks.", self);
+        while (true)
+        {
+            var next = new Truck(((await last.ReadAsync(leading.Token))?.Value.Number ?? 0) + 1, self);
+            await warehouse.SendTruckAsync(next.Number, leading.Token);
+            // The truck has left, so this write is not canceled. If the process was paused meanwhile and another copy has gone on, the
+            // token keeps the number from falling.
+            await last.PutAsync(next, new() { FencingToken = leadership.Token }, CancellationToken.None);
+            await Task.Delay(Interval, leading.Token);
+        }
+    }
+}
