@@ -13,7 +13,9 @@ public static class Simulated
     /// <summary>Decisions have an acceptor and a journal for each name.</summary>
     public const string OldFormat = "paxos.log.newest-rules = 6";
 
-    private const string Common = """
+    // The environment variable PAXOS_SQL_JOURNAL runs the specs on Akka.Persistence.Sql.
+    private static readonly string Common = $$"""
+        {{(Environment.GetEnvironmentVariable("PAXOS_SQL_JOURNAL") is null ? "" : OnSqlJournal)}}
         akka.actor.serialize-messages = on
         akka.actor.serialization-bindings { "System.Object" = refuse }
         akka.actor.serializers { refuse = "Paxos.Actors.Tests.RefusingSerializer, Paxos.Actors.Tests" }
