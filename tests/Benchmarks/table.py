@@ -10,6 +10,9 @@ import statistics
 import sys
 
 SYSTEMS = {
+    "app": "app",
+    "app-sql": "app, Akka.Persistence.Sql",
+    "app-tuned": "app, tuned",
     "ours": "ours",
     "ours-raft": "ours, Raft",
     "ours-sqlite": "ours, paxos.sqlite-journal",
@@ -21,6 +24,7 @@ SYSTEMS = {
     "floor": "floor",
 }
 RATIOS = [
+    ("app", "ours"), ("app", "etcd"), ("app", "app-tuned"),
     ("ours-raft", "ours"), ("ours-groups", "ours"), ("ours", "ours-sqlite"), ("ours", "floor"),
     ("ours", "etcd"), ("ours-raft", "etcd"), ("ours-sql", "etcd"),
     ("ours", "zookeeper"), ("ours-sql", "zookeeper"), ("ours-zookeeper", "zookeeper"),
