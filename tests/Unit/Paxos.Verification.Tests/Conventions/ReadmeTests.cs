@@ -16,16 +16,47 @@ public sealed class ReadmeTests
         global using Microsoft.Extensions.DependencyInjection;
         """;
 
+    private static string GlobalUsings => Blocks("docs/guide/hosting.md", 5)[1];
+
     [Fact]
     public void The_example_in_the_README_compiles() => Compile(WebUsings, Program(Blocks("README.md", 1)));
 
     [Fact]
-    public void The_examples_for_hosting_compile()
+    public void The_page_on_hosting_begins_with_the_example_of_the_README() =>
+        Assert.Equal(Blocks("README.md", 1)[0], Blocks("docs/guide/hosting.md", 5)[0]);
+
+    [Theory]
+    [InlineData("guide/actors.md", 2)]
+    [InlineData("guide/akka-cluster.md", 6)]
+    [InlineData("guide/app.md", 4)]
+    [InlineData("guide/hosting.md", 5)]
+    [InlineData("guide/leases.md", 1)]
+    [InlineData("guide/registers.md", 4)]
+    [InlineData("guide/zookeeper.md", 1)]
+    [InlineData("operations/app.md", 1)]
+    public void Each_example_compiles_by_itself_with_the_global_usings(string page, int count)
     {
-        var blocks = Blocks("docs/guide/hosting.md", 4);
-        Assert.Equal(Blocks("README.md", 1)[0], blocks[0]);
-        var usings = string.Join('\n', blocks[0].Split('\n').Where(IsUsing));
-        Compile(WebUsings, Program([usings, "var builder = WebApplication.CreateBuilder(args);", .. blocks[1..]]));
+        const string Given = """
+            partial class Program
+            {
+                static IPaxos paxos; static ActorSystem system; static CancellationToken ct; static Akka.Configuration.Config config;
+                static WebApplicationBuilder builder; static AkkaConfigurationBuilder akka;
+            }
+            """;
+        var hasTypes = Blocks($"docs/{page}", count).Except([GlobalUsings]).ToLookup(block => block.Contains("\nsealed class "));
+        Assert.All(hasTypes[false], statements => Compile([WebUsings, GlobalUsings, Given, statements, .. hasTypes[true]]));
+    }
+
+    [Fact]
+    public void The_global_usings_bring_no_name_that_Akka_has()
+    {
+        var ours = TypesOf("Paxos").Where(type => GlobalUsings.Contains($" {type.Namespace};")).Select(type => type.Name).ToList();
+        Assert.Contains("IPaxos", ours);
+        Assert.Empty(TypesOf("Akka").Where(type => ours.Contains(type.Name)).Select(type => type.FullName));
+
+        static IEnumerable<Type> TypesOf(string prefix) => Directory.GetFiles(AppContext.BaseDirectory, $"{prefix}*.dll")
+            .SelectMany(file => System.Reflection.Assembly.LoadFrom(file).GetExportedTypes())
+            .Where(type => !type.IsNested);
     }
 
     [Fact]
@@ -56,14 +87,6 @@ public sealed class ReadmeTests
         var blocks = Blocks("docs/guide/app.md", 4);
         Compile(blocks[1], Program(blocks[0], blocks[3]));
         Compile(blocks[1], Program("CancellationToken ct = default;\nvar config = ConfigurationFactory.Empty;", blocks[2]));
-    }
-
-    [Fact]
-    public void The_examples_for_registers_and_actors_compile()
-    {
-        const string Given = "Paxos.Actors.IPaxos paxos = null!; Akka.Actor.ActorSystem system = null!; CancellationToken ct = default;";
-        var actors = Blocks("docs/guide/actors.md", 2);
-        Compile(actors[0], Program([Given, .. Blocks("docs/guide/registers.md", 4), actors[1]]));
     }
 
     // The other examples of this page are files in Paxos.TestKit.Tests.
