@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -30,6 +31,7 @@ public static class PaxosHostingExtensions
         if (options.Setup is { } setup)
             builder.AddSetup(setup);
         builder.WithGuard(NodeListenGuard.Check).WithDefaults();
+        builder.AddStartup((system, _) => LogCostOfScheduler(system));
         return ClusterRole.In(builder.Configuration.Value) is ""
             ? builder.WithPaxosExtension<PaxosExtensionProvider>()
             : builder.WithPaxosExtension<PaxosByRoleProvider>();
@@ -132,6 +134,16 @@ public static class PaxosHostingExtensions
 
     private static InvalidOperationException Missing(string method) =>
         new($"The actor system was created without Paxos. Call {method} in AddAkka.");
+
+    // The scheduler belongs to the app. It is the only default of an app that costs a node more than 15 % (tests/Benchmarks/compare).
+    private static void LogCostOfScheduler(ActorSystem system)
+    {
+        if (system.Scheduler is not HashedWheelTimerScheduler)
+            return;
+        system.Log.Info(
+            "Akka's scheduler wakes up with every tick, which takes most of an idle node's CPU time. To save it, set "
+            + "akka.scheduler.implementation = \"Paxos.Remoting.SleepingScheduler, Paxos.Remoting\".");
+    }
 
     // Akka.NET creates the extensions in this order.
     private static AkkaConfigurationBuilder WithPaxosExtension<T>(this AkkaConfigurationBuilder builder)
