@@ -29,6 +29,12 @@ internal sealed class Machine(string name, VirtualDisk? disk)
     /// <summary>Null: the machine is down, or is not a node.</summary>
     public PaxosExtension? Node { get; set; }
 
+    /// <summary>Makes the user's app for each start. Null: the machine runs only an actor system.</summary>
+    public Func<IVirtualApp>? NewApp { get; set; }
+
+    /// <summary>Gets each entry of <see cref="Log"/>.</summary>
+    public Action<LogEvent>? Logged { get; set; }
+
     public void Drift(double rate)
     {
         ClockRate = rate;

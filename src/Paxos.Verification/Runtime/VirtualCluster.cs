@@ -131,7 +131,9 @@ internal sealed class VirtualCluster : IRunPart
         try
         {
             var byIds = Network.Listen(system);
-            return extension(system.Start(name, settings, UsesAddresses ? setup : setup.WithTransport(byIds)));
+            return extension(machine.NewApp is { } newApp
+                ? system.Start(newApp(), settings, byIds)
+                : system.Start(name, settings, UsesAddresses ? setup : setup.WithTransport(byIds)));
         }
         catch
         {
@@ -165,6 +167,8 @@ internal sealed class VirtualCluster : IRunPart
     private async Task StopAsync(VirtualSystem stopping)
     {
         stopping.Process.Resume();
+        if (stopping.App is { } app)
+            await app.StopAsync().ConfigureAwait(false);
         await CoordinatedShutdown.Get(stopping.System).Run(CoordinatedShutdown.ActorSystemTerminateReason.Instance).ConfigureAwait(false);
         await stopping.System.WhenTerminated.ConfigureAwait(false);
         stopping.Process.Kill();
@@ -176,6 +180,7 @@ internal sealed class VirtualCluster : IRunPart
         if (machine.Log.Count == MaxLogEntries)
             machine.Log.Dequeue();
         machine.Log.Enqueue(entry);
+        machine.Logged?.Invoke(entry);
         if (entry.LogLevel() >= LogLevel.InfoLevel)
             run.Events.Note(machine.Name, entry.Cause is { } cause ? $"{entry.LogSource}: {entry.Message} {cause.GetType().Name}: {cause.Message}" : $"{entry.Message}");
     }

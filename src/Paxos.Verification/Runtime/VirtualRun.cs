@@ -6,13 +6,20 @@ namespace Paxos.TestKit.Runtime;
 /// <param name="Failure">Null: the run has passed.</param>
 /// <param name="Report">For a failure: the state of the nodes, and the chart of the last events.</param>
 /// <param name="WhyNotRepeatable">Null: the seed repeats the run.</param>
-internal sealed record RunResult(int Seed, ulong Trace, long Steps, TimeSpan Elapsed, Exception? Failure, string Report, string? WhyNotRepeatable);
+internal sealed record RunResult(int Seed, ulong Trace, long Steps, TimeSpan Elapsed, Exception? Failure, string Report, string? WhyNotRepeatable)
+{
+    /// <summary>The run was given up in real time, and its thread may still be working.</summary>
+    public bool WasBlocked { get; init; }
+}
 
 /// <param name="TimeLimit">The run fails after this virtual time.</param>
 internal sealed record RunOptions(int Seed, TimeSpan TimeLimit)
 {
     /// <summary>Gets every event of the run, on the run's thread.</summary>
     public Action<RunEvent>? Observer { get; init; }
+
+    /// <summary>Gets the steps of the run.</summary>
+    public StepLog? Log { get; init; }
 
     /// <summary>False: behave as if .NET had no <see cref="PoolQueue"/>.</summary>
     public bool TakesPoolQueue { get; init; } = true;
@@ -49,7 +56,9 @@ internal sealed class VirtualRun
         var pool = options.TakesPoolQueue ? PoolQueue.TryTake(out problem) : null;
         whyNotRepeatable = problem ?? ActorNames.Problem;
         Ambient.Value = this;
-        Loop = new VirtualLoop(options.Seed, pool);
+        Loop = new VirtualLoop(options.Seed, pool) { Log = options.Log };
+        Loop.SystemTimers = pool is not null && TimerInbox.Instance is { } inbox ? new SystemTimers(Loop, inbox) : null;
+        ThreadRandom.Seed(options.Seed);
         Events = new RecentEvents(Loop) { Observer = options.Observer };
     }
 
@@ -100,7 +109,7 @@ internal sealed class VirtualRun
 
         run!.Loop.Fail(new SimulationException(
             $"The only thread of the simulation is blocked by {run.Loop.Running}. Use await instead of Wait, Result or a lock that another task must release."));
-        var blocked = run.Result(run.Loop.Failure, report: "");
+        var blocked = run.Result(run.Loop.Failure, report: "") with { WasBlocked = true };
         // The wait throws, so that the run can clean up.
         thread.Interrupt();
         return blocked;
@@ -108,6 +117,7 @@ internal sealed class VirtualRun
 
     private RunResult Run(Func<Task> code)
     {
+        using var timers = Loop.SystemTimers;
         var task = Loop.Outside.RunAsync(code);
         if (!Loop.RunToEnd(() => task.IsCompleted || Loop.Failure is not null, options.TimeLimit, options.MaxBlocked / 2))
         {

@@ -54,8 +54,14 @@ internal sealed class VirtualRefProvider(string systemName, Settings settings, E
     public FutureActorRef<T> CreateFutureRef<T>(TaskCompletionSource<T> tcs) => local.CreateFutureRef(tcs);
 
     public IInternalActorRef ActorOf(
-        ActorSystemImpl system, Props props, IInternalActorRef supervisor, ActorPath path, bool systemService, Deploy deploy, bool lookupDeploy, bool async) =>
-        local.ActorOf(system, props, supervisor, path, systemService, deploy, lookupDeploy, async);
+        ActorSystemImpl system, Props props, IInternalActorRef supervisor, ActorPath path, bool systemService, Deploy deploy, bool lookupDeploy, bool async)
+    {
+        if (props.Type.FullName == "Akka.TestKit.Internal.InternalTestActor")
+            throw SimulationException.OfAkkaTestKit();
+        // A materializer blocks until its supervisor has started.
+        async &= props.Type != typeof(Akka.Streams.Implementation.StreamSupervisor);
+        return local.ActorOf(system, props, supervisor, path, systemService, deploy, lookupDeploy, async);
+    }
 
     public Address GetExternalAddressFor(Address address) => address == RootPath.Address ? address : DefaultAddress;
 

@@ -19,7 +19,7 @@ internal static class VirtualSettings
         VirtualExecutor.JournalDispatcher,
     ];
 
-    // A circuit breaker starts a real timer for each call.
+    // A circuit breaker starts a timer without a clock for each call, which the fallback cannot take over.
     private static readonly string[] CircuitBreakers =
     [
         "paxos.journal",

@@ -3,6 +3,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
 using Paxos.Actors.Platforms;
+using Paxos.Actors.Transport;
 using Paxos.Remoting;
 
 namespace Paxos.TestKit.Runtime;
@@ -52,19 +53,30 @@ internal sealed class VirtualSystem
 
     public Platform Platform { get; }
 
-    /// <summary>Null until <see cref="Start"/>.</summary>
+    /// <summary>Null until the start.</summary>
     public ExtendedActorSystem System { get; private set; } = null!;
 
     /// <summary>Gets the envelopes of other nodes. Null: the process is not a node, or is still starting.</summary>
     public IActorRef? Endpoint { get; set; }
 
+    /// <summary>Null: the process has only an actor system.</summary>
+    public IVirtualApp? App { get; private set; }
+
     public ActorSystem Start(string name, Config settings, Setup setup)
+    {
+        var bootstrap = BootstrapSetup.Create().WithConfig(VirtualSettings.Apply(settings));
+        return Create(() => ActorSystem.Create(name, ActorSystemSetup.Create(bootstrap, setup, Platform)));
+    }
+
+    public ActorSystem Start(IVirtualApp app, Config settings, ITransport transport) =>
+        Create(() => (App = app).Start(this, settings, transport));
+
+    private ExtendedActorSystem Create(Func<ActorSystem> create)
     {
         StartingHere = this;
         try
         {
-            var bootstrap = BootstrapSetup.Create().WithConfig(VirtualSettings.Apply(settings));
-            return System = (ExtendedActorSystem)ActorSystem.Create(name, ActorSystemSetup.Create(bootstrap, setup, Platform));
+            return System = (ExtendedActorSystem)create();
         }
         finally
         {

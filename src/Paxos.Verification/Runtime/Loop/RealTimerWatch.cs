@@ -4,7 +4,7 @@ using Microsoft.Data.Sqlite;
 
 namespace Paxos.TestKit.Runtime;
 
-/// <summary>Fails a run whose code starts a real timer. .NET reports each timer on the thread that starts it.</summary>
+/// <summary>Hears of each timer on the thread that starts it. A run fails if <see cref="SystemTimers"/> cannot take its timer.</summary>
 internal sealed class RealTimerWatch : EventListener
 {
     private const string Source = "System.Diagnostics.Eventing.FrameworkEventSource";
@@ -25,7 +25,9 @@ internal sealed class RealTimerWatch : EventListener
 
     protected override void OnEventWritten(EventWrittenEventArgs eventData)
     {
-        if (eventData is not { EventId: TransferSent, Payload: [_, KindOfTimers, ..] } || Step.Current is not { } step)
+        if (eventData is not { EventId: TransferSent, Payload: [_, KindOfTimers, ..] })
+            return;
+        if (SystemTimers.TryTakeNext() || Step.Current is not { } step)
             return;
         // The timer of a connection pool only closes idle connections.
         if (new StackTrace().GetFrames().Any(frame => frame.GetMethod()?.DeclaringType?.Assembly == typeof(SqliteConnection).Assembly))

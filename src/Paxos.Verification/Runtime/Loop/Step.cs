@@ -1,4 +1,4 @@
-using System.Globalization;
+using Akka.Actor;
 
 namespace Paxos.TestKit.Runtime;
 
@@ -12,9 +12,10 @@ internal sealed record Step(VirtualProcess Process, object Work, bool WaitsDurin
     /// <summary>The step in which the running code began. It flows with the execution context, also to other threads.</summary>
     public static Step? Current { get => Flowing.Value; set => Flowing.Value = value; }
 
-    public override string ToString() => ActorNames.PathOf(Work) is { } actor
-        ? string.Create(CultureInfo.InvariantCulture, $"the actor {actor.ToStringWithoutAddress()} of {Process.Name}")
-        : $"code of {Process.Name}";
+    public static string Describe(string process, ActorPath? actor) =>
+        actor is null ? $"code of {process}" : $"the actor {actor.ToStringWithoutAddress()} of {process}";
+
+    public override string ToString() => Describe(Process.Name, ActorNames.PathOf(Work));
 
     private static void OnChanged(AsyncLocalValueChangedArgs<Step?> change)
     {

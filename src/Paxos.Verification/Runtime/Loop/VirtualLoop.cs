@@ -45,6 +45,12 @@ internal sealed class VirtualLoop
 
     public TraceHash Trace { get; } = new();
 
+    /// <summary>Null: the steps are not kept.</summary>
+    public StepLog? Log { get; init; }
+
+    /// <summary>Null: a timer without a clock fails the run.</summary>
+    public SystemTimers? SystemTimers { get; set; }
+
     public TimeSpan Now => new(Volatile.Read(ref now));
 
     public long Steps => Volatile.Read(ref steps);
@@ -142,13 +148,15 @@ internal sealed class VirtualLoop
             else if (step.Work is Task task)
                 pool!.Run(task);
             else
-                ((IThreadPoolWorkItem)step.Work).Execute();
+                StreamClocks.Execute((IThreadPoolWorkItem)step.Work, step.Process.Clock);
         }
         catch (Exception e)
         {
             Fail(e);
         }
 
+        SystemTimers?.Adopt();
+        Log?.Add(now, step, Trace.Value);
         ExecutionContext.Restore(outside);
         SynchronizationContext.SetSynchronizationContext(null);
         // A task may belong to the spec although a node's step has started it, so a pause does not hold tasks back.

@@ -1,8 +1,17 @@
+using System.Diagnostics;
+
 namespace Paxos.TestKit.Runtime;
 
 /// <summary>One run of a program in a simulation, with a clock of its own. It can be paused, and it can die.</summary>
 internal sealed class VirtualProcess
 {
+    // Each entry gets another context, because .NET runs a continuation inline if its context is the current one, also in a dead process.
+    private static readonly AsyncLocal<VirtualProcess?> OfApp = new(change =>
+    {
+        if (change.CurrentValue is { } entered)
+            SynchronizationContext.SetSynchronizationContext(new Context(entered));
+    });
+
     private readonly Context context;
     private List<Step>? deferred;
 
@@ -63,6 +72,13 @@ internal sealed class VirtualProcess
         async Task CallAsync() => await code();
     }
 
+    /// <summary>Like <see cref="RunAsync"/>, but the tasks and timers that the code starts also pause and die with the process.</summary>
+    public Task RunAppAsync(Func<Task> code) => RunAsync(() =>
+    {
+        OfApp.Value = this;
+        return code();
+    });
+
     private sealed class MortalClock(VirtualProcess process) : TimeProvider
     {
         public override long TimestampFrequency => process.Clock.TimestampFrequency;
@@ -84,8 +100,22 @@ internal sealed class VirtualProcess
             period);
     }
 
-    private sealed class Context(VirtualProcess process) : SynchronizationContext
+    private sealed class Context : SynchronizationContext
     {
+        private readonly VirtualProcess process;
+
+        public Context(VirtualProcess process)
+        {
+            this.process = process;
+            SetWaitNotificationRequired();
+        }
+
+        // Any other wait may be a short one for a lock of .NET, so only its duration tells.
+        public override int Wait(IntPtr[] waitHandles, bool waitAll, int millisecondsTimeout) =>
+            new StackTrace().GetFrames().Any(frame => frame.GetMethod()?.DeclaringType?.FullName == "Akka.TestKit.TestKitBase")
+                ? throw SimulationException.OfAkkaTestKit()
+                : base.Wait(waitHandles, waitAll, millisecondsTimeout);
+
         public override void Post(SendOrPostCallback d, object? state) => process.Loop.Post(new Step(process, () =>
         {
             SetSynchronizationContext(this);

@@ -58,7 +58,7 @@ public sealed class VirtualTimeTests
         int[] expected = int.TryParse(Environment.GetEnvironmentVariable("PAXOS_SEED"), out var chosen) ? [chosen] : [5, 6, 7];
         List<int> seeds = [];
 
-        await FailureOfAsync(new VirtualTimeOptions { FirstSeed = 5, Seeds = 10 }, () =>
+        await FailureOfAsync(new VirtualTimeOptions { FirstSeed = 5, Seeds = 10, RepeatsFailedSeed = false }, () =>
         {
             seeds.Add(VirtualTime.Seed);
             return seeds.Count < expected.Length ? Task.CompletedTask : throw new InvalidOperationException();
@@ -105,17 +105,15 @@ public sealed class VirtualTimeTests
     });
 
     [Fact]
-    public async Task A_real_delay_is_reported_with_its_caller()
+    public async Task The_fallback_reports_a_real_delay_with_its_caller()
     {
-        var failed = await FailureOfAsync(new VirtualTimeOptions(), DelayInRealTimeAsync);
+        var failed = await FailureOfAsync(new VirtualTimeOptions { TakesPoolQueue = false }, DelayInRealTimeAsync);
 
         Assert.Contains("A real timer was started by code of the spec:", failed.Message, StringComparison.Ordinal);
         Assert.Matches($@"{nameof(DelayInRealTimeAsync)}.*VirtualTimeTests\.cs:line \d+", failed.Message);
     }
 
     [Theory]
-    [InlineData("delay", "A real timer was started by the actor /user/escaper of a:(?s).*Task.Delay.*VirtualTimeTests.cs:line")]
-    [InlineData("ask", "A real timer was started by the actor /user/escaper of a:(?s).*Ask.*VirtualTimeTests.cs:line")]
     [InlineData("thread", "Work that was started by the actor /user/escaper of a runs on the real thread 'own'")]
     [InlineData("pool", "Work that was started by the actor /user/escaper of a runs on the real thread '.NET TP Worker'")]
     public async Task An_escape_is_reported_with_its_actor(string escape, string pattern)
@@ -233,8 +231,6 @@ public sealed class VirtualTimeTests
     {
         public Escaper()
         {
-            Receive<string>(escape => escape == "delay", _ => Task.Delay(Minute));
-            Receive<string>(escape => escape == "ask", _ => Context.System.DeadLetters.Ask("anyone?", Minute));
             Receive<string>(escape => escape == "thread", _ => RunAndWait(work => new Thread(() => work()) { Name = "own" }.Start()));
             Receive<string>(escape => escape == "pool", _ => RunAndWait(work => ThreadPool.QueueUserWorkItem(_ => work())));
             Receive<string>(escape => escape == "wait", _ => VirtualTime.DelayAsync(Minute).Wait());
