@@ -59,6 +59,9 @@ public sealed class PaxosCluster : IAsyncDisposable
 
     public IReadOnlyList<string> Up => [.. nodes.Where(node => node.Value is not null).Select(node => node.Key)];
 
+    /// <summary>Called for each start of a node, before Paxos starts in its actor system.</summary>
+    internal Action<string, ActorSystem>? OnSystemCreated { get; set; }
+
     /// <summary>The extension of this node.</summary>
     /// <exception cref="ArgumentException">There is no such node, or it is down.</exception>
     public PaxosExtension this[string node] => Running(node).Paxos;
@@ -138,6 +141,7 @@ public sealed class PaxosCluster : IAsyncDisposable
             .WithFallback(ConfigurationFactory.ParseString(Defaults(node)));
         var started = new ClusterNode(Network, setup, config);
         nodes[node] = started;
+        OnSystemCreated?.Invoke(node, started.System);
         return started.Paxos;
     }
 
@@ -224,7 +228,8 @@ public sealed class PaxosCluster : IAsyncDisposable
         var allFired = assertsAllFired ? Network.AllFiredAsync(FaultyNetwork.AssertionTimeout) : Task.CompletedTask;
         await allFired.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(Up.Select(CrashAsync)).ConfigureAwait(false);
-        directory.Delete(recursive: true);
+        if (Directory.Exists(directory.FullName))
+            directory.Delete(recursive: true);
         await allFired.ConfigureAwait(false);
     }
 

@@ -33,6 +33,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
 
     // The nodes whose directories the spec may have changed.
     private readonly HashSet<string> exposed = [];
+    private string systemName = "paxos";
 
     private SimulatedCluster(int count, string settings, PaxosSetup setup, TimeSpan patience)
     {
@@ -61,6 +62,9 @@ public sealed class SimulatedCluster : IAsyncDisposable
 
     /// <summary>The names of the nodes that are up, including those that are paused.</summary>
     public IReadOnlyList<string> Up => [.. Names.Where(node => cluster.Machines[node].Node is not null)];
+
+    /// <summary>Makes the user's app for each start of a node.</summary>
+    internal Func<IVirtualApp>? NewApp { get; set; }
 
     /// <inheritdoc cref="PaxosCluster.this[string]"/>
     public PaxosExtension this[string node] => Node(node).Node ?? throw Down(node);
@@ -106,6 +110,17 @@ public sealed class SimulatedCluster : IAsyncDisposable
     /// <summary>The last 10,000 entries that the node or app has logged, also before its restarts.</summary>
     public IReadOnlyList<LogEvent> LogOf(string name) => [.. Known(name).Log];
 
+    /// <summary>Starts a probe in the actor system of a node or an app. It ends with that process.</summary>
+    public SimulatedProbe CreateTestProbe(string name) => new(Running(name).System, Known(name));
+
+    /// <summary>
+    /// Makes random faults happen to the nodes for a virtual time, up to two at once. Then it ends them, and waits until all nodes are
+    /// ready. If the run fails, its report lists the faults. They also end the cuts that the spec has made.
+    /// </summary>
+    /// <returns>One line for each fault.</returns>
+    /// <exception cref="ArgumentException">No kind is named, the time is not positive, or no node is up.</exception>
+    public Task<IReadOnlyList<string>> ExploreAsync(FaultKinds kinds, TimeSpan duration) => new RandomFaults(this, kinds).RunAsync(duration);
+
     /// <summary>The disk of a node, where a spec can make faults happen.</summary>
     public NodeDisk DiskOf(string node) => new(Node(node).Disk!);
 
@@ -123,7 +138,11 @@ public sealed class SimulatedCluster : IAsyncDisposable
         if (exposed.Remove(node))
             machine.Disk!.SyncAll();
         var address = $"paxos.address = \"{VirtualCluster.AddressOf(node)}\"";
-        return cluster.StartNode(machine, Settings(more, defaults.Contains($".members.{node}.", StringComparison.Ordinal) ? "" : address), setup);
+        var isFounder = defaults.Contains($".members.{node}.", StringComparison.Ordinal);
+        machine.NewApp = NewApp;
+        var started = cluster.StartNode(machine, Settings(more, isFounder ? "" : address), setup);
+        systemName = System(node).Name;
+        return started;
     }
 
     /// <inheritdoc cref="PaxosCluster.Join(string)"/>
@@ -143,7 +162,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
     {
         var machine = cluster.Machines.GetValueOrDefault(name) is { Disk: null } known ? Stopped(known) : Add(name, hasDisk: false);
         var contacts = $"paxos.client.contacts = [{string.Join(", ", Names.Select(node => $"\"{VirtualCluster.AddressOf(node)}\""))}]";
-        return cluster.StartApp(machine, Settings(more, contacts), setup ?? this.setup);
+        return cluster.StartApp(machine, Settings(more, $"{contacts}\npaxos.client.system = {systemName}"), setup ?? this.setup);
     }
 
     /// <summary>
@@ -229,7 +248,18 @@ public sealed class SimulatedCluster : IAsyncDisposable
     public RecordedRegisters Record(string node) => History.Record(this[node].Registers, node);
 
     /// <inheritdoc cref="PaxosCluster.ReadyAsync"/>
-    public Task ReadyAsync(string? except = null, TimeSpan? within = null) => waits.ReadyAsync(Those(except), within);
+    public Task ReadyAsync(string? except = null, TimeSpan? within = null)
+    {
+        var those = Those(except);
+        return Array.Exists(those, node => Running(node).App is not null) ? WithAppsAsync() : waits.ReadyAsync(those, within);
+
+        async Task WithAppsAsync()
+        {
+            await UntilAsync(() => those.All(node => Running(node).App?.HasStarted != false), "the hosted services have started", within)
+                .ConfigureAwait(false);
+            await waits.ReadyAsync(those, within).ConfigureAwait(false);
+        }
+    }
 
     /// <inheritdoc cref="PaxosCluster.LeaderAsync"/>
     public Task<string> LeaderAsync(string? except = null, string group = "default", TimeSpan? within = null) =>
@@ -253,7 +283,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
         .WithFallback(ConfigurationFactory.ParseString(settings))
         .WithFallback(ConfigurationFactory.ParseString($"{defaults}\n{own}"));
 
-    private Machine Add(string name, bool hasDisk)
+    internal Machine Add(string name, bool hasDisk)
     {
         _ = new NodeId(name);
         if (cluster.Machines.ContainsKey(name))
@@ -262,7 +292,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
         return cluster.Add(name, hasDisk);
     }
 
-    private Machine Known(string name) => cluster.Machines.GetValueOrDefault(name)
+    internal Machine Known(string name) => cluster.Machines.GetValueOrDefault(name)
         ?? throw new ArgumentException($"There is no node or app '{name}': the names are {string.Join(", ", cluster.Machines.Keys)}.", nameof(name));
 
     private Machine Node(string node) =>
@@ -270,7 +300,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
 
     private Machine Started(string name) => Known(name) is { Running: not null } machine ? machine : throw Down(name);
 
-    private VirtualSystem Running(string name) => Started(name).Running!;
+    internal VirtualSystem Running(string name) => Started(name).Running!;
 
     private static Machine Stopped(Machine machine) =>
         machine.Running is null ? machine : throw new ArgumentException($"'{machine.Name}' is up. Crash it or stop it first.", nameof(machine));

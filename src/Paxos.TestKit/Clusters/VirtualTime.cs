@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Globalization;
 using Paxos.TestKit.Runtime;
 
@@ -9,7 +11,7 @@ namespace Paxos.TestKit.Clusters;
 /// </summary>
 /// <remarks>
 /// The environment variable PAXOS_SEED runs every spec with this one seed. PAXOS_TRACE=1 prints every event. A run fails if its code starts
-/// a real thread or timer, or blocks. It cannot notice that code reads a real clock or an unseeded random number.
+/// a real thread, or blocks. A seed that fails runs again, to find out whether it repeats its run.
 /// </remarks>
 /// <example><code>
 /// [Fact]
@@ -70,17 +72,50 @@ public static class VirtualTime
         if (IsRunning)
             throw new InvalidOperationException("This code runs in virtual time already. One run cannot contain another.");
         var observer = Environment.GetEnvironmentVariable("PAXOS_TRACE") == "1" ? Print : (Action<RunEvent>?)null;
-        foreach (var seed in ChosenSeed() is { } chosen ? [chosen] : Enumerable.Range(options.FirstSeed, options.Seeds))
+        var seeds = ChosenSeed() is { } chosen ? [chosen] : Enumerable.Range(options.FirstSeed, options.Seeds);
+        var notes = new ConcurrentQueue<RunEvent>();
+        if (options.Output is not null)
+            observer += next => KeepNote(notes, next);
+        foreach (var seed in seeds)
         {
-            var run = new RunOptions(seed, options.TimeLimit) { Observer = observer, TakesPoolQueue = options.TakesPoolQueue };
+            notes.Clear();
+            var run = new RunOptions(seed, options.TimeLimit)
+            {
+                Observer = observer,
+                TakesPoolQueue = options.TakesPoolQueue,
+                Log = options.RepeatsFailedSeed && !Debugger.IsAttached ? new StepLog() : null,
+            };
             var result = await VirtualRun.RunAsync(run, spec).ConfigureAwait(false);
             if (result.WhyNotRepeatable is not null && Interlocked.Exchange(ref hasWarned, 1) == 0)
                 await Console.Error.WriteLineAsync(HowToRepeat(result)).ConfigureAwait(false);
+            if (result.Failure is not null || seed == seeds.Last())
+                notes.Select(EventChart.Describe).ToList().ForEach(line => options.Output!(line));
             if (result.Failure is not { } failure)
                 continue;
-            var message = $"Seed {seed} failed: {failure.Message}\n{HowToRepeat(result)}\n\n{result.Report}".TrimEnd();
+            var advice = await FindDifferenceAsync(run, result, spec).ConfigureAwait(false) ?? HowToRepeat(result);
+            var message = $"Seed {seed} failed: {failure.Message}\n{advice}\n\n{result.Report}".TrimEnd();
             throw failure is SimulationException ? new SpecFailedException(message) : new SpecFailedException(message, failure);
         }
+    }
+
+    // Null: a second run is the same, or was not tried.
+    private static async Task<string?> FindDifferenceAsync(RunOptions run, RunResult first, Func<Task> spec)
+    {
+        if (run.Log is null || first.WhyNotRepeatable is not null || first.WasBlocked)
+            return null;
+        var again = run with { Observer = null, Log = new StepLog() };
+        var second = await VirtualRun.RunAsync(again, spec).ConfigureAwait(false);
+        if (second.WasBlocked || (second.Trace == first.Trace && second.Failure is not null))
+            return null;
+        return $"This seed does not repeat its run. A second run {(second.Failure is null ? "passed" : "failed too")}. "
+            + $"{run.Log.FirstDifferenceTo(again.Log)}\nLikely sources, at or before that step: DateTime.UtcNow, Stopwatch, "
+            + "Guid.NewGuid, new Random(), the hash codes of objects, real threads or I/O, and static or captured state of an earlier run.";
+    }
+
+    private static void KeepNote(ConcurrentQueue<RunEvent> notes, RunEvent next)
+    {
+        if (next.To is null)
+            notes.Enqueue(next);
     }
 
     private static void Print(RunEvent next) => Console.WriteLine(EventChart.Describe(next));

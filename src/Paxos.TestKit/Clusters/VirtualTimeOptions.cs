@@ -11,6 +11,12 @@ public sealed record VirtualTimeOptions
     /// <summary>A run fails if it has not ended after this virtual time.</summary>
     public TimeSpan TimeLimit { get; init; } = TimeSpan.FromHours(1);
 
+    /// <summary>Gets the log of the run that has failed, or else of the last one, line by line.</summary>
+    public Action<string>? Output { get; init; }
+
+    /// <summary>True by default: a seed that fails runs a second time, and the failure says if the two runs differ.</summary>
+    public bool RepeatsFailedSeed { get; init; } = true;
+
     /// <inheritdoc cref="Runtime.RunOptions.TakesPoolQueue"/>
     internal bool TakesPoolQueue { get; init; } = true;
 }

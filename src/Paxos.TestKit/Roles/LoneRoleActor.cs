@@ -1,0 +1,123 @@
+using Akka.Actor;
+using Paxos.Actors.Decisions;
+using Paxos.Actors.Roles;
+using Paxos.Actors.Settings;
+using Paxos.Actors.SingleDecree;
+using Paxos.Actors.State;
+using Paxos.Actors.Storage;
+using Paxos.Protocol;
+using Paxos.Protocol.SingleDecree;
+
+namespace Paxos.TestKit.Roles;
+
+/// <summary>Takes the place of <see cref="RoleSupervisor"/> for the one role of a <see cref="RoleHarness"/>.</summary>
+#pragma warning disable CA1001 // PostStop closes the store.
+internal sealed class LoneRoleActor(NodeRoles role, GroupContext group, DataDirectory directory, Dictionary<NodeId, IActorRef> peers)
+    : UntypedActor, IWithUnboundedStash
+#pragma warning restore CA1001
+{
+    private const long MaxBytes = 16 * 1024 * 1024;
+
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromHours(1);
+
+    private readonly List<IActorRef> callers = [];
+    private ChosenStore? store;
+    private KnownValues known = null!;
+    private IActorRef child = ActorRefs.Nobody;
+
+    // Waits for the end of a restart.
+    private IActorRef? restarter;
+
+    public IStash Stash { get; set; } = null!;
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Restart:
+                restarter = Sender;
+                Stop();
+                break;
+            case Terminated when restarter is not null:
+                Start();
+                break;
+            case Relayed { Told: RowsMarked } when restarter is not null && Sender.Equals(child):
+                OnStarted();
+                break;
+            case InstanceMessage or Decision.Request when restarter is not null:
+                Stash.Stash();
+                break;
+            case InstanceMessage fromPeer when peers.ContainsValue(Sender):
+                Deliver(peers.First(peer => peer.Value.Equals(Sender)).Key, fromPeer);
+                break;
+            case Decision.Request { Name: RoleHarness.Name } request when role == NodeRoles.Proposer:
+                callers.Add(Sender);
+                child.Tell(new Call((ulong)callers.Count - 1, CallTimeout, request));
+                break;
+            case CallEnded ended:
+                callers[(int)ended.Id].Tell(ended.Response);
+                break;
+            case ValuesWait when role == NodeRoles.Learner:
+                child.Tell(message);
+                break;
+            case Message or Decision.Request:
+                Sender.Tell(new Status.Failure(new ArgumentException(
+                    "A role takes the messages of SingleDecree from its peers. Only a proposer takes a request, for RoleHarness.Name.")));
+                break;
+        }
+    }
+
+    protected override void PostStop() => store?.Dispose();
+
+    private void Deliver(NodeId from, InstanceMessage message)
+    {
+        if (role != NodeRoles.Learner)
+            child.Tell(new Delivery(from, RoleHarness.Name, message));
+        else if (message is Chosen chosen)
+            known.Offer(new ChosenRow(RoleHarness.Name, chosen.Value));
+        else if (known.TryFind(RoleHarness.Name) is { } value)
+            group.Send(from, RoleHarness.Name, new Chosen(value));
+    }
+
+    private void Stop()
+    {
+        // A first actor only recovers and stops. The start of the journal takes seconds, which no expectation of the spec should include.
+        if (child.IsNobody())
+            Spawn().Tell(LetGo.Instance);
+        else
+            Context.Stop(child);
+        child = ActorRefs.Nobody;
+    }
+
+    private void Start()
+    {
+        child = Spawn();
+        // The other roles keep their messages until they have recovered. The learner opens the store only then.
+        if (role != NodeRoles.Learner)
+            OnStarted();
+    }
+
+    private void OnStarted()
+    {
+        restarter.Tell(Status.Success.Instance);
+        restarter = null;
+        Stash.UnstashAll();
+    }
+
+    private IActorRef Spawn()
+    {
+        store?.Dispose();
+        store = new ChosenStore(directory.StoreFile, group.Node.Self.Incarnation, MaxBytes);
+        known = new KnownValues(store, Self, batch: (1, MaxBytes), MaxBytes);
+        if (role == NodeRoles.Acceptor)
+            store.Open(mayCreate: true);
+        return Context.Watch(Context.ActorOf(role switch
+        {
+            NodeRoles.Proposer => ProposerActor.Props(group),
+            NodeRoles.Acceptor => AcceptorActor.Props(group, known),
+            _ => LearnerActor.Props(group, directory, store, known),
+        }));
+    }
+
+    public sealed record Restart;
+}
