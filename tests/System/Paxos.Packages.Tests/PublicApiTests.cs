@@ -14,7 +14,7 @@ public sealed class PublicApiTests
     public static readonly string[] Names =
     [
         "Paxos.Actors", "Paxos.AspNetCore", "Paxos.Coordination", "Paxos.Hosting", "Paxos.Protocol", "Paxos.Remoting", "Paxos.TestKit",
-        "Paxos.Verification", "Paxos.ZooKeeper",
+        "Paxos.TestKit.Hosting", "Paxos.TestKit.Xunit2", "Paxos.Verification", "Paxos.ZooKeeper",
     ];
 
     public static TheoryData<string> Libraries => [.. Names];

@@ -7,11 +7,11 @@ public sealed class DocumentTests
     private static readonly string Page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "guide", "testkit.md"));
 
     [Theory]
-    [InlineData("LostPromisesSpec.cs")]
-    [InlineData("LostAcceptsSpec.cs")]
+    [InlineData("LostMessagesSpec.cs")]
+    [InlineData("AcceptorSpec.cs")]
     [InlineData("ReportWriter.cs")]
     [InlineData("PausedHolderSpec.cs")]
-    [InlineData("DeadLeaderSpec.cs")]
+    [InlineData("../../../System/Paxos.Samples.Tests/Orders/ClaimSpec.cs")]
     public void The_page_on_specs_shows_them_as_they_stand(string file)
     {
         // The page shows the spec with the faulty actor. The test suite runs it with the fixed one.

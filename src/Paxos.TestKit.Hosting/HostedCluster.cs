@@ -1,0 +1,44 @@
+using Microsoft.Extensions.Hosting;
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.TestKit.Hosting;
+
+/// <summary>Runs an app with Akka.Hosting in a <see cref="SimulatedCluster"/>.</summary>
+public static class HostedCluster
+{
+    /// <summary>Starts the app on the nodes "a", "b", "c" and so on, and waits until they are ready and their services run.</summary>
+    /// <param name="configure">
+    /// Registers the app's services, with <c>AddAkka</c> and <c>WithPaxos</c>, and then any fakes. It is called for each start of a node,
+    /// whose name is in the configuration as <c>Paxos:Node</c>. The kit replaces the <see cref="TimeProvider"/>, and the app's settings for
+    /// the members, the data directory, the journal and remoting.
+    /// </param>
+    /// <param name="settings">HOCON that overrides the settings of the app and of the kit.</param>
+    /// <exception cref="InvalidOperationException">The caller does not run in virtual time, or the app does not call AddAkka.</exception>
+    /// <exception cref="NotSupportedException">The app uses Akka.Cluster.</exception>
+    public static async Task<SimulatedCluster> StartAsync(int nodes, Action<IHostApplicationBuilder> configure, string settings = "")
+    {
+        var cluster = SimulatedCluster.Create(nodes, settings);
+        cluster.NewApp = () => new VirtualHost(configure);
+        foreach (var node in cluster.Names)
+            cluster.Start(node);
+        await cluster.ReadyAsync().ConfigureAwait(false);
+        return cluster;
+    }
+
+    /// <summary>Starts an app with <c>WithPaxosClient</c> on another machine. After a crash, <c>StartApp(name)</c> restarts it.</summary>
+    /// <returns>Its services, when its hosted services run.</returns>
+    public static async Task<IServiceProvider> StartAppAsync(
+        this SimulatedCluster cluster, string name, Action<IHostApplicationBuilder> configure)
+    {
+        cluster.Add(name, hasDisk: false).NewApp = () => new VirtualHost(configure);
+        cluster.StartApp(name);
+        await cluster.UntilAsync(() => cluster.Running(name).App!.HasStarted, $"the services of {name} have started").ConfigureAwait(false);
+        return cluster.ServicesOf(name);
+    }
+
+    /// <summary>Returns the services of the running process. A restart creates others.</summary>
+    /// <exception cref="ArgumentException">The process is down, or has no host.</exception>
+    public static IServiceProvider ServicesOf(this SimulatedCluster cluster, string name) =>
+        (cluster.Running(name).App as VirtualHost)?.Services
+        ?? throw new ArgumentException($"'{name}' has no services. Start it with {nameof(HostedCluster)}.", nameof(name));
+}

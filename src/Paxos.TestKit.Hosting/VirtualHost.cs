@@ -1,0 +1,83 @@
+using System.Runtime.ExceptionServices;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Paxos.Actors.Transport;
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.Hosting;
+
+/// <summary>Runs the generic host of .NET in a simulated process. After a crash, no service is stopped or disposed.</summary>
+internal sealed class VirtualHost(Action<IHostApplicationBuilder> configure) : IVirtualApp, IHostLifetime
+{
+    private readonly TaskCompletionSource stopping = new();
+    private readonly TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private IHost host = null!;
+    private bool isStopWanted;
+
+    public IServiceProvider Services => host.Services;
+
+    public bool HasStarted { get; private set; }
+
+    public ActorSystem Start(VirtualSystem owner, Config settings, ITransport transport)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration.AddInMemoryCollection(
+            [owner.Disk is null ? new("Paxos:System", settings.GetString("paxos.client.system")) : new("Paxos:Node", owner.Name)]);
+        configure(builder);
+        builder.Logging.AddProvider(new VirtualHostLog(owner));
+        builder.Services.AddSingleton<IHostLifetime>(this).AddSingleton(owner.Process.AppClock);
+        var create = builder.Services.LastOrDefault(service => service.ServiceType == typeof(AkkaConfigurationBuilder))?.ImplementationFactory
+            ?? throw new InvalidOperationException("The app has no actor system. Call AddAkka in the function that registers its services.");
+        builder.Services.AddSingleton(services => AppSettings.Adapt((AkkaConfigurationBuilder)create(services), owner, settings, transport));
+        host = builder.Build();
+        var system = Services.GetRequiredService<ActorSystem>();
+        _ = owner.Process.RunAppAsync(() => RunAsync(owner.Process));
+        return system;
+    }
+
+    public Task StopAsync()
+    {
+        isStopWanted = true;
+        stopping.TrySetResult();
+        return stopped.Task;
+    }
+
+    Task IHostLifetime.WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostLifetime.StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private async Task RunAsync(VirtualProcess process)
+    {
+        var lifetime = Services.GetRequiredService<IHostApplicationLifetime>();
+        lifetime.ApplicationStopping.Register(() => stopping.TrySetResult());
+        try
+        {
+            var starting = host.StartAsync();
+            if (await Task.WhenAny(starting, stopping.Task) == starting)
+            {
+                await starting;
+                HasStarted = true;
+            }
+            await stopping.Task;
+            if (!isStopWanted)
+                ExceptionDispatchInfo.Throw(FailureOfService() ?? new InvalidOperationException("It has stopped its host or its system."));
+            await host.StopAsync();
+            await ((IAsyncDisposable)host).DisposeAsync();
+        }
+        catch (Exception e)
+        {
+            process.Loop.Fail(new SpecFailedException($"The app on {process.Name} has exited. {e.GetType().Name}: {e.Message}", e));
+        }
+        stopped.SetResult();
+    }
+
+    private Exception? FailureOfService() => Services.GetServices<IHostedService>()
+        .Select(service => (service as BackgroundService)?.ExecuteTask)
+        .Select(task => task?.IsCanceled == true ? new TaskCanceledException(task) : task?.Exception?.InnerException)
+        .FirstOrDefault(failure => failure is not null);
+}
