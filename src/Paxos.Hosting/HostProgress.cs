@@ -15,17 +15,19 @@ internal sealed class HostProgress
     private readonly TaskCompletionSource begun = NewSignal();
     private readonly TaskCompletionSource overdue = NewSignal();
     private readonly TaskCompletionSource actorsStopped = NewSignal();
+    private readonly TaskCompletionSource akkaStopping = NewSignal();
+    private readonly Task laterStopped;
     private Task akkaStopped = Task.CompletedTask;
 
     private HostProgress(List<Step> earlier, List<Step> later) =>
-        (EarlierServicesStopped, LaterServicesStopped) = (StopOf(earlier), StopOf(later));
+        (EarlierServicesStopped, laterStopped) = (StopOf(earlier), StopOf(later));
 
     public Task Begun => begun.Task;
 
     /// <summary>Completes when the services that were added after <c>AddAkka</c> have stopped, or the host has given up.</summary>
-    public Task LaterServicesStopped { get; }
+    public Task LaterServicesStopped => Task.WhenAny(akkaStopping.Task, overdue.Task);
 
-    /// <summary>The same for those that were added before <c>AddAkka</c>. They need <see cref="OnActorsStopped"/>.</summary>
+    /// <summary>The same for the services before <c>AddAkka</c>, which the host stops after <see cref="OnActorsStopped"/>.</summary>
     public Task EarlierServicesStopped { get; }
 
     /// <summary>Must be called while the host starts. Returns null if it is not the generic host of .NET.</summary>
@@ -61,8 +63,9 @@ internal sealed class HostProgress
     private async Task StopActorsAsync(IHostedService akka, CancellationToken ct)
     {
         // With ServicesStopConcurrently, the host does not wait for them.
-        await LaterServicesStopped.ConfigureAwait(false);
+        await laterStopped.ConfigureAwait(false);
         akkaStopped = akka.StopAsync(ct);
+        akkaStopping.TrySetResult();
         await Task.WhenAny(akkaStopped, actorsStopped.Task).ConfigureAwait(false);
     }
 

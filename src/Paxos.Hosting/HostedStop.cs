@@ -18,6 +18,9 @@ internal sealed class HostedStop : IExtension
     // If the app's own code has begun the shutdown, a hosted service may be waiting for its end.
     private static readonly TimeSpan MaxWaitWithoutSignal = TimeSpan.FromSeconds(5);
 
+    // The host's own timeout begins only after the callbacks of ApplicationStopping.
+    private static readonly TimeSpan MaxWaitForCallbacks = TimeSpan.FromSeconds(20);
+
     private readonly ActorSystem system;
     private volatile bool isSignalled;
 
@@ -35,8 +38,9 @@ internal sealed class HostedStop : IExtension
         stop.Add(OrderlyStop.LaterServices, "the hosted services to stop", () => StopLaterServicesAsync(host, lifetime));
         stop.Add(OrderlyStop.EarlierServices, "the hosted services to stop", () =>
         {
+            var waiters = new ShutdownWaiters(system);
             host.OnActorsStopped();
-            return host.Begun.IsCompleted && host.LaterServicesStopped.IsCompleted ? host.EarlierServicesStopped : Task.CompletedTask;
+            return host.LaterServicesStopped.IsCompleted ? waiters.WaitUnlessAwaitedAsync(host.EarlierServicesStopped) : Task.CompletedTask;
         });
         if (system.Settings.Config.GetBoolean("akka.coordinated-shutdown.run-by-clr-shutdown-hook"))
             NoteSignals();
@@ -61,15 +65,18 @@ internal sealed class HostedStop : IExtension
         // Akka.Cluster may down this node during the wait.
         if (system.Settings.HasCluster)
             Cluster.Get(system).RegisterOnMemberRemoved(() => removed.TrySetResult());
-        Task waiting = Task.WhenAny(Task.Run(StopAsync), removed.Task);
+        Task waiting = new ShutdownWaiters(system).WaitUnlessAwaitedAsync(Task.WhenAny(StopAsync(), removed.Task));
         await waiting.WaitAsync(isSignalled ? Timeout.InfiniteTimeSpan : MaxWaitWithoutSignal, time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (removed.Task.IsCompleted && CoordinatedShutdown.Get(system).ShutdownReason is not CoordinatedShutdown.ClusterLeavingReason)
+            OrderlyStop.Of(system).IsDowned = true;
         if (!waiting.IsCompleted)
             system.Log.Warning("The actor system ends before the hosted services have stopped. To avoid that, call StopApplication.");
 
         async Task StopAsync()
         {
-            lifetime.StopApplication();
+            await Task.Run(lifetime.StopApplication).WaitAsync(MaxWaitForCallbacks, time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await host.Begun.WaitAsync(HostReactsWithin, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (host.Begun.IsCompleted)
                 await host.LaterServicesStopped.ConfigureAwait(false);

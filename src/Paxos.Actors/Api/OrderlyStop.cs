@@ -32,7 +32,12 @@ internal sealed class OrderlyStop : IExtension
         this.system = system;
         Add(AppActors, "the app's actors to stop", StopActorsAsync);
         Add(Releases, "the app's last messages to a gateway", DrainGatewaysAsync);
+        WarnUnlessAfter(CoordinatedShutdown.PhaseBeforeServiceUnbind, LaterServices);
+        WarnUnlessAfter(CoordinatedShutdown.PhaseActorSystemTerminate, Releases);
     }
+
+    /// <summary>Akka.Cluster has downed the node after the shutdown began for another reason.</summary>
+    public bool IsDowned { get; set; }
 
     public static OrderlyStop Of(ActorSystem system) => system.WithExtension<OrderlyStop, Provider>();
 
@@ -45,7 +50,7 @@ internal sealed class OrderlyStop : IExtension
     /// <param name="awaited">Completes the sentence "Paxos has stopped waiting for ...".</param>
     public void Add(string phase, string awaited, Func<Task> run)
     {
-        // The app's actors outlive such a shutdown.
+        // With terminate-actor-system off, the app's actors keep running.
         if (!system.Settings.CoordinatedShutdownTerminateActorSystem)
             return;
         if (!system.Settings.Config.HasPath($"akka.coordinated-shutdown.phases.{phase}"))
@@ -60,10 +65,18 @@ internal sealed class OrderlyStop : IExtension
         }
     }
 
+    // A list in the app's own settings replaces that of remoting.conf.
+    private void WarnUnlessAfter(string phase, string ours)
+    {
+        var phases = system.Settings.Config.GetConfig("akka.coordinated-shutdown.phases");
+        if (phases.HasPath(ours) && !phases.GetStringList($"{phase}.depends-on").Contains(ours))
+            system.Log.Warning("Add {0} to akka.coordinated-shutdown.phases.{1}.depends-on, so that a stop can release locks.", ours, phase);
+    }
+
     private async Task<Done> RunAsync(string phase, string awaited, Func<Task> run)
     {
         var shutdown = CoordinatedShutdown.Get(system);
-        if (shutdown.ShutdownReason is CoordinatedShutdown.ClusterDowningReason || system.WhenTerminated.IsCompleted)
+        if (IsDowned || shutdown.ShutdownReason is CoordinatedShutdown.ClusterDowningReason || system.WhenTerminated.IsCompleted)
             return Done.Instance;
         try
         {

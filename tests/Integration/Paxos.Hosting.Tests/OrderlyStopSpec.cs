@@ -113,6 +113,17 @@ public sealed class OrderlyStopSpec : IAsyncLifetime
         Environment.ExitCode = 0;
     }
 
+    [Fact]
+    public async Task The_shutdown_does_not_wait_for_a_service_that_waits_for_it()
+    {
+        var app = Build(isClient: false, "akka.coordinated-shutdown.phases.paxos-earlier-services.timeout = 1h", services => services
+            .Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan)
+            .Insert(0, ServiceDescriptor.Singleton<IHostedService, Terminator>()));
+        await StartAsync(app);
+        await app.StopAsync(Ct).WaitAsync(Bound, Ct);
+        Assert.True(app.Services.GetRequiredService<ActorSystem>().WhenTerminated.IsCompleted);
+    }
+
     private static Task<Task> CanceledAsync(CancellationToken token) => Task.WhenAny(Task.Delay(Timeout.Infinite, token));
 
     private static async Task<IPaxos> StartAsync(IHost app)
@@ -163,6 +174,13 @@ public sealed class OrderlyStopSpec : IAsyncLifetime
             lock (stopped)
                 stopped.Add(name);
         }
+    }
+
+    private sealed class Terminator(ActorSystem system) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => system.Terminate();
     }
 
     private sealed class HoldingActor(IHeldLock held, IActorRef gateway, List<string> stopped) : ReceiveActor

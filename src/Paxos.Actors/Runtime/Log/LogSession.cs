@@ -26,6 +26,7 @@ internal sealed class LogSession
     private readonly HashSet<ulong> waiting = [];
     private ulong sequence;
     private ulong acknowledged;
+    private volatile bool isEndedByStop;
 
     // The log last renewed the session at this time or later. So the session cannot end before its timeout has passed since this time.
     private long renewedAt;
@@ -44,7 +45,7 @@ internal sealed class LogSession
     public CancellationToken Ended => ended.Token;
 
     /// <summary>True if the log has ended the session, or cannot be reached. The owner need not wait for a close then.</summary>
-    public bool IsLost => Ended.IsCancellationRequested && !context.Holdings.Ending.IsCancellationRequested;
+    public bool IsLost => Ended.IsCancellationRequested && !isEndedByStop;
 
     /// <summary>The time since the last renewal that the log has confirmed, measured from when the renewal was sent.</summary>
     public TimeSpan Silence
@@ -197,7 +198,7 @@ internal sealed class LogSession
     {
         using var timer = new PeriodicTimer(IntervalOf(timeout), context.Platform.Time);
         using var holding = context.Holdings.Add();
-        await using var whenEnding = context.Holdings.Ending.UnsafeRegister(static session => ((LogSession)session!).End(), this)
+        await using var whenEnding = context.Holdings.Ending.UnsafeRegister(static session => ((LogSession)session!).OnStop(), this)
             .ConfigureAwait(false);
         await using var whenStopped = context.Stopped.UnsafeRegister(static session => ((LogSession)session!).End(), this)
             .ConfigureAwait(false);
@@ -223,7 +224,7 @@ internal sealed class LogSession
             // The session has ended.
         }
         // Only the owner may close the session, because it may still use a lock of the session.
-        if (context.Holdings.Ending.IsCancellationRequested)
+        if (isEndedByStop)
             await closing.Task.ConfigureAwait(false);
     }
 
@@ -243,6 +244,12 @@ internal sealed class LogSession
         {
             // The next sign of life may arrive.
         }
+    }
+
+    private void OnStop()
+    {
+        isEndedByStop = !Ended.IsCancellationRequested;
+        End();
     }
 
     private void End() => _ = ended.CancelAsync();

@@ -12,7 +12,7 @@ internal sealed class Holdings
     private readonly CancellationTokenSource ending = new();
     private readonly TaskCompletionSource released = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // EndAsync removes the first count.
+    // Begins at 1, so that it cannot reach 0 before EndAsync.
     private int count = 1;
 
     /// <summary>Canceled shortly before the node ends. Holders must then stop their work, and can still release.</summary>
