@@ -35,7 +35,7 @@ internal sealed class TruckDispatcher(PaxosExtension paxos, IRegister<Truck> las
             {
                 await LeadAsync(paxos.Settings.Node.ToString(), stoppingToken);
             }
-            catch (Exception e) when (e is PaxosException or OperationCanceledException && !stoppingToken.IsCancellationRequested)
+            catch (Exception e) when (!stoppingToken.IsCancellationRequested && e is PaxosException or OperationCanceledException)
             {
                 log.LogWarning("The dispatcher campaigns again: {Reason}", e.Message);
                 await Task.Delay(Interval, stoppingToken);

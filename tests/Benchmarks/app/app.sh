@@ -2,7 +2,8 @@
 # Builds the README's app with the defaults of `dotnet new web`, and runs three copies of it. compare sources this file.
 # Environment:
 #   APP    a directory for the build. If it has one, that build is used
-#   TUNED  the variables of the system app-tuned, such as DOTNET_gcServer=0 or HOCON=akka.loglevel=INFO
+#   TUNED  the variables of the system app-tuned, such as DOTNET_gcServer=0. Default: it has SleepingScheduler
+sleeping='HOCON=akka.scheduler.implementation="Paxos.Remoting.SleepingScheduler,Paxos.Remoting"'
 app_folder=${APP:-$work/app}
 
 build_app() {
@@ -47,7 +48,7 @@ start_app-sql() { start_app_with Sql; }
 bench_app-sql() { bench_app "$@"; }
 have_app-tuned() { have_app; }
 # shellcheck disable=SC2086 # TUNED may have several words.
-start_app-tuned() { start_app_with Segments ${TUNED:?}; }
+start_app-tuned() { start_app_with Segments ${TUNED:-$sleeping}; }
 bench_app-tuned() { bench_app "$@"; }
 have_app-bare() { have_app; }
 start_app-bare() { start_app_with none; }
