@@ -133,6 +133,7 @@ internal sealed class Credentials
 
     private static List<X509Certificate2> ChainOf(TlsIdentity identity)
     {
+        UserStores.Prepare();
         using var chain = new X509Chain();
         chain.ChainPolicy = identity.Trust.NewPolicy() ?? new() { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
         chain.ChainPolicy.ExtraStore.AddRange(identity.Own.Others);

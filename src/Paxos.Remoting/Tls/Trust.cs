@@ -7,6 +7,9 @@ namespace Paxos.Remoting;
 /// <param name="authorities">Empty: the CAs of the operating system.</param>
 internal sealed class Trust(X509Certificate2Collection authorities)
 {
+    // Each use of TLS has a trust before it builds a chain.
+    static Trust() => UserStores.Prepare();
+
     public static Trust OfMachine { get; } = new([]);
 
     public X509Certificate2Collection Authorities => authorities;

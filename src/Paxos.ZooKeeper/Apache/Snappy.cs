@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Paxos.Actors.Storage;
 
 namespace Paxos.ZooKeeper.Apache;
 
@@ -15,7 +16,7 @@ internal static class Snappy
     public static Stream Unpack(Stream packed)
     {
         var unpacked = new FileStream(
-            Path.GetTempFileName(), FileMode.Create, FileAccess.ReadWrite, FileShare.None, 64 * 1024, FileOptions.DeleteOnClose);
+            TemporaryFiles.NewFile(), FileMode.Create, FileAccess.ReadWrite, FileShare.None, 64 * 1024, FileOptions.DeleteOnClose);
         try
         {
             using (packed)

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Settings;
+using Paxos.Actors.Storage;
 using Paxos.Node.Client;
 using Paxos.Protocol;
 
@@ -33,6 +34,11 @@ internal static class DoctorCommand
                     await console.Output.WriteLineAsync(line);
                 return report.Problems.Count == 0 ? ExitCode.Done : ExitCode.Refused;
             }
+            // The exit code 1 would say that the data is damaged.
+            catch (Exception e) when (e is TemporaryFileException || StorageFault.IsDiskFull(e))
+            {
+                throw new UsageException((e as TemporaryFileException ?? new TemporaryFileException(e)).Message);
+            }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or PaxosConfigurationException)
             {
                 await console.Error.WriteLineAsync($"paxos doctor: {e.Message}");
@@ -45,7 +51,7 @@ internal static class DoctorCommand
     private static DoctorReport Examine(string directory)
     {
         // SQLite changes the files of a journal when it opens them, so it gets a copy.
-        var scratch = Directory.CreateTempSubdirectory("paxos-doctor-");
+        var scratch = TemporaryFiles.NewDirectory("paxos-doctor-");
         try
         {
             using var node = OfflineNode.Open(directory, scratch.FullName);
