@@ -56,6 +56,7 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
         await Task.WhenAll(
             RunSeriesAsync(end, maxGap: Min(Short.Max, duration / 2), chanceOfLong: 0.5),
             RunSeriesAsync(end, maxGap: 2 * Long.Max, chanceOfLong: 0));
+        cluster.Network.Heal();
         await cluster.ReadyAsync();
         return happened;
     }

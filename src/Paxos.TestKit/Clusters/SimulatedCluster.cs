@@ -114,8 +114,8 @@ public sealed class SimulatedCluster : IAsyncDisposable
     public SimulatedProbe CreateTestProbe(string name) => new(Running(name).System, Known(name));
 
     /// <summary>
-    /// Makes random faults happen to the nodes for a virtual time, up to two at once. Then it ends them, and waits until all nodes are
-    /// ready. If the run fails, its report lists the faults. They also end the cuts that the spec has made.
+    /// Makes random faults happen to the nodes for a virtual time, up to two at once. Then it ends them and all cuts, and waits until the
+    /// nodes are ready. If the run fails, its report lists the faults.
     /// </summary>
     /// <returns>One line for each fault.</returns>
     /// <exception cref="ArgumentException">No kind is named, the time is not positive, or no node is up.</exception>

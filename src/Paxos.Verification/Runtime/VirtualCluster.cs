@@ -13,7 +13,7 @@ internal sealed class VirtualCluster : IRunPart
     private const int MaxLogEntries = 10_000;
 
     private readonly VirtualRun run;
-    private readonly string directory = NewDirectory.RealPath(Directory.CreateTempSubdirectory("paxos-virtual-").FullName);
+    private readonly string directory = NewDirectory.RealPath(TemporaryFiles.NewDirectory("paxos-virtual-").FullName);
     private readonly SortedDictionary<string, Machine> machines = new(StringComparer.Ordinal);
     private readonly List<VirtualDisk> disks = [];
     private readonly List<VirtualSystem> commands = [];
@@ -64,6 +64,7 @@ internal sealed class VirtualCluster : IRunPart
             paxos.data-dir = {JournalSetup.Quoted(machine.Disk!.DataDirectory)}
             paxos.journal-plugin = "paxos.sqlite-journal"
             paxos.memory-bytes = 8589934592
+            akka.persistence.snapshot-store.local.dir = {JournalSetup.Quoted(PathOf($"snapshots-{machine.Name}"))}
             """);
         machine.Node = Start(machine, "paxos", settings.WithFallback(own), setup, PaxosExtension.For);
         if (UsesAddresses)

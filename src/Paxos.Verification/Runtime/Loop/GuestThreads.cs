@@ -6,8 +6,8 @@ namespace Paxos.TestKit.Runtime;
 /// </summary>
 internal sealed class GuestThreads(bool areExpected, Action<string> onEscape)
 {
-    private const string Advice = "Use Task.Run, actors and fakes. New threads, ThreadPool.QueueUserWorkItem, Task.Yield, channels and "
-        + "asynchronous I/O can leave the simulation. A channel with AllowSynchronousContinuations stays in it.";
+    private const string Advice = "Use Task.Run, actors and fakes. New threads, ThreadPool.QueueUserWorkItem, Parallel, Task.Yield, "
+        + "channels and asynchronous I/O can leave the simulation. A channel with AllowSynchronousContinuations stays in it.";
 
     private readonly Thread own = Thread.CurrentThread;
     private long visits;
