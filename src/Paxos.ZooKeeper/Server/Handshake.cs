@@ -16,10 +16,14 @@ internal sealed class Handshake(ZooKeeperServer server, LocalTree local)
         var mode = server.Mode;
         if (mode == ServingMode.None || (mode == ServingMode.ReadOnly && readOnly != true))
             return null;
+        if (IsBehind(request))
+        {
+            if (mode == ServingMode.Full && await HasExpiredAsync(request).ConfigureAwait(false))
+                await AnswerAsync(link, new ConnectResponse(0, 0, 0, new byte[PasswordBytes]), readOnly, mode).ConfigureAwait(false);
+            return null;
+        }
         lock (local.Gate)
         {
-            if (request.LastZxidSeen > local.Zxid)
-                return null;
             if (request.SessionId == 0 && server.Options.MaxSessions is > 0 and var max && local.Tree?.Sessions.Count >= max)
             {
                 server.Log.OnLimit("max-sessions", $"There are {max} sessions, and no new ones are opened");
@@ -33,14 +37,8 @@ internal sealed class Handshake(ZooKeeperServer server, LocalTree local)
         if (session is null)
             return null;
 
-        var answer = new RecordWriter();
-        answer.Write(0);
-        new ConnectResponse(0, session.TimeoutMs, session.Session, session.Password).Write(answer);
-        // Old clients send no such flag, and expect none.
-        if (readOnly is not null)
-            answer.Write(mode == ServingMode.ReadOnly);
-        answer.Patch(0, answer.Length - sizeof(int));
-        await link.SendAsync(answer.Written).ConfigureAwait(false);
+        var response = new ConnectResponse(0, session.TimeoutMs, session.Session, session.Password);
+        await AnswerAsync(link, response, readOnly, mode).ConfigureAwait(false);
         if (session.Session == 0)
             return null;
 
@@ -65,6 +63,39 @@ internal sealed class Handshake(ZooKeeperServer server, LocalTree local)
     {
         var reader = new RecordReader(hello);
         return (ConnectRequest.Read(ref reader), reader.Remaining > 0 ? reader.Bool() : null);
+    }
+
+    private static async Task AnswerAsync(IClientLink link, ConnectResponse response, bool? readOnly, ServingMode mode)
+    {
+        var answer = new RecordWriter();
+        answer.Write(0);
+        response.Write(answer);
+        // Old clients send no such flag, and expect none.
+        if (readOnly is not null)
+            answer.Write(mode == ServingMode.ReadOnly);
+        answer.Patch(0, answer.Length - sizeof(int));
+        await link.SendAsync(answer.Written).ConfigureAwait(false);
+    }
+
+    private bool IsBehind(ConnectRequest request)
+    {
+        lock (local.Gate)
+            return request.LastZxidSeen > local.Zxid;
+    }
+
+    // After a linearizable read, the tree has every session that a client can know. If the cluster has lost its data, no server will ever
+    // reach the client's zxid, so the client would otherwise try for ever.
+    private async Task<bool> HasExpiredAsync(ConnectRequest request)
+    {
+        await server.SyncAsync().ConfigureAwait(false);
+        lock (local.Gate)
+        {
+            if (local.Tree is not { } tree)
+                return false;
+            if (request.LastZxidSeen > local.Zxid)
+                server.Log.OnClientAhead(request.LastZxidSeen, local.Zxid);
+            return request.SessionId != 0 && tree.Session(request.SessionId)?.Password.AsSpan().SequenceEqual(request.Password) != true;
+        }
     }
 
     private async Task<SessionResult> OpenAsync(ConnectRequest request)

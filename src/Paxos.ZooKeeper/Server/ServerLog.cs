@@ -24,6 +24,11 @@ internal sealed class ServerLog(ILoggingAdapter log, PortCounts? counts = null)
         throttle.Warn($"{what} (paxos.zookeeper.{limit}).", key: limit);
     }
 
+    public void OnClientAhead(long seen, long own) => throttle.Warn(
+        $"A client has seen zxid 0x{seen:x}, but the cluster is at 0x{own:x}. The cluster has lost its data, or the client knew another "
+        + "one. A client whose session is unknown is told that it has expired.",
+        key: nameof(OnClientAhead));
+
     public void OnGarbage(IPAddress address, string reason) =>
         throttle.Warn($"{address} has sent something that is not a request of a ZooKeeper client. {reason}", key: $"garbage {address}");
 

@@ -15,17 +15,17 @@ internal sealed class Client(Stream stream, ConnectResponse session) : IDisposab
     public ConnectResponse Session => session;
 
     /// <summary>Null: the server has closed the connection without an answer.</summary>
-    public static async Task<Client?> ConnectAsync(int port, long session, byte[] password)
+    public static async Task<Client?> ConnectAsync(int port, long session, byte[] password, long seenZxid = 0)
     {
         var socket = new TcpClient();
         await socket.ConnectAsync(IPAddress.Loopback, port);
-        return await ConnectAsync(socket.GetStream(), session, password);
+        return await ConnectAsync(socket.GetStream(), session, password, seenZxid);
     }
 
     /// <param name="stream">Belongs to the client from now on.</param>
-    public static async Task<Client?> ConnectAsync(Stream stream, long session, byte[] password)
+    public static async Task<Client?> ConnectAsync(Stream stream, long session, byte[] password, long seenZxid = 0)
     {
-        await stream.WriteAsync(Frame(new ConnectRequest(0, 0, 60_000, session, password)));
+        await stream.WriteAsync(Frame(new ConnectRequest(0, seenZxid, 60_000, session, password)));
         if (await ReadAsync(stream) is { } answer)
             return new Client(stream, Read(answer, ConnectResponse.Read));
         await stream.DisposeAsync();

@@ -10,6 +10,25 @@ namespace Paxos.ZooKeeper.Tests;
 public sealed class RecoverySpec
 {
     [Fact]
+    public async Task A_client_that_is_ahead_of_the_cluster_is_told_only_that_an_unknown_session_has_expired()
+    {
+        const long Ahead = 1L << 50;
+        var port = FreePorts.Take(1)[0];
+        var setup = PaxosSetup.Empty.WithZooKeeper(new ZooKeeperOptions { Address = $"127.0.0.1:{port}" });
+        await using var cluster = await PaxosCluster.StartAsync(nodes: 1, setup: setup);
+        using var known = await Client.ConnectAsync(cluster, port);
+
+        Assert.Null(await Client.ConnectAsync(port, known.Session.SessionId, known.Session.Password!, Ahead));
+        Assert.Null(await Client.ConnectAsync(port, 0, new byte[16], Ahead));
+        // An empty cluster may give the id of a lost session to another one.
+        foreach (var lost in (long[])[known.Session.SessionId, 17])
+        {
+            using var told = await Client.ConnectAsync(port, lost, new byte[16], Ahead);
+            Assert.Equal((0, 0), (told!.Session.SessionId, told.Session.Timeout));
+        }
+    }
+
+    [Fact]
     public async Task A_cluster_that_began_with_the_data_of_a_lost_one_has_its_znodes_and_later_zxids_but_no_sessions()
     {
         var port = FreePorts.Take(1)[0];
