@@ -419,10 +419,14 @@ internal sealed class ReceptionistActor(
         var bytes = 0;
         foreach (var item in page.Items)
         {
-            bytes += item.Value.Length + InstanceName.MaxBytes;
+            bytes += item.Value.Length + InstanceName.MaxBytes + (item.Session is null ? 0 : sizeof(ulong));
             if (rows.Count > 0 && bytes > RegisterQuery.MaxPageBytes)
                 break;
-            rows.Add(new RegisterRow(item.Key, item.Version, new Value(item.Value)) { TtlMs = (ulong)(item.Ttl?.TotalMilliseconds ?? 0) });
+            rows.Add(new RegisterRow(item.Key, item.Version, new Value(item.Value))
+            {
+                TtlMs = (ulong)(item.Ttl?.TotalMilliseconds ?? 0),
+                Session = item.Session ?? 0,
+            });
         }
         var answer = new RegisterAnswer(page.Revision, new([.. rows]), rows.Count < page.Items.Count ? rows[^1].Key : page.Next);
         return RegisterReply.ToProto(answer);

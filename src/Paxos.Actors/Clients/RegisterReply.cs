@@ -5,29 +5,31 @@ using Proto = Paxos.Actors.Wire.Proto;
 namespace Paxos.Actors.Clients;
 
 /// <summary>
-/// Converts the answer to a query of registers to and from a reply. The times to live travel beside the canonical answer, because an older
-/// client refuses an answer with more bytes.
+/// Converts the answer to a query of registers to and from a reply. Times to live and sessions travel beside the canonical answer, because
+/// an older client refuses an answer with more bytes.
 /// </summary>
 internal static class RegisterReply
 {
     public static Proto.Reply ToProto(RegisterAnswer answer)
     {
         var reply = new Proto.Reply { Result = UnsafeByteOperations.UnsafeWrap(answer.Encode().Bytes) };
+        var (hasTtl, hasSession) = (false, false);
         foreach (var row in answer.Rows.AsSpan())
-        {
-            if (row.TtlMs == 0)
-                continue;
-            reply.TtlsMs.AddRange(answer.Rows.Select(each => each.TtlMs));
-            break;
-        }
+            (hasTtl, hasSession) = (hasTtl || row.TtlMs != 0, hasSession || row.Session != 0);
+        if (hasTtl)
+            reply.TtlsMs.AddRange(answer.Rows.Select(row => row.TtlMs));
+        if (hasSession)
+            reply.Sessions.AddRange(answer.Rows.Select(row => row.Session));
         return reply;
     }
 
     public static RegisterAnswer FromProto(Proto.Reply reply)
     {
         var answer = RegisterAnswer.Decode(ClientCalls.ResultOf(reply));
-        return reply.TtlsMs.Count == answer.Rows.Count
-            ? answer with { Rows = new([.. answer.Rows.Zip(reply.TtlsMs, (row, ttlMs) => row with { TtlMs = ttlMs })]) }
-            : answer;
+        if (reply.TtlsMs.Count == answer.Rows.Count)
+            answer = answer with { Rows = new([.. answer.Rows.Zip(reply.TtlsMs, (row, ttlMs) => row with { TtlMs = ttlMs })]) };
+        if (reply.Sessions.Count == answer.Rows.Count)
+            answer = answer with { Rows = new([.. answer.Rows.Zip(reply.Sessions, (row, session) => row with { Session = session })]) };
+        return answer;
     }
 }

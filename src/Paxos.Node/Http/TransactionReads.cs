@@ -26,7 +26,13 @@ internal static class TransactionReads
 
     private static async Task<long> SumAsync(IRegisterStore registers, IEnumerable<RegisterStep> steps, CancellationToken ct)
     {
-        var reads = steps.Where(step => !step.IsWrite).Select(step => registers.ReadAsync(step.Key, Consistency.Local, ct));
-        return (await Task.WhenAll(reads)).Sum(item => (long)(item?.Value.Length ?? 0));
+        var bytes = 0L;
+        // Not all at once, because the reads of a long transaction would exceed the limit of the calls in flight.
+        foreach (var some in steps.Where(step => !step.IsWrite).Chunk(RegisterTransaction.MaxItems))
+        {
+            var items = await Task.WhenAll(some.Select(step => registers.ReadAsync(step.Key, Consistency.Local, ct)));
+            bytes += items.Sum(item => (long)(item?.Value.Length ?? 0));
+        }
+        return bytes;
     }
 }

@@ -12,7 +12,7 @@ namespace Paxos.Protocol.Log;
 internal static class LogRules
 {
     /// <summary>The highest number that this version supports.</summary>
-    public const ulong Newest = 8;
+    public const ulong Newest = 9;
 
     /// <summary>A command that a deposed leader left behind is not applied if its idempotency key is unknown.</summary>
     internal const ulong LateKeysAreRefused = 1;
@@ -82,4 +82,7 @@ internal static class LogRules
 
     /// <summary>Every member knows <see cref="Configuration.HasStore"/>. Replicas apply entries as before.</summary>
     public const ulong DecisionsHaveStore = Configuration.LowestStoreRules;
+
+    /// <summary>Every member decodes transactions with more than 128 items in a list.</summary>
+    public const ulong TransactionsMayBeLong = 9;
 }

@@ -6,12 +6,33 @@ namespace Paxos.Protocol.Registers;
 /// <summary>The changes of a transaction, in the order of its steps.</summary>
 internal sealed class TransactionChanges(List<(string Topic, Value Notification)> changes) : INotificationSet
 {
+    // Each watcher asks, so a long transaction must not cost each of them a pass over all its changes.
+    private readonly (string[] Topics, int[] Indexes)? sorted = changes.Count > RegisterCommand.Transaction.MaxItems ? Sort(changes) : null;
+
     public int Count => changes.Count;
 
     public long SizeBytes { get; } = changes.Sum(change => StoredRegister.SizeOf(change.Topic.Length, change.Notification.Bytes.Length));
 
     public IEnumerable<(string Topic, Value Notification)> About(string topicOrPrefix, bool isPrefix) =>
-        changes.Where(change => isPrefix ? change.Topic.StartsWith(topicOrPrefix, StringComparison.Ordinal) : change.Topic == topicOrPrefix);
+        sorted is null
+            ? changes.Where(change => Matches(change.Topic, topicOrPrefix, isPrefix))
+            : sorted.Value.Indexes.Skip(FirstFrom(sorted.Value.Topics, topicOrPrefix))
+                .TakeWhile(index => Matches(changes[index].Topic, topicOrPrefix, isPrefix))
+                .Order()
+                .Select(index => changes[index]);
+
+    private static bool Matches(string topic, string topicOrPrefix, bool isPrefix) =>
+        isPrefix ? topic.StartsWith(topicOrPrefix, StringComparison.Ordinal) : topic == topicOrPrefix;
+
+    private static int FirstFrom(string[] topics, string topic) =>
+        Array.BinarySearch(topics, topic, StringComparer.Ordinal) is var at && at < 0 ? ~at : at;
+
+    private static (string[] Topics, int[] Indexes) Sort(List<(string Topic, Value Notification)> changes)
+    {
+        var (topics, indexes) = (changes.Select(change => change.Topic).ToArray(), Enumerable.Range(0, changes.Count).ToArray());
+        Array.Sort(topics, indexes, StringComparer.Ordinal);
+        return (topics, indexes);
+    }
 }
 
 /// <summary>The deletions of a prefix or of a session's keys, in the order of the keys.</summary>

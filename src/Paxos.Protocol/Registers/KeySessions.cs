@@ -4,6 +4,13 @@ namespace Paxos.Protocol.Registers;
 /// <param name="IsRevoked">The session is from an earlier cluster. It can only be closed, or expire.</param>
 internal sealed record KeySession(ulong Id, string User, ulong TimeoutMs, ulong DueMs, bool IsRevoked = false);
 
+/// <param name="Keys">Any of its keys, in any order. More than <see cref="MaxKeys"/>: there may be further ones.</param>
+internal sealed record ListedSession(KeySession Session, IReadOnlyList<string> Keys)
+{
+    // Sorting all keys of a large session would stall the log.
+    public const int MaxKeys = 100;
+}
+
 /// <summary>
 /// The sessions that own registers. They differ from the log's sessions in that the client chooses the id, which is the same in all groups.
 /// </summary>
@@ -51,6 +58,9 @@ internal sealed class KeySessions
         return registers!;
     }
 
+    /// <inheritdoc cref="Remove"/>
+    public IEnumerable<StoredRegister> RegistersOf(KeySession session) => owned[session.Id];
+
     public void Attach(StoredRegister register) => RegistersOfOwner(register)?.Add(register);
 
     public void Detach(StoredRegister register) => RegistersOfOwner(register)?.Remove(register);
@@ -62,7 +72,7 @@ internal sealed class KeySessions
             unswept.Push(page);
     }
 
-    /// <summary>Detaches one page. Every command calls it, and adds fewer registers than a page holds, so the sweep keeps up.</summary>
+    /// <summary>Detaches one page. Fewer registers than a page holds are added between two calls, so the sweep keeps up.</summary>
     public void Sweep()
     {
         if (unswept.TryPop(out var page))

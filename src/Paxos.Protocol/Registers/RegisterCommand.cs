@@ -24,14 +24,19 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
     public sealed record Transaction(EquatableArray<KeyComparison> If, EquatableArray<RegisterCommand> Then, EquatableArray<RegisterCommand> Else)
         : RegisterCommand(If.Count > 0 ? If[0].Key : Then.Count > 0 ? Then[0].Key : Else.Count > 0 ? Else[0].Key : "", null)
     {
-        /// <summary>For each of the three lists.</summary>
+        /// <summary>A longer list needs <see cref="LogRules.TransactionsMayBeLong"/>.</summary>
         public const int MaxItems = 128;
+
+        /// <summary>For the comparisons and the longer branch together. Each looks up one key while the log waits.</summary>
+        public const int MaxLookups = 10_000;
 
         /// <summary>For all keys and values together. The largest value fits beside some keys.</summary>
         public const int MaxBytes = MaxValueBytes + 4096;
 
         /// <summary>Each comparison and step counts this much more, so that the encoded transaction fits into the smallest frame.</summary>
         public const int ItemBytes = 40;
+
+        public bool IsLong => Math.Max(If.Count, Math.Max(Then.Count, Else.Count)) > MaxItems;
 
         public IEnumerable<RegisterCommand> Steps => Then.Concat(Else);
 
@@ -78,7 +83,8 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
     public bool HasExtras => Session != 0 || Fence != 0 || User.Length > 0;
 
     /// <summary>The command must not be proposed until the log uses these <see cref="LogRules"/>.</summary>
-    internal ulong Rules => HasExtras || this is not (Put or Delete) ? LogRules.RegistersHaveTransactions
+    internal ulong Rules => this is Transaction { IsLong: true } ? LogRules.TransactionsMayBeLong
+        : HasExtras || this is not (Put or Delete) ? LogRules.RegistersHaveTransactions
         : Versions is null ? 0 : LogRules.ConditionsHaveVersionSets;
 
     /// <summary>What is wrong with the command and what to do, or null. A command with a problem must not be proposed.</summary>
@@ -105,11 +111,11 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
 
     private static string? ProblemOf(Transaction transaction)
     {
-        var longest = Math.Max(transaction.If.Count, Math.Max(transaction.Then.Count, transaction.Else.Count));
-        if (longest == 0)
+        var lookups = transaction.If.Count + Math.Max(transaction.Then.Count, transaction.Else.Count);
+        if (lookups == 0)
             return "The transaction is empty: give at least one comparison or step.";
-        if (longest > Transaction.MaxItems)
-            return $"A list of the transaction has {longest} items: the limit is {Transaction.MaxItems} comparisons, and as many steps in each branch.";
+        if (lookups > Transaction.MaxLookups)
+            return $"The comparisons and the longer branch of the transaction have {lookups} items: the limit is {Transaction.MaxLookups}.";
         var bytes = (long)Transaction.ItemBytes * (transaction.If.Count + transaction.Then.Count + transaction.Else.Count);
         foreach (var comparison in transaction.If.AsSpan())
         {
@@ -124,18 +130,15 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
 
     private static string? ProblemOf(ReadOnlySpan<RegisterCommand> branch, ref long bytes)
     {
-        for (var i = 0; i < branch.Length; i++)
+        var keys = branch.Length > 1 ? new HashSet<string>(branch.Length, StringComparer.Ordinal) : null;
+        foreach (var step in branch)
         {
-            var step = branch[i];
             if (step.Problem is { } problem)
                 return problem;
             if (step.Condition is not null || step.Versions is not null || step.User.Length > 0)
                 return "A step of a transaction has no condition or user of its own.";
-            foreach (var earlier in branch[..i])
-            {
-                if (earlier.Key == step.Key)
-                    return $"The key '{step.Key}' appears twice in one branch of the transaction: use each key once.";
-            }
+            if (keys?.Add(step.Key) == false)
+                return $"The key '{step.Key}' appears twice in one branch of the transaction: use each key once.";
             bytes += Encoding.UTF8.GetByteCount(step.Key) + (step is Put put ? put.Value.Bytes.Length : 0);
         }
         return null;

@@ -150,7 +150,7 @@ internal static class RegisterCommandFormat
     private static ImmutableArray<T> ReadList<T>(Value whole, ref CanonicalReader reader, RegisterFormat.Reading<T> read)
     {
         var count = reader.Count();
-        if (count > RegisterCommand.Transaction.MaxItems)
+        if (count > RegisterCommand.Transaction.MaxLookups)
             throw new FormatException("a list of the transaction is too long");
         var items = ImmutableArray.CreateBuilder<T>(count);
         while (items.Count < count)

@@ -15,12 +15,15 @@ internal sealed class RegisterMachine : IStateMachine
     // Every replica holds the results of a slot at once, and a slot of tiny commands could otherwise read a gigabyte.
     private const int MaxSlotReadBytes = 16 * RegisterCommand.MaxValueBytes;
 
+    // The result of a long transaction must fit into the smallest frame too.
+    private const long StepResultBytes = 16;
+
     private readonly CanonicalWriter scratch = new(capacity: 0);
     private RegisterState state = new();
 
     // A snapshot is taken between two slots, so it needs neither.
     private ulong slot;
-    private int slotReadBytes;
+    private long slotReadBytes;
 
     /// <summary>The last <see cref="Context.Index"/> that this machine has handled.</summary>
     public ulong Revision { get; private set; }
@@ -116,6 +119,10 @@ internal sealed class RegisterMachine : IStateMachine
         return range;
     }
 
+    /// <summary>Returns sessions in the order of their ids.</summary>
+    public IReadOnlyList<ListedSession> ListSessions(ulong after, int limit) =>
+        [.. state.Sessions.All.Where(session => session.Id > after).OrderBy(session => session.Id).Take(limit).Select(WithKeys)];
+
     public ISnapshotView Freeze() => new RegisterSnapshot(Revision, state);
 
     public void Restore(Stream snapshot)
@@ -134,6 +141,12 @@ internal sealed class RegisterMachine : IStateMachine
 
     private static ulong DueAt(ulong timeMs, ulong? ttlMs) =>
         ttlMs is { } ttl && ttl < ulong.MaxValue - timeMs ? timeMs + ttl : ulong.MaxValue;
+
+    private ListedSession WithKeys(KeySession session)
+    {
+        var current = state.Sessions.RegistersOf(session).Where(register => Registers.Locate(register.Key).Found == register);
+        return new(session, [.. current.Take(ListedSession.MaxKeys + 1).Select(register => Encoding.UTF8.GetString(register.Key))]);
+    }
 
     private RegisterResult ApplyToOne(RegisterCommand command, ulong timeMs, IOutput output)
     {
@@ -181,6 +194,8 @@ internal sealed class RegisterMachine : IStateMachine
         var steps = (holds ? transaction.Then : transaction.Else).AsSpan();
         if (Refuse(steps, transaction.User) is { } refusal)
             return refusal.Encode();
+        for (var sweeps = (steps.Length - 1) / RegisterCommand.Transaction.MaxItems; sweeps > 0; sweeps--)
+            state.Sessions.Sweep();
         var found = ImmutableArray.CreateBuilder<RegisterChange>(steps.Length);
         var changes = new List<(string, Value)>(steps.Length);
         foreach (var step in steps)
@@ -197,7 +212,7 @@ internal sealed class RegisterMachine : IStateMachine
     // No step depends on another, because their keys differ. So all are checked first, and a transaction needs no rollback.
     private RegisterRefusal? Refuse(ReadOnlySpan<RegisterCommand> steps, string user)
     {
-        var readBytes = 0;
+        var readBytes = StepResultBytes * Math.Max(0, steps.Length - RegisterCommand.Transaction.MaxItems);
         foreach (var step in steps)
         {
             if (state.Refuse(step, user) is { } refusal)

@@ -61,6 +61,9 @@ internal readonly record struct RegisterRow(string Key, ulong Version, Value Val
 {
     /// <summary>The remaining time to live. 0: there is none, or it is unknown. It differs between nodes, so it is not encoded.</summary>
     internal ulong TtlMs { get; init; }
+
+    /// <summary>The session that owns the key. 0: none. It is not encoded, because older clients refuse more bytes.</summary>
+    internal ulong Session { get; init; }
 }
 
 /// <param name="Revision">The last change that the machine had applied when it answered.</param>

@@ -68,6 +68,7 @@ internal readonly record struct StoredRegister
     {
         // A register that is overdue lives until the entry that deletes it, so its time to live is never 0.
         TtlMs = timeMs is { } now && DueMs is not ulong.MaxValue and var due ? (due > now ? due - now : 1) : 0,
+        Session = Session,
     };
 
     private Value Last(int count) => new(bytes.AsMemory(bytes.Length - count));

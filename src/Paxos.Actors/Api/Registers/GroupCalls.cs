@@ -22,6 +22,9 @@ internal sealed class GroupCalls(LogGroup group, PaxosSettings settings) : IRegi
     public Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct) =>
         calls.AskAsync(machine => ((RegisterMachine)machine).Answer(query, group.Board.Time?.NowMs), isLocal: consistency == Consistency.Local, ct);
 
+    public Task<IReadOnlyList<ListedSession>> ListSessionsAsync(ulong after, int limit, CancellationToken ct) =>
+        calls.AskAsync(machine => ((RegisterMachine)machine).ListSessions(after, limit), isLocal: false, ct);
+
     public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct) =>
         calls.WatchAsync(
             from => new RegisterWatcher(keyOrPrefix, isPrefix, from, settings.Log.WatchBuffer, settings.Buffers.Watches), after, ct);

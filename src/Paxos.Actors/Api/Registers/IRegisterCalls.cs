@@ -12,6 +12,9 @@ internal interface IRegisterCalls : IRevocable
 
     Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct);
 
+    /// <summary>Returns sessions in the order of their ids. Only a member can.</summary>
+    Task<IReadOnlyList<ListedSession>> ListSessionsAsync(ulong after, int limit, CancellationToken ct) => throw new NotSupportedException();
+
     /// <summary>The caller has already checked the key or prefix.</summary>
     IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct);
 }

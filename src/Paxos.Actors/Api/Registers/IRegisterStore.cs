@@ -54,6 +54,12 @@ public sealed record RegisterItem(string Key, ulong Version, ReadOnlyMemory<byte
     /// expire, or a <c>PaxosClient</c> has asked a member of an older version.
     /// </summary>
     public TimeSpan? Ttl { get; init; }
+
+    /// <summary>
+    /// The session with which the key ends. A write keeps it only with <see cref="RegisterOptions.Session"/>. Null: there is none, or a
+    /// <c>PaxosClient</c> has asked a member of an older version.
+    /// </summary>
+    public ulong? Session { get; init; }
 }
 
 /// <param name="Revision">The store's revision at which the page was read.</param>

@@ -24,6 +24,21 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
         : layout.GroupOfPrefix(range.Prefix) is { } only ? groups[only].QueryAsync(query, consistency, ct)
         : MergeAsync(range, consistency, ct);
 
+    // One group after the other, so that the memory does not grow with their number.
+    public async Task<IReadOnlyList<ListedSession>> ListSessionsAsync(ulong after, int limit, CancellationToken ct)
+    {
+        IReadOnlyList<ListedSession> merged = [];
+        foreach (var group in groups)
+        {
+            var byId = merged.Concat(await group.ListSessionsAsync(after, limit, ct).ConfigureAwait(false)).GroupBy(part => part.Session.Id);
+            merged = [.. byId.OrderBy(parts => parts.Key).Take(limit).Select(Merge)];
+        }
+        return merged;
+
+        static ListedSession Merge(IEnumerable<ListedSession> parts) =>
+            parts.First() with { Keys = [.. parts.SelectMany(part => part.Keys).Take(ListedSession.MaxKeys + 1)] };
+    }
+
     public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct) =>
         (isPrefix ? layout.GroupOfPrefix(keyOrPrefix) : layout.GroupOf(keyOrPrefix)) is { } only
             ? groups[only].WatchAsync(keyOrPrefix, isPrefix, after, ct)

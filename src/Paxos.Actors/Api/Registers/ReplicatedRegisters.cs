@@ -149,6 +149,7 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     private static RegisterItem ToItem(RegisterRow row) => new(row.Key, row.Version, row.Value.Bytes)
     {
         Ttl = row.TtlMs == 0 ? null : TimeSpan.FromMilliseconds((long)Math.Min(row.TtlMs, MaxTtlMs)),
+        Session = row.Session == 0 ? null : row.Session,
     };
 
     private static void CheckKey(string key)

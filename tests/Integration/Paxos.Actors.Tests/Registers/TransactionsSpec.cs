@@ -140,6 +140,53 @@ public sealed class TransactionsSpec
         Assert.Equal(1, await store.DeletePrefixAsync("k"));
     });
 
+    [Theory]
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    public Task A_long_transaction_waits_for_the_upgrade_of_the_last_member(string protocol) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync($"{protocol}\npaxos.log.newest-rules = 8");
+        var app = cluster.StartApp().Registers;
+        var longest = new RegisterTransaction { Then = [.. Enumerable.Range(0, 10_000).Select(key => RegisterStep.Put($"k/{key}", One))] };
+        foreach (var node in cluster.Names)
+        {
+            await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].Registers.TransactAsync(longest));
+            await cluster.RestartAsync(node, more: "paxos.log.newest-rules = 9");
+            await cluster.ReadyAsync();
+        }
+        await cluster.UntilAsync(() => cluster.LogOf("a").Any(entry => $"{entry.Message}".Contains("log rules 9")), "the log has new rules");
+        await using var batches = app.WatchBatchesAsync("k/", isPrefix: true).GetAsyncEnumerator();
+        await batches.MoveNextAsync();
+
+        Assert.Equal(10_000, (await app.TransactAsync(longest)).Results.Count);
+        Assert.Equal(10_000, (await NextAsync(batches)).Count);
+        await cluster.RestartAsync("a", more: "paxos.log.newest-rules = 9");
+        await cluster.ReadyAsync();
+        Assert.Equal(10_000, await cluster["a"].Registers.DeletePrefixAsync("k/"));
+    });
+
+    [Fact]
+    public Task Reads_name_the_session_and_the_list_has_its_keys_of_all_groups() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Grouped);
+        var (member, app) = (cluster["a"].Registers, cluster.StartApp().Registers);
+        await using var session = await member.OpenSessionAsync(Timeout);
+        await using var empty = await member.OpenSessionAsync(Timeout);
+        foreach (var key in Spread)
+            await member.PutAsync(key, One, new() { Session = session.Id });
+        await member.WriteAsync("1/k", One);
+        await member.DeletePrefixAsync("0/");
+
+        foreach (var store in (IRegisterStore[])[member, app])
+        {
+            Assert.Equal(session.Id, (await store.ReadAsync("2/k"))!.Session);
+            Assert.Equal([null, session.Id, session.Id], (await store.RangeAsync("1")).Items.Select(item => item.Session));
+        }
+        var calls = ((ReplicatedRegisters)member).Calls;
+        var first = Assert.Single(await calls.ListSessionsAsync(after: 0, limit: 1, default));
+        var second = Assert.Single(await calls.ListSessionsAsync(first.Session.Id, limit: 5, default));
+        Assert.Equal(Spread[2..].Order(), (first.Session.Id == session.Id ? first : second).Keys.Order());
+    });
+
     private static async Task<IReadOnlyList<RegisterEvent>> NextAsync(IAsyncEnumerator<RegisterBatch> batches)
     {
         while (await batches.MoveNextAsync() && batches.Current is { IsReset: false, Events: [] })

@@ -111,10 +111,22 @@ public sealed class RegisterTransactionTests
     {
         Assert.Contains("is empty", Then().Problem);
         Assert.Contains("'a' appears twice", Then(new Get("a"), Set("a")).Problem);
-        Assert.Contains("129 items", Then([.. Enumerable.Range(0, 129).Select(key => Set($"{key}"))]).Problem);
+        Assert.Contains("10001 items", Then([.. Enumerable.Range(0, 10_001).Select(key => Set($"{key}"))]).Problem);
         Assert.Contains("1200082 bytes", Then([.. "ab".Select(key => new Put($"{key}", new Value(new byte[600_000])))]).Problem);
         Assert.Contains("surrogate", new DeletePrefix("a\uD83D").Problem);
         Assert.Throws<FormatException>(() => Decode(Then(Then(Set("a"))).Encode()));
+    }
+
+    [Fact]
+    public void A_long_transaction_finds_the_changes_of_a_watcher_in_their_order()
+    {
+        List<(string Topic, Value)> all = [.. Enumerable.Range(0, 300).Reverse().Select(key => ($"{key}", default(Value)))];
+        var changes = new TransactionChanges(all);
+        foreach (var topic in (string[])["", "1", "29", "299", "300", "x"])
+        {
+            Assert.Equal(all.Where(change => change.Topic == topic), changes.About(topic, isPrefix: false));
+            Assert.Equal(all.Where(change => change.Topic.StartsWith(topic, StringComparison.Ordinal)), changes.About(topic, isPrefix: true));
+        }
     }
 
     private static Put Set(string key) => new(key, Value.FromUtf8("v"));
