@@ -47,6 +47,7 @@ internal sealed record RequestInputs(IReadOnlyList<string> Parameters, IReadOnly
     /// <exception cref="ArgumentException">A parameter is misspelled.</exception>
     public void Check(HttpContext context)
     {
+        GuardSynonyms.Check(context, this);
         var request = context.Request;
         if (request.QueryString.HasValue)
         {
@@ -94,7 +95,7 @@ internal sealed record RequestInputs(IReadOnlyList<string> Parameters, IReadOnly
         return false;
     }
 
-    private static string Letters(string name) =>
+    public static string Letters(string name) =>
         name.Replace("-", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal).Trim().ToUpperInvariant();
 
     private static string Printable(string name) => string.Concat(name.Take(MaxNameLength).Select(c => c is >= ' ' and <= '~' ? c : '?'));
