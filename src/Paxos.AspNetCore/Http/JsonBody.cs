@@ -17,7 +17,7 @@ internal static class JsonBody
         using var document = Parse(RequestBody.TextOf(body), names);
         try
         {
-            return JsonSerializer.Deserialize(Respell(context, document.RootElement, names), type)!;
+            return JsonSerializer.Deserialize(Respell(context, document.RootElement, type, names), type)!;
         }
         catch (JsonException e)
         {
@@ -36,7 +36,7 @@ internal static class JsonBody
             throw new ArgumentException($"The body {(string.IsNullOrWhiteSpace(text) ? "is empty" : "does not begin with '{'")}. {expected}");
         try
         {
-            return JsonDocument.Parse(text);
+            return JsonDocument.Parse(text, TypedJson.Options);
         }
         catch (JsonException e)
         {
@@ -44,17 +44,17 @@ internal static class JsonBody
         }
     }
 
-    private static string Respell(HttpContext context, JsonElement given, string[] names)
+    private static string Respell(HttpContext context, JsonElement given, JsonTypeInfo type, string[] names)
     {
         var fields = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var field in given.EnumerateObject())
         {
-            var value = field.Value.GetRawText();
-            if (names.FirstOrDefault(known => RequestInputs.AreSame(field.Name, known)) is not { } name)
+            var value = TypedJson.Normalize(field, type);
+            if (TypedJson.NameOf(field, type) is not { } name)
                 RequestInputs.ReportUnknown(context, "field", field.Name, names);
             else if (!fields.TryAdd(name, value) && fields[name] != value)
                 throw new ArgumentException($"The field '{name}' is there twice, with different values.");
         }
-        return $"{{{string.Join(',', fields.Select(field => $"\"{field.Key}\":{field.Value}"))}}}";
+        return $"{{{string.Join(',', fields.Values)}}}";
     }
 }

@@ -21,6 +21,8 @@ namespace Paxos.Node.Http;
 [JsonSerializable(typeof(Animation))]
 [JsonSerializable(typeof(TransactionDocument))]
 [JsonSerializable(typeof(RegisterTransactionResult))]
+[JsonSerializable(typeof(TransactionAnswer))]
+[JsonSerializable(typeof(SessionPage))]
 [JsonSerializable(typeof(DeletedDocument))]
 [JsonSerializable(typeof(SessionDocument))]
 [JsonSerializable(typeof(DecisionPage))]

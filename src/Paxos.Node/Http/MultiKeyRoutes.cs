@@ -1,4 +1,7 @@
+using System.Text.Json.Serialization;
+using Paxos.Actors.Clients;
 using Paxos.Actors.Registers;
+using Paxos.Actors.Users;
 
 namespace Paxos.Node.Http;
 
@@ -6,6 +9,13 @@ namespace Paxos.Node.Http;
 internal sealed record DeletedDocument(long Deleted);
 
 internal sealed record SessionDocument(ulong Id);
+
+/// <param name="Warnings">Also in the headers, which curl does not show.</param>
+internal sealed record TransactionAnswer(
+    bool Succeeded,
+    ulong Revision,
+    IReadOnlyList<RegisterStepResult> Results,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Warnings);
 
 /// <summary>Serves transactions, prefix deletes and sessions.</summary>
 internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
@@ -24,7 +34,9 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
         all.Delete(context => DeleteAsync(context, StoreOf(context).DeletePrefixAsync), OfPrefix);
         Resource.Map(app, Fences, Rule.CurrentUser).Delete(context => DeleteAsync(context, StoreOf(context).ForgetFencingTokensAsync), OfPrefix);
         Resource.Map(app, Transactions, Rule.CurrentUser).Post(TransactAsync, Keyed);
-        Resource.Map(app, Sessions, Rule.CurrentUser).Post(OpenAsync, RequestInputs.Query("timeout"));
+        Resource.Map(app, Sessions, Rule.CurrentUser)
+            .GetAndHead(ListAsync, RequestInputs.Query("after", "limit"))
+            .Post(OpenAsync, RequestInputs.Query("timeout"));
         Resource.Map(app, Sessions + "/", Rule.CurrentUser).Put(RenewAsync).Delete(CloseAsync, Keyed);
     }
 
@@ -56,7 +68,9 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
         RefuseIgnoredInputs(context);
         if (await RequestBody.ReadAsync(context, TransactionDocument.MaxBytes) is not { } body)
             return Problem.TransactionTooLarge(TransactionDocument.MaxBytes);
-        var transaction = TransactionDocument.Parse(body);
+        List<string> warnings = [];
+        var transaction = TransactionDocument.Parse(body, warnings.Add);
+        warnings.ForEach(warning => RequestInputs.Warn(context, warning));
         var (key, memory) = (RegisterInputs.IdempotencyKey(context), RequestMemory.Of(context));
         // A refusal says that nothing was applied, so the answer needs its room before the transaction is proposed.
         if (await TransactionReads.EstimateAsync(registers, transaction, context.RequestAborted) is > 0 and var expected)
@@ -67,7 +81,17 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
             memory.ReserveForApplied(readBytes);
         else
             memory.Reserve(readBytes);
-        return await Json.AnswerAsync(context, result, Json.Http.RegisterTransactionResult);
+        var answer = new TransactionAnswer(result.Succeeded, result.Revision, result.Results, warnings.Count > 0 ? warnings : null);
+        return await Json.AnswerAsync(context, answer, Json.Http.TransactionAnswer);
+    }
+
+    private async Task<Problem?> ListAsync(HttpContext context)
+    {
+        CallerCheck.Demand(Caller.Of(context)?.User, Access.Admin, "");
+        var (after, limit) = (RegisterInputs.Number(context, "after") ?? 0, Math.Min(RegisterInputs.Limit(context), SessionPage.MaxItems));
+        var page = SessionPage.Of(await registers.Calls.ListSessionsAsync(after, limit + 1, context.RequestAborted), limit);
+        RequestMemory.Of(context).Reserve(page.Items.Sum(session => session.Keys.Sum(key => key.Length)));
+        return await Json.AnswerAsync(context, page, Json.Http.SessionPage);
     }
 
     private async Task<Problem?> OpenAsync(HttpContext context)

@@ -27,7 +27,8 @@ internal sealed class NodePages(Func<NodeStatus> status)
         headers.AccessControlAllowOrigin = context.Request.Headers.Origin;
         // The browser then also uses the visitor's client certificate.
         headers.AccessControlAllowCredentials = "true";
-        headers.AccessControlExposeHeaders = $"ETag, {DecisionRoute.DecidedHeader}, {RegisterRoutes.TtlHeader}, {RequestInputs.WarningHeader}";
+        headers.AccessControlExposeHeaders = $"ETag, {DecisionRoute.DecidedHeader}, {RegisterRoutes.TtlHeader}, "
+            + $"{RequestInputs.WarningHeader}, {RegisterRoutes.SessionHeader}";
         headers.Vary = "Origin";
         if (!HttpMethods.IsOptions(context.Request.Method) || StringValues.IsNullOrEmpty(context.Request.Headers.AccessControlRequestMethod))
             return false;

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Paxos.Actors.Registers;
+using Paxos.Protocol.Registers;
 
 namespace Paxos.Node.Http;
 
@@ -19,7 +20,12 @@ internal sealed record RegisterDocument(string Key, ulong Version, ReadOnlyMemor
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Ttl { get; init; }
 
-    public static RegisterDocument From(RegisterItem item) => new(item.Key, item.Version, item.Value) { Ttl = TtlOf(item) };
+    /// <summary>Only set in a range, for a register that ends with a session.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ulong? Session { get; init; }
+
+    public static RegisterDocument From(RegisterItem item) =>
+        new(item.Key, item.Version, item.Value) { Ttl = TtlOf(item), Session = item.Session };
 
     /// <summary>Returns whole seconds, rounded up. So a write with this time to live is valid, and does not expire earlier.</summary>
     public static long? TtlOf(RegisterItem item) => item.Ttl is { } ttl ? (long)Math.Ceiling(ttl.TotalSeconds) : null;
@@ -30,4 +36,24 @@ internal sealed record RangeDocument(ulong Revision, IReadOnlyList<RegisterDocum
 {
     public static RangeDocument From(RegisterPage page) =>
         new(page.Revision, [.. page.Items.Select(RegisterDocument.From)], page.Next);
+}
+
+/// <param name="User">Empty: an admin or a member's own app has opened the session, or the cluster has no users.</param>
+/// <param name="Timeout">In seconds.</param>
+internal sealed record SessionItem(ulong Id, string User, double Timeout, IReadOnlyList<string> Keys, bool MoreKeys);
+
+/// <param name="Next">The value of <c>after</c> for the next page. Null: this is the last one.</param>
+internal sealed record SessionPage(IReadOnlyList<SessionItem> Items, string? Next)
+{
+    public const int MaxItems = 100;
+
+    public static SessionPage Of(IReadOnlyList<ListedSession> sessions, int limit) =>
+        new([.. sessions.Take(limit).Select(ItemOf)], sessions.Count > limit ? $"{sessions[limit - 1].Session.Id}" : null);
+
+    private static SessionItem ItemOf(ListedSession listed) => new(
+        listed.Session.Id,
+        listed.Session.User,
+        listed.Session.TimeoutMs / 1000.0,
+        [.. listed.Keys.Order(RegisterKey.ByBytes).Take(ListedSession.MaxKeys)],
+        listed.Keys.Count > ListedSession.MaxKeys);
 }

@@ -12,6 +12,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     public const string Prefix = RequestTarget.Registers;
     public const string IdempotencyKey = "Idempotency-Key";
     public const string TtlHeader = "Paxos-TTL";
+    public const string SessionHeader = "Paxos-Session";
     public const int MaxIdempotencyKeyBytes = 128;
     public const int MaxLimit = 1000;
 
@@ -63,6 +64,8 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
         context.Response.Headers.ETag = VersionTag.Of(item.Version);
         if (RegisterDocument.TtlOf(item) is { } ttl)
             context.Response.Headers[TtlHeader] = ttl.ToString(CultureInfo.InvariantCulture);
+        if (item.Session is { } session)
+            context.Response.Headers[SessionHeader] = session.ToString(CultureInfo.InvariantCulture);
         if (conditions.IsKnown(item.Version))
         {
             context.Response.StatusCode = StatusCodes.Status304NotModified;

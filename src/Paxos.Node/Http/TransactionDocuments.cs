@@ -12,14 +12,18 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
     public const int MaxBytes = 2 * 1024 * 1024;
 
     /// <exception cref="ArgumentException">The bytes are not a transaction.</exception>
-    public static RegisterTransaction Parse(byte[] body)
+    /// <param name="warn">Gets a sentence in ASCII for each value that is probably not meant as base64.</param>
+    public static RegisterTransaction Parse(byte[] body, Action<string> warn)
     {
         if (!RequestBody.IsText(body))
             throw new ArgumentException("The transaction is not UTF-8.");
         var text = RequestBody.TextOf(body);
         try
         {
-            var document = string.IsNullOrWhiteSpace(text) ? null : JsonSerializer.Deserialize(text, Json.Strict.TransactionDocument);
+            var document = string.IsNullOrWhiteSpace(text) ? null : Read(text);
+            WordsInBase64.Warn("if", document?.If?.Select(check => check?.Value), warn);
+            WordsInBase64.Warn("then", document?.Then?.Select(step => step?.Value), warn);
+            WordsInBase64.Warn("else", document?.Else?.Select(step => step?.Value), warn);
             return new RegisterTransaction
             {
                 If = Convert("if", document?.If, check => check.ToCheck()),
@@ -33,18 +37,45 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
         }
     }
 
+    // Programs send the exact form, which needs only one pass.
+    private static TransactionDocument? Read(string text)
+    {
+        var type = Json.Strict.TransactionDocument;
+        try
+        {
+            return JsonSerializer.Deserialize(text, type);
+        }
+        catch (JsonException exact) when (exact.InnerException is not JsonException)
+        {
+            try
+            {
+                using var typed = JsonDocument.Parse(text, TypedJson.Options);
+                return JsonSerializer.Deserialize(TypedJson.Normalize(typed.RootElement, type), type);
+            }
+            catch (JsonException later) when (later.Path?.Equals(exact.Path, StringComparison.OrdinalIgnoreCase) == false)
+            {
+                throw new ArgumentException($"The transaction is invalid at {later.Path}: {Explain(later)}", later);
+            }
+            catch (Exception e) when (e is JsonException or InvalidOperationException)
+            {
+                // The first error has the line.
+            }
+            throw;
+        }
+    }
+
     // The serializer's own messages name .NET types.
     private static string Explain(JsonException e) => e.InnerException is JsonException syntax ? syntax.Message : e.Path?.ToLowerInvariant().Split('.') switch
     {
         ["$"] or [.., [.., ']']] => "this must be an object.",
         ["$", "if" or "then" or "else"] => "this must be a list, and must not appear twice.",
-        [_, _, "value"] => "give one value in base64, or use the field text.",
+        [_, _, "value" or "base64"] => "give one value in base64, or use the field text.",
         [_, _, "key" or "text"] or [_, ['i', ..], "relation"] or [_, [not 'i', ..], "op"] => "give one string in quotes.",
         [_, ['i', ..], "version"] or [_, [not 'i', ..], "session" or "fence"] => "give one integer that is not negative.",
         [_, ['i', ..], "exists"] => "give either true or false.",
         [_, var field] => Unknown(field, "if", "then", "else"),
-        [_, ['i', ..], var field] => Unknown(field, "key", "version", "value", "text", "exists", "relation"),
-        [_, _, var field] => Unknown(field, "op", "key", "value", "text", "ttl", "session", "fence"),
+        [_, ['i', ..], var field] => Unknown(field, "key", "version", "text", "base64", "value", "exists", "relation"),
+        [_, _, var field] => Unknown(field, "op", "key", "text", "base64", "value", "ttl", "session", "fence"),
         _ => "this is not expected here.",
     };
 
@@ -68,8 +99,15 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
     }
 }
 
-/// <param name="Value">In base64.</param>
-internal sealed record CheckDocument(string? Key, ulong? Version = null, byte[]? Value = null, string? Text = null, bool? Exists = null, string? Relation = null)
+/// <param name="Value">The same as <paramref name="Base64"/>.</param>
+internal sealed record CheckDocument(
+    string? Key,
+    ulong? Version = null,
+    byte[]? Value = null,
+    string? Text = null,
+    bool? Exists = null,
+    string? Relation = null,
+    byte[]? Base64 = null)
 {
     // In the order of RegisterRelation.
     private static readonly string[] Relations = ["=", "!=", "<", ">"];
@@ -78,32 +116,41 @@ internal sealed record CheckDocument(string? Key, ulong? Version = null, byte[]?
     {
         var key = Key ?? throw new ArgumentException("The key is missing.");
         var relation = (RegisterRelation)Array.IndexOf(Relations, QueryValues.Choice("relation", Relation is null or "==" ? "=" : Relation, Relations));
-        return (Version, Value, Text, Exists) switch
+        return (Version, WordsInBase64.Either(Value, Base64), Text, Exists) switch
         {
             ({ } version, null, null, null) => RegisterCheck.Version(key, version, relation),
             (null, { } value, null, null) => RegisterCheck.Value(key, value, relation),
             (null, null, { } text, null) => RegisterCheck.Value(key, Encoding.UTF8.GetBytes(text), relation),
-            (null, null, null, { } exists) when Relation is null => exists ? RegisterCheck.Exists(key) : RegisterCheck.Absent(key),
-            _ => throw new ArgumentException("Give exactly one of version, value, text and exists. The field exists takes no relation."),
+            (null, null, null, { } exists) when relation == RegisterRelation.Equal =>
+                exists ? RegisterCheck.Exists(key) : RegisterCheck.Absent(key),
+            _ => throw new ArgumentException("Give exactly one of version, text, base64 and exists. The field exists takes no relation."),
         };
     }
 }
 
-/// <param name="Value">In base64.</param>
+/// <param name="Value">The same as <paramref name="Base64"/>.</param>
 /// <param name="Ttl">Seconds, or a text with units.</param>
 internal sealed record StepDocument(
-    string? Op, string? Key, byte[]? Value = null, string? Text = null, JsonElement? Ttl = null, ulong? Session = null, ulong? Fence = null)
+    string? Op,
+    string? Key,
+    byte[]? Value = null,
+    string? Text = null,
+    JsonElement? Ttl = null,
+    ulong? Session = null,
+    ulong? Fence = null,
+    byte[]? Base64 = null)
 {
     public RegisterStep ToStep()
     {
         var key = Key ?? throw new ArgumentException("The key is missing.");
-        var isBare = this is { Value: null, Text: null, Ttl: null, Session: null };
+        var bytes = WordsInBase64.Either(Value, Base64);
+        var isBare = bytes is null && this is { Text: null, Ttl: null, Session: null };
         return QueryValues.Choice("op", Op is "set" ? "put" : Op ?? "", ["get", "put", "delete"]) switch
         {
             "get" => isBare && Fence is null ? RegisterStep.Get(key) : throw new ArgumentException("A get takes only a key."),
             "delete" => isBare ? RegisterStep.Delete(key, Fence) : throw new ArgumentException("A delete takes only a key and a fence."),
-            _ when (Value is null) == (Text is null) => throw new ArgumentException("A put needs either a value in base64, or a text."),
-            _ => RegisterStep.Put(key, Value ?? Encoding.UTF8.GetBytes(Text!), RegisterInputs.Ttl(Ttl?.ToString()), Session, Fence),
+            _ when (bytes is null) == (Text is null) => throw new ArgumentException("A put needs either the field text or the field base64."),
+            _ => RegisterStep.Put(key, bytes ?? Encoding.UTF8.GetBytes(Text!), RegisterInputs.Ttl(Ttl?.ToString()), Session, Fence),
         };
     }
 }

@@ -20,7 +20,7 @@ internal abstract record Answer
         public string Value => Encoding.UTF8.GetString(Bytes);
     }
 
-    public sealed record Found(ulong Version, byte[] Value) : Settled;
+    public sealed record Found(ulong Version, byte[] Value, ulong? Session = null) : Settled;
 
     public sealed record Absent : Settled;
 

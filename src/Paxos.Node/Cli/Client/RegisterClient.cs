@@ -13,7 +13,8 @@ internal sealed class RegisterClient(NodeClient node)
             () => new HttpRequestMessage(HttpMethod.Get, endpoint.At(PathOf(key) + Query(consistency, '?'))),
             async (response, token) => response.StatusCode switch
             {
-                HttpStatusCode.OK when VersionOf(response) is { } version => new Answer.Found(version, await response.Content.ReadAsByteArrayAsync(token)),
+                HttpStatusCode.OK when VersionOf(response) is { } version =>
+                    new Answer.Found(version, await response.Content.ReadAsByteArrayAsync(token), SessionOf(response)),
                 HttpStatusCode.NotFound => await AbsentAsync(response, token),
                 _ => null,
             },
@@ -75,6 +76,9 @@ internal sealed class RegisterClient(NodeClient node)
     public static string PathOf(string key) => RegisterRoutes.Prefix + RequestTarget.Encode(key);
 
     private static string Query(Consistency consistency, char begin) => consistency == Consistency.Local ? $"{begin}consistency=local" : "";
+
+    private static ulong? SessionOf(HttpResponseMessage response) =>
+        response.Headers.TryGetValues(RegisterRoutes.SessionHeader, out var given) && ulong.TryParse(given.First(), out var id) ? id : null;
 
     private static string? TtlOf(RegisterOptions options) => ((decimal?)options.Ttl?.Ticks / TimeSpan.TicksPerSecond)?.ToString(CultureInfo.InvariantCulture);
 

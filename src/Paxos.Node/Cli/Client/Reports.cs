@@ -12,7 +12,11 @@ internal sealed record CountReport(long Count);
 internal sealed record HealthReport(string Endpoint, bool Serves, string? Problem);
 
 /// <param name="Value">In base64.</param>
-internal sealed record RegisterReport(string Key, ulong Version, byte[] Value, string Endpoint);
+internal sealed record RegisterReport(string Key, ulong Version, byte[] Value, string Endpoint)
+{
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ulong? Session { get; init; }
+}
 
 /// <param name="Version">The version after the command. Null: the register does not exist.</param>
 internal sealed record WriteReport(string Key, bool Done, ulong? Version, string Endpoint);

@@ -66,7 +66,7 @@ internal static class GetCommand
         }
         if (run.Json)
         {
-            var report = new RegisterReport(key, found.Version, found.Value, outcome.Endpoint!.ToText());
+            var report = new RegisterReport(key, found.Version, found.Value, outcome.Endpoint!.ToText()) { Session = found.Session };
             await run.Output.WriteLineAsync(JsonSerializer.Serialize(report, TerminalJson.Indented.RegisterReport));
             return ExitCode.Done;
         }

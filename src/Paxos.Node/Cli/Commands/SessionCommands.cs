@@ -5,12 +5,15 @@ using Paxos.Node.Http;
 
 namespace Paxos.Node.Commands;
 
-/// <summary><c>paxos session open|renew|close</c></summary>
+/// <summary><c>paxos session open|renew|close|list</c></summary>
 internal static class SessionCommands
 {
     private const string Name = "session";
 
-    public static Command Create() => new(Name, "Manage sessions, whose registers are deleted when they end") { Open(), Renew(), Close() };
+    public static Command Create() => new(Name, "Manage sessions, whose registers are deleted when they end")
+    {
+        Open(), Renew(), Close(), ListCommand.OfSessions(Name, "list"),
+    };
 
     private static Command Open()
     {

@@ -27,7 +27,7 @@ public sealed class TransactionCommandTests(RealNode node) : IClassFixture<RealN
 
     [Theory]
     [InlineData("", "is empty")]
-    [InlineData("""{"then": [{"op": "put", "key": "a", "text": 1}]}""", "string in quotes")]
+    [InlineData("""{"then": [{"op": "put", "key": "a", "text": [1]}]}""", "string in quotes")]
     [InlineData("{", "line 1")]
     [InlineData("""{"compare": []}""", "$.compare")]
     [InlineData("""{"if": [{"key": "a", "version": 1}], "if": []}""", "twice")]
@@ -43,6 +43,8 @@ public sealed class TransactionCommandTests(RealNode node) : IClassFixture<RealN
         var session = await RunAsync(0, "session open --timeout 1h");
         await RunAsync(0, $"set s/1 v --session {session} --fence 5");
         await RunAsync(0, $"session renew {session}");
+        Assert.Equal($"{session} timeout 3600s: s/1", await RunAsync(0, "session list"));
+        Assert.Contains($"\"session\": {session}", await RunAsync(0, "get s/1 --json"));
         Assert.Equal("1", await RunAsync(0, $"session close {session}"));
         Assert.Contains("has ended", await RunAsync(1, $"session renew {session} --every 1s"));
         Assert.Contains("token 5", await RunAsync(1, "delete s/1 --fence 4"));

@@ -122,6 +122,7 @@ public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode
             ("PUT", Register, "w/1?fence=1", "", 409, 409),
             ("PUT", Register, $"w/1?session={session.Id}", "", 403, 200),
             ("POST", "/v1/sessions", "", null, 201, 201),
+            ("GET", "/v1/sessions", "", null, 403, 200),
             ("PUT", "/v1/sessions/{id}", $"{session.Id}", null, 403, 200),
             ("DELETE", "/v1/sessions/{id}", $"{session.Id}", null, 403, 200),
             ("PUT", "/v1/sessions/{id}", $"{session.Id}", null, 410, 410),
@@ -183,7 +184,8 @@ public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode
 
         Assert.Equal(status, (int)response.StatusCode);
         var where = $"{method} {path} {status}";
-        var documented = Resolve(Document["paths"]![path]?[method.ToLowerInvariant()]?["responses"]![$"{status}"], where);
+        var code = (method, status) is ("GET", 304) ? "default" : $"{status}";
+        var documented = Resolve(Document["paths"]![path]?[method.ToLowerInvariant()]?["responses"]![code], where);
         foreach (var sent in ApiHeaders.Where(each => response.Headers.NonValidated.Contains(each) || response.Content.Headers.NonValidated.Contains(each)))
             Resolve(documented["headers"]?[sent], $"{where} {sent}");
         var content = await response.Content.ReadAsStringAsync();

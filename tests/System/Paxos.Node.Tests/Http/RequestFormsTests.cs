@@ -70,6 +70,8 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
         new("PUT /v1/registers/{key}", "session", "PUT /v1/registers/owned?@", "session=7", "Session=7+", "sesion=7"),
         new("PUT /v1/registers/{key}", "fence", "PUT /v1/registers/fenced?@", "fence=1", "FENCE=1", "fense=1"),
         new("DELETE /v1/registers/{key}", "fence", "DELETE /v1/registers/fenced?@", "fence=1", "Fence=+1", "fenc=1"),
+        new("GET /v1/sessions", "after", "GET /v1/sessions?@", "after=9007199254740992", "After=9007199254740992", "aftr=1"),
+        new("GET /v1/sessions", "limit", "GET /v1/sessions?after=9007199254740992&@", "limit=1", "LIMIT=1", "limt=1"),
         new("POST /v1/sessions", "timeout", "POST /v1/sessions?@", "timeout=300", "Time-Out=5m", "timout=300"),
         new("DELETE /v1/sessions/{id}", "Idempotency-Key", "DELETE /v1/sessions/7 @", "Idempotency-Key: s", "idempotency-key: s", "IdempotencyKey: s"),
         new("POST /v1/transactions", "Idempotency-Key", "POST /v1/transactions @\n{\"if\":[{\"key\":\"a\",\"version\":0}]}",
@@ -148,7 +150,9 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
     [InlineData("GET /v1/registers/a Last-Event-ID: 1", 200, "lacks watch=true")]
     [InlineData("GET /v1/registers?watch&limit=1", 200, "'limit' was ignored")]
     [InlineData("GET /v1/registers?prefix=/a", 200, "begins with a slash")]
-    [InlineData("PUT /v1/registers/a Paxos-TTL: 5", 200, "'Paxos-TTL' was ignored")]
+    [InlineData("PUT /v1/registers/a?token=eyJhbGci", 200, "'token' was ignored")]
+    [InlineData("PUT /v1/registers/a?ttl=5&expiry=5", 200, "'expiry' was ignored")]
+    [InlineData("GET /v1/registers/a?token=3", 200, "'token' was ignored")]
     [InlineData("PUT /v1/registers/a If-Match: W/\"1\"", 412, "weak ETag")]
     [InlineData("DELETE /v1/registers/a?prefix=true", 204, "'prefix' was ignored")]
     [InlineData("DELETE /v1/registers/a {}", 204, "body was ignored")]
@@ -177,7 +181,16 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
     [InlineData("POST /v1/leader {}", 400, "'id' is missing")]
     [InlineData("""POST /v1/leader {"id":"a","Id":"b"}""", 400, "twice")]
     [InlineData("""POST /v1/leader {"\ud800":"a"}""", 400, "not Unicode")]
-    [InlineData("""PUT /v1/users/ann {"read":"a"}""", 400, "'read' has the wrong type")]
+    [InlineData("""PUT /v1/users/ann {"read":"a,b"}""", 400, "'read' has the wrong type")]
+    [InlineData("""PUT /v1/users/ann {"admin":""}""", 400, "'admin' has the wrong type")]
+    [InlineData("""PUT /v1/users/ann {"admin":true}""", 400, "'admin' has the wrong type")]
+    [InlineData("PUT /v1/registers/a?fencing_token=3", 400, "Did you mean 'fence'?")]
+    [InlineData("DELETE /v1/registers/a?token=3", 400, "Did you mean 'fence'?")]
+    [InlineData("PUT /v1/registers/a X-Fencing-Token: 3", 400, "Did you mean 'fence'?")]
+    [InlineData("PUT /v1/registers/a?sessionId=3", 400, "Did you mean 'session'?")]
+    [InlineData("PUT /v1/registers/a Paxos-TTL: 5", 400, "Did you mean 'ttl'?")]
+    [InlineData("DELETE /v1/registers/a?version=3", 400, "Did you mean 'If-Match'? It is a header.")]
+    [InlineData("POST /v1/decisions/d?fence=3 blue", 400, "Only the write of a register")]
     public async Task A_refusal_names_its_cause(string request, int status, string cause)
     {
         var result = await SendAsync(request);
@@ -195,6 +208,29 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
 
         Assert.Equal(404, result.Status);
         Assert.Contains("without --users", result.Body);
+    }
+
+    [Theory]
+    [InlineData("PUT /v1/registers/a X-Session-Id: 17", "PUT /v1/registers/a")]
+    [InlineData("""PUT /v1/users/ann {"read":"a/",/*none*/}""", """PUT /v1/users/ann {"read":["a/"]}""")]
+    [InlineData("""POST /v1/healing {"paused":"yes"}""", """POST /v1/healing {"paused":true}""")]
+    [InlineData("""POST /v1/leader {"id":1}""", """POST /v1/leader {"id":"1"}""")]
+    public async Task A_form_with_one_meaning_works(string typed, string exact) =>
+        Assert.Equal(await SendAsync(exact), await SendAsync(typed));
+
+    [Fact]
+    public async Task A_word_in_the_field_value_gets_a_warning_in_the_header_and_the_body()
+    {
+        var result = await SendAsync("""POST /v1/transactions {"if":[{"key":"door","value":"open"}]}""", real: real);
+        Assert.All([result.Warnings, result.Body], text => Assert.Contains("if[0]: the value 'open' is read as base64", text));
+    }
+
+    [Fact]
+    public void The_manual_lists_every_synonym_of_a_guard()
+    {
+        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "http-api.md"));
+        var names = GuardSynonyms.All.SelectMany(guard => $"{guard.Parameters} {guard.WithNumber} {guard.Headers}".Split(' '));
+        Assert.All(names.Where(name => name.Length > 0), name => Assert.Contains($"`{name}`", page));
     }
 
     // HEAD has the handler of GET.
