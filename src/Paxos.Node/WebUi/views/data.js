@@ -3,11 +3,12 @@ import { h } from '../dom.js';
 import * as decisions from './decisions.js';
 import * as locks from './locks.js';
 import * as registers from './registers.js';
+import * as sessions from './sessions.js';
 import * as znodes from './znodes.js';
 
 export const title = 'Data';
 
-const parts = { registers, decisions, locks, znodes };
+const parts = { registers, decisions, locks, sessions, znodes };
 
 /**
  * Builds the view.
@@ -29,7 +30,7 @@ export function mount(root, app) {
     end = parts[name].mount(content, app);
   };
   const stop = app.nodes.follow(() => {
-    links[3].hidden = !app.nodes.status?.zooKeeper;
+    links[Object.keys(parts).indexOf('znodes')].hidden = !app.nodes.status?.zooKeeper;
   });
   addEventListener('hashchange', show);
   show();

@@ -11,13 +11,14 @@ import { encodePath, textOf } from '../values.js';
  * @property {number} version 0: the register does not exist.
  * @property {ArrayBuffer} bytes
  * @property {string} ttl The remaining time to live. Empty: the register does not expire.
+ * @property {string} session The session with which the register ends. Empty: none.
  */
 
 /**
  * @param {string} key
  * @returns {Seen}
  */
-const absent = (key) => ({ key, version: 0, bytes: new ArrayBuffer(0), ttl: '' });
+const absent = (key) => ({ key, version: 0, bytes: new ArrayBuffer(0), ttl: '', session: '' });
 
 /** @param {string} key */
 const pathOf = (key) => `/v1/registers/${encodePath(key)}`;
@@ -41,6 +42,8 @@ export function editor(app) {
   const key = h('input', { id: 'key', required: true, autocomplete: 'off', spellcheck: 'false', class: 'mono' });
   const value = h('textarea', { id: 'value', rows: 8, spellcheck: 'false', class: 'mono' });
   const ttl = h('input', { id: 'ttl', autocomplete: 'off', spellcheck: 'false', placeholder: 'never' });
+  const keepsSession = h('input', { type: 'checkbox', onchange: showEnd });
+  const owner = h('p');
   const remove = h('button', { type: 'button', class: 'danger', onclick: () => act('DELETE') }, 'Delete');
   const news = h('div', { role: 'status' });
   const form = h('form', { class: 'panel editor', onsubmit: (/** @type {Event} */ e) => {
@@ -51,9 +54,14 @@ export function editor(app) {
   h('label', { for: 'key' }, 'Key'), key,
   h('label', { for: 'value' }, 'Value'), value,
   h('label', { for: 'ttl' }, 'Delete it after (seconds, or 5m, 1h)'), ttl,
+  owner,
   news,
   h('div', { class: 'inline' }, h('button', { class: 'primary' }, 'Save'), remove, h('button', { type: 'button', onclick: () => form.hidden = true }, 'Close')));
   form.hidden = true;
+
+  function showEnd() {
+    ttl.placeholder = keepsSession.checked ? 'when its session ends' : 'never';
+  }
 
   /** @param {Seen} register */
   function show(register) {
@@ -66,6 +74,9 @@ export function editor(app) {
     value.disabled = text === null;
     remove.hidden = seen.version === 0;
     ttl.value = seen.ttl;
+    keepsSession.checked = seen.session !== '';
+    owner.replaceChildren(seen.session && h('label', {}, keepsSession, ` Delete it when session ${seen.session} ends`));
+    showEnd();
     news.replaceChildren(text === null ? 'This value is not text, so the page cannot edit it. Saving keeps its bytes.' : '');
     form.hidden = false;
     (seen.version ? value : key).focus();
@@ -78,7 +89,8 @@ export function editor(app) {
   async function read(name) {
     try {
       const response = await app.api(pathOf(name));
-      return { key: name, version: versionOf(response), bytes: await response.arrayBuffer(), ttl: response.headers.get('Paxos-TTL') ?? '' };
+      const [time, session] = ['Paxos-TTL', 'Paxos-Session'].map((header) => response.headers.get(header) ?? '');
+      return { key: name, version: versionOf(response), bytes: await response.arrayBuffer(), ttl: time, session };
     } catch (error) {
       if (/** @type {ApiError} */ (error).status === 404)
         return absent(name);
@@ -116,8 +128,10 @@ export function editor(app) {
         return;
       }
       const [bytes, time] = [edited(), await wantedTtl()];
-      const response = await app.api(pathOf(name) + (time && `?ttl=${encodeURIComponent(time)}`), { method, headers, body: bytes });
-      show({ key: name, version: versionOf(response), bytes, ttl: time });
+      const session = keepsSession.checked ? seen.session : '';
+      const query = String(new URLSearchParams(Object.entries({ ttl: time, session }).filter(([, given]) => given)));
+      const response = await app.api(pathOf(name) + (query && `?${query}`), { method, headers, body: bytes });
+      show({ key: name, version: versionOf(response), bytes, ttl: time, session });
       news.replaceChildren(`Saved as version ${seen.version}.`);
     } catch (error) {
       if (/** @type {ApiError} */ (error).status === 412)

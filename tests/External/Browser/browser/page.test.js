@@ -59,6 +59,28 @@ test('Registers are written with compare-and-set, and changes appear by themselv
   assert.deepEqual(errors, []);
 });
 
+test('a saved key stays in its session, which an operator can end', async () => {
+  const url = `${cluster.urls[0]}/v1/registers/workers/a`;
+  const { id } = await (await fetch(`${cluster.urls[0]}/v1/sessions?timeout=1h`, { method: 'POST' })).json();
+  await fetch(`${url}?session=${id}`, { method: 'PUT', body: 'first' });
+  const { page } = await browser.open(`${cluster.urls[0]}/#data`);
+  await page.getByRole('button', { name: 'workers/a' }).click();
+  assert.ok(await page.getByLabel(`Delete it when session ${id} ends`).isChecked());
+  assert.equal(await page.getByLabel('Delete it after').getAttribute('placeholder'), 'when its session ends');
+  await page.getByLabel('Value').fill('second');
+  await page.getByRole('button', { name: 'Save' }).click();
+  await page.getByText('Saved as version').waitFor();
+  const saved = await fetch(url);
+  assert.deepEqual([await saved.text(), saved.headers.get('Paxos-Session')], ['second', String(id)]);
+
+  await page.getByRole('link', { name: 'Sessions' }).click();
+  await page.getByRole('row', { name: `${id}` }).getByText('workers/a').waitFor();
+  page.once('dialog', (dialog) => dialog.accept());
+  await page.getByRole('button', { name: `End session ${id}` }).click();
+  await page.getByText('Deleted keys: 1.').waitFor();
+  assert.equal((await fetch(url)).status, 404);
+});
+
 test('Saving a register changes only what the visitor has changed', async () => {
   const url = (/** @type {string} */ key) => `${cluster.urls[0]}/v1/registers/edit/${key}`;
   const stored = async (/** @type {string} */ key) => {
