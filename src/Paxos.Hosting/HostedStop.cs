@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using Akka.Actor;
-using Akka.Cluster;
 using Akka.DependencyInjection;
 using Akka.Event;
 using Microsoft.Extensions.Hosting;
@@ -61,15 +60,9 @@ internal sealed class HostedStop : IExtension
     private async Task StopLaterServicesAsync(HostProgress host, IHostApplicationLifetime lifetime)
     {
         var time = Platform.Of(system).Time;
-        var removed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        // Akka.Cluster may down this node during the wait.
-        if (system.Settings.HasCluster)
-            Cluster.Get(system).RegisterOnMemberRemoved(() => removed.TrySetResult());
-        Task waiting = new ShutdownWaiters(system).WaitUnlessAwaitedAsync(Task.WhenAny(StopAsync(), removed.Task));
+        var waiting = new ShutdownWaiters(system).WaitUnlessAwaitedAsync(StopAsync());
         await waiting.WaitAsync(isSignalled ? Timeout.InfiniteTimeSpan : MaxWaitWithoutSignal, time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (removed.Task.IsCompleted && CoordinatedShutdown.Get(system).ShutdownReason is not CoordinatedShutdown.ClusterLeavingReason)
-            OrderlyStop.Of(system).IsDowned = true;
         if (!waiting.IsCompleted)
             system.Log.Warning("The actor system ends before the hosted services have stopped. To avoid that, call StopApplication.");
 

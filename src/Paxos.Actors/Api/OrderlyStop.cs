@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Paxos.Actors.Clients;
+using Paxos.Actors.Members;
 using Paxos.Actors.Messaging;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.State;
@@ -26,18 +27,18 @@ internal sealed class OrderlyStop : IExtension
     private static readonly string[] OwnActors = [AkkaTransport.EndpointName, ReceptionistActor.Name, ClientCalls.ActorName];
 
     private readonly ExtendedActorSystem system;
+    private readonly TaskCompletionSource downed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private OrderlyStop(ExtendedActorSystem system)
     {
         this.system = system;
+        if (system.Settings.HasCluster)
+            Add(LaterServices, "Akka.Cluster", () => Task.FromResult(system.SystemActorOf(DowningWatch.Props(downed))));
         Add(AppActors, "the app's actors to stop", StopActorsAsync);
         Add(Releases, "the app's last messages to a gateway", DrainGatewaysAsync);
         WarnUnlessAfter(CoordinatedShutdown.PhaseBeforeServiceUnbind, LaterServices);
         WarnUnlessAfter(CoordinatedShutdown.PhaseActorSystemTerminate, Releases);
     }
-
-    /// <summary>Akka.Cluster has downed the node after the shutdown began for another reason.</summary>
-    public bool IsDowned { get; set; }
 
     public static OrderlyStop Of(ActorSystem system) => system.WithExtension<OrderlyStop, Provider>();
 
@@ -76,12 +77,13 @@ internal sealed class OrderlyStop : IExtension
     private async Task<Done> RunAsync(string phase, string awaited, Func<Task> run)
     {
         var shutdown = CoordinatedShutdown.Get(system);
-        if (IsDowned || shutdown.ShutdownReason is CoordinatedShutdown.ClusterDowningReason || system.WhenTerminated.IsCompleted)
+        if (shutdown.ShutdownReason is CoordinatedShutdown.ClusterDowningReason || system.WhenTerminated.IsCompleted)
             return Done.Instance;
         try
         {
+            var work = downed.Task.IsCompleted ? downed.Task : Task.WhenAny(run(), downed.Task).Unwrap();
             // A little less than the phase may take, because Akka's own warning does not name the cause.
-            await run().WaitAsync(shutdown.Timeout(phase) * 0.95, Platform.Of(system).Time).ConfigureAwait(false);
+            await work.WaitAsync(shutdown.Timeout(phase) * 0.95, Platform.Of(system).Time).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

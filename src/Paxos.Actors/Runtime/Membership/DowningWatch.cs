@@ -1,0 +1,21 @@
+using Akka.Actor;
+using Akka.Cluster;
+
+namespace Paxos.Actors.Members;
+
+/// <summary>Reports that Akka.Cluster has downed this node. A shutdown that is running keeps its first reason, and does not tell.</summary>
+internal sealed class DowningWatch(TaskCompletionSource downed) : UntypedActor
+{
+    private readonly Cluster cluster = Cluster.Get(Context.System);
+
+    public static Props Props(TaskCompletionSource downed) =>
+        Akka.Actor.Props.Create(() => new DowningWatch(downed)).WithDeploy(Deploy.Local);
+
+    protected override void PreStart() => cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberDowned));
+
+    protected override void OnReceive(object message)
+    {
+        if (message is ClusterEvent.MemberDowned { Member: var member } && member.UniqueAddress.Equals(cluster.SelfUniqueAddress))
+            downed.TrySetResult();
+    }
+}
