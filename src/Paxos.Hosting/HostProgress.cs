@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Paxos.Hosting;
 
-/// <summary>Tells how far a host has come with its stop, and lets it go on to the next services while the actor system still runs.</summary>
+/// <summary>Tells how far a host has come with its stop, and lets it go on to the next services while the actor system runs.</summary>
 /// <remarks>
 /// A host stops its services in the reverse order of their registration, and that order stays. It has no event for a single service, and
 /// <c>WithPaxos</c> runs too late to decorate one. So this class wraps the services in the host's private list. OrderlyStopSpec fails if a

@@ -31,9 +31,10 @@ internal sealed class VirtualHost(Action<IHostApplicationBuilder> configure) : I
         configure(builder);
         builder.Logging.AddProvider(new VirtualHostLog(owner));
         builder.Services.AddSingleton<IHostLifetime>(this).AddSingleton(owner.Process.AppClock);
-        var create = builder.Services.LastOrDefault(service => service.ServiceType == typeof(AkkaConfigurationBuilder))?.ImplementationFactory
-            ?? throw new InvalidOperationException("The app has no actor system. Call AddAkka in the function that registers its services.");
-        builder.Services.AddSingleton(services => AppSettings.Adapt((AkkaConfigurationBuilder)create(services), owner, settings, transport));
+        var create = builder.Services.LastOrDefault(it => it.ServiceType == typeof(AkkaConfigurationBuilder))?.ImplementationFactory
+            ?? throw new InvalidOperationException("The app has no actor system. Call AddAkka where it registers its services.");
+        builder.Services.AddSingleton(
+            services => AppSettings.Adapt((AkkaConfigurationBuilder)create(services), owner, settings, transport));
         host = builder.Build();
         var system = Services.GetRequiredService<ActorSystem>();
         _ = owner.Process.RunAppAsync(() => RunAsync(owner.Process));

@@ -71,7 +71,7 @@ internal sealed class OrderlyStop : IExtension
     {
         var phases = system.Settings.Config.GetConfig("akka.coordinated-shutdown.phases");
         if (phases.HasPath(ours) && !phases.GetStringList($"{phase}.depends-on").Contains(ours))
-            system.Log.Warning("Add {0} to akka.coordinated-shutdown.phases.{1}.depends-on, so that a stop can release locks.", ours, phase);
+            system.Log.Warning("Add {0} to akka.coordinated-shutdown.phases.{1}.depends-on, so that a stop releases locks.", ours, phase);
     }
 
     private async Task<Done> RunAsync(string phase, string awaited, Func<Task> run)

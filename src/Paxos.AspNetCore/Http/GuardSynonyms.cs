@@ -51,7 +51,8 @@ internal static class GuardSynonyms
         foreach (var (name, value) in request.QueryString.HasValue ? RequestTarget.Parameters(context) : [])
         {
             var letters = RequestInputs.Letters(name);
-            if (ByParameter.TryGetValue(letters, out var guard) || (ulong.TryParse(value, out _) && ByNumber.TryGetValue(letters, out guard)))
+            var isNumber = ulong.TryParse(value, out _);
+            if (ByParameter.TryGetValue(letters, out var guard) || (isNumber && ByNumber.TryGetValue(letters, out guard)))
                 Refuse(context, inputs, guard, $"parameter '{name.Trim()}'");
         }
         foreach (var (name, _) in request.Headers)
@@ -73,8 +74,8 @@ internal static class GuardSynonyms
         }
         if (isHeader ? context.Request.Headers.ContainsKey(guard.Name) : RequestTarget.Parameter(context, guard.Name) is not null)
             return;
-        throw new ArgumentException(
-            $"Nothing was applied, because there is no {given}. Did you mean '{guard.Name}'? It is a {(isHeader ? "header" : "parameter")}.");
+        var kind = isHeader ? "header" : "parameter";
+        throw new ArgumentException($"Nothing was applied, because there is no {given}. Did you mean '{guard.Name}'? It is a {kind}.");
     }
 
     private static Dictionary<string, Guard> Index(Func<Guard, IEnumerable<string>> names) => All

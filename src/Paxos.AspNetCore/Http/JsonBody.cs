@@ -21,7 +21,8 @@ internal static class JsonBody
         }
         catch (JsonException e)
         {
-            throw new ArgumentException($"The field '{e.Path?.TrimStart('$', '.')}' has the wrong type. {RequestTarget.OpenApi} has the types.", e);
+            throw new ArgumentException(
+                $"The field '{e.Path?.TrimStart('$', '.')}' has the wrong type. {RequestTarget.OpenApi} has the types.", e);
         }
         catch (InvalidOperationException e)
         {

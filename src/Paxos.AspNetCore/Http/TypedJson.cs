@@ -18,7 +18,8 @@ internal static class TypedJson
             _ when item is not null && IsOneItem(given, item) => $"[{Normalize(given, item)}]",
             JsonValueKind.Object when type.Kind == JsonTypeInfoKind.Object =>
                 $"{{{string.Join(',', given.EnumerateObject().Select(field => Normalize(field, type)))}}}",
-            JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False when type.Type == typeof(string) => $"\"{given.GetRawText()}\"",
+            JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False when type.Type == typeof(string) =>
+                $"\"{given.GetRawText()}\"",
             JsonValueKind.String or JsonValueKind.Number when type.Type == typeof(bool?) && SettingText.Flag($"{given}") is { } flag =>
                 flag ? "true" : "false",
             _ => given.GetRawText(),

@@ -21,7 +21,8 @@ internal sealed class MetricsRoute : IDisposable
     public MetricsRoute(string node) => loaded = new(() => Load(node));
 
     // Every method returns the metrics. The compatibility gate checks this.
-    public void Map(IEndpointRouteBuilder app) => AspNetCore.Http.Resource.Map(app, Path, Rule.User).GetAndHead(ScrapeAsync).Otherwise(ScrapeAsync);
+    public void Map(IEndpointRouteBuilder app) =>
+        AspNetCore.Http.Resource.Map(app, Path, Rule.User).GetAndHead(ScrapeAsync).Otherwise(ScrapeAsync);
 
     public void Dispose()
     {

@@ -149,7 +149,8 @@ internal sealed record StepDocument(
         {
             "get" => isBare && Fence is null ? RegisterStep.Get(key) : throw new ArgumentException("A get takes only a key."),
             "delete" => isBare ? RegisterStep.Delete(key, Fence) : throw new ArgumentException("A delete takes only a key and a fence."),
-            _ when (bytes is null) == (Text is null) => throw new ArgumentException("A put needs either the field text or the field base64."),
+            _ when (bytes is null) == (Text is null) =>
+                throw new ArgumentException("A put needs either the field text or the field base64."),
             _ => RegisterStep.Put(key, bytes ?? Encoding.UTF8.GetBytes(Text!), RegisterInputs.Ttl(Ttl?.ToString()), Session, Fence),
         };
     }

@@ -46,7 +46,8 @@ internal sealed class AddressClaims(ActorSystem system)
     private ulong? OwnerOf(Address address)
     {
         var asking = AddressQuery.Of(system)!.AskAsync(address, Patience);
-        return Task.WaitAny([asking], Patience) == 0 && asking is { IsCompletedSuccessfully: true, Result: var answer } && answer.Names(address)
+        return Task.WaitAny([asking], Patience) == 0 && asking is { IsCompletedSuccessfully: true, Result: var answer }
+            && answer.Names(address)
             ? answer.Uid
             : null;
     }

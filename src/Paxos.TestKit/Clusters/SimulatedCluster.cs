@@ -119,7 +119,8 @@ public sealed class SimulatedCluster : IAsyncDisposable
     /// </summary>
     /// <returns>One line for each fault.</returns>
     /// <exception cref="ArgumentException">No kind is named, the time is not positive, or no node is up.</exception>
-    public Task<IReadOnlyList<string>> ExploreAsync(FaultKinds kinds, TimeSpan duration) => new RandomFaults(this, kinds).RunAsync(duration);
+    public Task<IReadOnlyList<string>> ExploreAsync(FaultKinds kinds, TimeSpan duration) =>
+        new RandomFaults(this, kinds).RunAsync(duration);
 
     /// <summary>The disk of a node, where a spec can make faults happen.</summary>
     public NodeDisk DiskOf(string node) => new(Node(node).Disk!);

@@ -30,7 +30,8 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
         IReadOnlyList<ListedSession> merged = [];
         foreach (var group in groups)
         {
-            var byId = merged.Concat(await group.ListSessionsAsync(after, limit, ct).ConfigureAwait(false)).GroupBy(part => part.Session.Id);
+            var byId = merged.Concat(await group.ListSessionsAsync(after, limit, ct).ConfigureAwait(false))
+                .GroupBy(part => part.Session.Id);
             merged = [.. byId.OrderBy(parts => parts.Key).Take(limit).Select(Merge)];
         }
         return merged;

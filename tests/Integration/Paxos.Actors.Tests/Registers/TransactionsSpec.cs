@@ -153,7 +153,7 @@ public sealed class TransactionsSpec
             await cluster.RestartAsync(node, more: "paxos.log.newest-rules = 9");
             await cluster.ReadyAsync();
         }
-        await cluster.UntilAsync(() => cluster.LogOf("a").Any(entry => $"{entry.Message}".Contains("log rules 9")), "the log has new rules");
+        await cluster.UntilAsync(() => cluster.LogOf("a").Any(entry => $"{entry.Message}".Contains("log rules 9")), "the rules are new");
         await using var batches = app.WatchBatchesAsync("k/", isPrefix: true).GetAsyncEnumerator();
         await batches.MoveNextAsync();
 

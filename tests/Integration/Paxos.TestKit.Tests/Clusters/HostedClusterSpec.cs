@@ -72,7 +72,7 @@ public sealed class HostedClusterSpec
             }));
             await cluster.ExploreAsync(FaultKinds.SlowDisk, 20 * Second);
         }));
-        Assert.Matches("(?s)on a has exited. FormatException: Oops.*PAXOS_SEED=.*The random faults:.* s: SlowDisk of a for ", failed.Message);
+        Assert.Matches("(?s)a has exited. FormatException: Oops.*PAXOS_SEED=.*The random faults:.* s: SlowDisk of a for ", failed.Message);
     }
 
     // The members are those of production.

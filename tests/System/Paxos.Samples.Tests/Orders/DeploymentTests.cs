@@ -100,7 +100,8 @@ public sealed class DeploymentTests(ITestOutputHelper output)
         for (; !done.IsCancellationRequested; round++)
         {
             Assert.Equal("ann", await copies.ClaimAsync(node, $"{prefix}-{round}", "ann"));
-            using var put = await copies.Http.PutAsJsonAsync($"{copies.Url(node)}/settings", new ShopSettings(true), CancellationToken.None);
+            using var put = await copies.Http.PutAsJsonAsync(
+                $"{copies.Url(node)}/settings", new ShopSettings(true), CancellationToken.None);
             Assert.Equal("", await put.Content.ReadAsStringAsync(CancellationToken.None));
             Assert.Equal(HttpStatusCode.NoContent, put.StatusCode);
             Assert.NotNull(await copies.TruckAsync(node));

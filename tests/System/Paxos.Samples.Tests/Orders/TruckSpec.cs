@@ -75,7 +75,8 @@ public sealed class TruckSpec
 
         public Task<Versioned<Truck>> WriteAsync(Truck value, CancellationToken ct) => throw new NotSupportedException();
 
-        public Task<Versioned<Truck>?> TryReplaceAsync(ulong version, Truck value, CancellationToken ct) => throw new NotSupportedException();
+        public Task<Versioned<Truck>?> TryReplaceAsync(ulong version, Truck value, CancellationToken ct) =>
+            throw new NotSupportedException();
 
         public Task<bool> DeleteAsync(ulong? version, CancellationToken ct) => throw new NotSupportedException();
 

@@ -125,7 +125,8 @@ public sealed class RegisterTransactionTests
         foreach (var topic in (string[])["", "1", "29", "299", "300", "x"])
         {
             Assert.Equal(all.Where(change => change.Topic == topic), changes.About(topic, isPrefix: false));
-            Assert.Equal(all.Where(change => change.Topic.StartsWith(topic, StringComparison.Ordinal)), changes.About(topic, isPrefix: true));
+            Assert.Equal(
+                all.Where(change => change.Topic.StartsWith(topic, StringComparison.Ordinal)), changes.About(topic, isPrefix: true));
         }
     }
 
