@@ -118,7 +118,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         PaxosSettings.Defaults();
 
     /// <summary>
-    /// Returns recommended settings of Akka.Remote, as a fallback for the app's own. Without them, Paxos runs at half the speed, and other
+    /// Returns recommended settings of Akka.Remote, as a fallback for the app's own. Without them, Paxos is slower, and other
     /// systems must spell this system's address exactly as this system does.
     /// </summary>
     public static Config RemotingConfig() =>
