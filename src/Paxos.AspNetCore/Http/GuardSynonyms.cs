@@ -14,25 +14,27 @@ internal static class GuardSynonyms
             "fence",
             Parameters: "fence fence-token fence-id fencing fencing-token lock-token lease-token",
             WithNumber: "token",
-            Headers: "Fence Fence-Token Fencing-Token"),
+            Headers: "Fence Fence-Token Fencing-Token Lock-Token"),
         new(
             "session",
             Parameters: "lease-id ephemeral",
             WithNumber: "session-id lease",
-            Headers: "Paxos-Session"),
+            Headers: "Paxos-Session Paxos-Session-Id"),
         new(
             "ttl",
-            Parameters: "ttl-seconds ttl-ms time-to-live expire expires-in expires-after expire-after expiry expiration lifetime ex px",
+            Parameters: "ttl-seconds ttl-ms time-to-live expire expires-in expires-after expire-after expiry expiration lifetime ex px "
+                + "ttl-sec ttl-millis expires-at",
             WithNumber: "",
             Headers: "TTL Time-To-Live"),
         new(
             "If-Match",
-            Parameters: "if-match if-version if-exists expected-version prev-version prev-index prev-value cas etag",
-            WithNumber: "version revision",
+            Parameters: "if-match if-version if-exists expected-version prev-version prev-index prev-value cas etag "
+                + "if-revision expected-revision xx",
+            WithNumber: "version revision rev",
             Headers: "If-Match If-Version Expected-Version"),
         new(
             "If-None-Match",
-            Parameters: "if-none-match if-absent if-not-exists prev-exist create-only nx",
+            Parameters: "if-none-match if-absent if-not-exists prev-exist prev-exists create-only nx",
             WithNumber: "",
             Headers: "If-None-Match If-Not-Match If-Not-Exists If-Absent"),
     ];
@@ -51,14 +53,18 @@ internal static class GuardSynonyms
         foreach (var (name, value) in request.QueryString.HasValue ? RequestTarget.Parameters(context) : [])
         {
             var letters = RequestInputs.Letters(name);
-            var isNumber = ulong.TryParse(value, out _);
+            var isNumber = ulong.TryParse(Uri.UnescapeDataString(value).Trim('"'), out _);
             if (ByParameter.TryGetValue(letters, out var guard) || (isNumber && ByNumber.TryGetValue(letters, out guard)))
                 Refuse(context, inputs, guard, $"parameter '{name.Trim()}'");
         }
         foreach (var (name, _) in request.Headers)
         {
-            if (ByHeader.TryGetValue(RequestInputs.Letters(name), out var guard))
-                Refuse(context, inputs, guard, $"header '{name}'");
+            if (!ByHeader.TryGetValue(RequestInputs.Letters(name), out var guard))
+                continue;
+            Refuse(context, inputs, guard, $"header '{name}'");
+            // RequestInputs reports the others. A change of many keys refuses whatever has a warning.
+            if (!RequestInputs.IsForThisApi(name))
+                RequestInputs.Warn(context, $"The header '{name}' was ignored, because this request does not take it.");
         }
     }
 

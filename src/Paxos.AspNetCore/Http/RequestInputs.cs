@@ -85,7 +85,7 @@ internal sealed record RequestInputs(IReadOnlyList<string> Parameters, IReadOnly
             ReportUnknown(context, "parameter", given, Parameters);
     }
 
-    private static bool IsForThisApi(string header)
+    public static bool IsForThisApi(string header)
     {
         foreach (var part in HeaderParts)
         {

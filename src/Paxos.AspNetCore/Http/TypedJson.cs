@@ -14,6 +14,8 @@ internal static class TypedJson
         var item = type.Kind == JsonTypeInfoKind.Enumerable ? type.Options.GetTypeInfo(type.ElementType!) : null;
         return given.ValueKind switch
         {
+            // As a list of prefixes, [false] must not grant the prefix "false".
+            JsonValueKind.Array when item?.Type == typeof(string) => given.GetRawText(),
             JsonValueKind.Array when item is not null => $"[{string.Join(',', given.EnumerateArray().Select(it => Normalize(it, item)))}]",
             _ when item is not null && IsOneItem(given, item) => $"[{Normalize(given, item)}]",
             JsonValueKind.Object when type.Kind == JsonTypeInfoKind.Object =>

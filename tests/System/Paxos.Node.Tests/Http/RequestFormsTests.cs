@@ -190,6 +190,8 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
     [InlineData("PUT /v1/registers/a?sessionId=3", 400, "Did you mean 'session'?")]
     [InlineData("PUT /v1/registers/a Paxos-TTL: 5", 400, "Did you mean 'ttl'?")]
     [InlineData("DELETE /v1/registers/a?version=3", 400, "Did you mean 'If-Match'? It is a header.")]
+    [InlineData("DELETE /v1/registers/a?version=%223%22", 400, "Did you mean 'If-Match'?")]
+    [InlineData("""PUT /v1/users/ann {"admin":[false]}""", 400, "wrong type")]
     [InlineData("POST /v1/decisions/d?fence=3 blue", 400, "Only the write of a register")]
     public async Task A_refusal_names_its_cause(string request, int status, string cause)
     {
@@ -224,6 +226,12 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
         var result = await SendAsync("""POST /v1/transactions {"if":[{"key":"door","value":"open"}]}""", real: real);
         Assert.All([result.Warnings, result.Body], text => Assert.Contains("if[0]: the value 'open' is read as base64", text));
     }
+
+    [Theory]
+    [InlineData("DELETE /v1/registers?prefix=a If-Version: 1")]
+    [InlineData("POST /v1/transactions Paxos-Session: 1\n{}")]
+    public async Task A_change_of_many_keys_refuses_a_guard_that_it_does_not_take(string request) =>
+        Assert.Contains("is not supported", (await SendAsync(request, real: real)).Body);
 
     [Fact]
     public void The_manual_lists_every_synonym_of_a_guard()
