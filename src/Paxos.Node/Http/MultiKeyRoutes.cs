@@ -88,7 +88,8 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
     private async Task<Problem?> ListAsync(HttpContext context)
     {
         CallerCheck.Demand(Caller.Of(context)?.User, Access.Admin, "");
-        var (after, limit) = (RegisterInputs.Number(context, "after") ?? 0, Math.Min(RegisterInputs.Limit(context), SessionPage.MaxItems));
+        var after = RequestTarget.Parameter(context, "after") is { } id and not ("" or "0") ? RegisterInputs.Number("after", id) : 0;
+        var limit = Math.Min(RegisterInputs.Limit(context), SessionPage.MaxItems);
         var page = SessionPage.Of(await registers.Calls.ListSessionsAsync(after, limit + 1, context.RequestAborted), limit);
         RequestMemory.Of(context).Reserve(page.Items.Sum(session => session.Keys.Sum(key => key.Length)));
         return await Json.AnswerAsync(context, page, Json.Http.SessionPage);

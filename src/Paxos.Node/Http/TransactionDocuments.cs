@@ -52,6 +52,10 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
                 using var typed = JsonDocument.Parse(text, TypedJson.Options);
                 return JsonSerializer.Deserialize(TypedJson.Normalize(typed.RootElement, type), type);
             }
+            catch (JsonException syntax) when (syntax.Path is null)
+            {
+                throw new ArgumentException($"The transaction is invalid in line {syntax.LineNumber + 1}: {syntax.Message}", syntax);
+            }
             catch (JsonException later) when (later.Path?.Equals(exact.Path, StringComparison.OrdinalIgnoreCase) == false)
             {
                 throw new ArgumentException($"The transaction is invalid at {later.Path}: {Explain(later)}", later);
@@ -145,7 +149,8 @@ internal sealed record StepDocument(
         var key = Key ?? throw new ArgumentException("The key is missing.");
         var bytes = WordsInBase64.Either(Value, Base64);
         var isBare = bytes is null && this is { Text: null, Ttl: null, Session: null };
-        return QueryValues.Choice("op", Op is "set" ? "put" : Op ?? "", ["get", "put", "delete"]) switch
+        var op = Op?.ToUpperInvariant() switch { "SET" => "put", "DEL" => "delete", _ => Op ?? "" };
+        return QueryValues.Choice("op", op, ["get", "put", "delete"]) switch
         {
             "get" => isBare && Fence is null ? RegisterStep.Get(key) : throw new ArgumentException("A get takes only a key."),
             "delete" => isBare ? RegisterStep.Delete(key, Fence) : throw new ArgumentException("A delete takes only a key and a fence."),

@@ -24,12 +24,15 @@ internal static partial class WordsInBase64
     }
 
     private static bool IsWord(byte[]? bytes) =>
-        bytes is { Length: > 0 and <= MaxWordBytes } && !IsText(bytes) && Word().IsMatch(Convert.ToBase64String(bytes));
+        bytes is { Length: > 0 and <= MaxWordBytes }
+        && Convert.ToBase64String(bytes) is var typed
+        // A number such as 3600 gives valid UTF-8 by chance.
+        && (typed.All(char.IsAsciiDigit) || (!IsText(bytes) && Word().IsMatch(typed)));
 
     private static bool IsText(byte[] bytes) =>
         Utf8.IsValid(bytes) && !Encoding.UTF8.GetString(bytes).Any(c => char.IsControl(c) && c is not ('\t' or '\r' or '\n'));
 
-    // Such as open, OPEN, 1000, v123, worker01, notReady and jobs/new.
-    [GeneratedRegex("^([A-Z]*|[a-z+]|(?>/?[A-Z]?[a-z]{2,})+)/?[0-9]*$")]
+    // Such as open, OPEN, 1000, 10ms, worker01, notReady, isOK and jobs/new.
+    [GeneratedRegex("^([A-Z0-9/]*|[a-z0-9/+]*|(?>/?[A-Z]?[a-z]{2,})+([A-Z]{2,})?/?[0-9]*)$")]
     private static partial Regex Word();
 }
