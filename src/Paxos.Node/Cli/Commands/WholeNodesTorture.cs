@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Paxos.Actors.Storage;
 using Paxos.TestKit.Campaign;
 using Paxos.TestKit.Runtime;
 using static System.FormattableString;
@@ -37,6 +38,8 @@ internal sealed class WholeNodesTorture
         ending.CancelAfter(minutes is null ? Timeout.InfiniteTimeSpan : TimeSpan.FromMinutes(minutes.Value));
         var (began, done) = (Stopwatch.GetTimestamp(), 0);
         var result = await NodeCampaign.RunAsync(seed, runs, cores, RunSeedAsync, ending.Token);
+        if (result.Failed?.Run.Failure is TemporaryFileException unusable)
+            throw new UsageException(unusable.Message);
 
         if (result.Failed is null && !showsEvents)
             await terminal.Output.WriteAsync(RareEventTable.Of(result.Counts));
