@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Paxos.Actors.Log;
-using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
+using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
@@ -28,7 +28,7 @@ internal sealed record RosterNeeded(OpenLog Membership) : INoSerializationVerifi
 internal sealed class RosterActor(NodeContext node, DataDirectory directory, LogGroups logs) : JournaledActor(node, node.PersistenceId("_", RoleNames.Roster))
 {
     private readonly ImmutableArray<string> hosted =
-        [.. logs.All.Select(log => log.Group.ToString()).Where(group => !RegisterGroups.IsOne(group)).Order(StringComparer.Ordinal)];
+        [.. logs.All.Select(log => log.Group.ToString()).Where(IsMachine).Order(StringComparer.Ordinal)];
 
     // The probes that have not answered, and the groups in which an entry was found.
     private readonly Dictionary<IActorRef, string> probes = [];
@@ -125,8 +125,8 @@ internal sealed class RosterActor(NodeContext node, DataDirectory directory, Log
         isBusy = true;
         begun.UnionWith(kept.ReportOf(Node.Self)?.Begun ?? default);
         begun.UnionWith(logs.All.Where(log => log.Board.HasEntries).Select(log => log.Group.ToString()).Intersect(hosted));
-        begun.UnionWith(SnapshotFiles.Find(directory.SnapshotDirectory).Select(found => found.Group.ToString()).Where(group => !RegisterGroups.IsOne(group)));
-        var all = hosted.Union(directory.KnownGroups()).Where(group => !RegisterGroups.IsOne(group));
+        begun.UnionWith(SnapshotFiles.Find(directory.SnapshotDirectory).Select(found => found.Group.ToString()).Where(IsMachine));
+        var all = hosted.Union(directory.KnownGroups()).Where(IsMachine);
         unknown = [.. all.Except(begun).Except(inLog.Starts.Keys).Except(kept.Starts.Keys)];
         if (unknown.Count > 0)
             Context.Parent.Tell(new RosterIs(kept, unknown));
@@ -175,6 +175,8 @@ internal sealed class RosterActor(NodeContext node, DataDirectory directory, Log
     {
         public static readonly AskAgain Instance = new();
     }
+
+    private static bool IsMachine(string group) => !PaxosSettings.IsRegisterGroup(group);
 
     public static Props Props(NodeContext node, DataDirectory directory, LogGroups logs) =>
         Akka.Actor.Props.Create(() => new RosterActor(node, directory, logs));
