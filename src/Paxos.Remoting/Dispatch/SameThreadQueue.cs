@@ -28,7 +28,7 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
     private readonly Queue<IRunnable> turns = new();
     private readonly Queue<IRunnable> late = new();
     private readonly Queue<(IRunnable Turn, BlockingWork Of)> last = new();
-    private readonly List<Connection> written = [];
+    private readonly List<IFlushable> written = [];
     private long turn;
     private bool isBroken;
 
@@ -136,7 +136,7 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
         }
     }
 
-    public void FlushAfterTurn(Connection connection)
+    public void FlushAfterTurn(IFlushable connection)
     {
         // AssociationHandle.Equals compares only the addresses, and there may be two connections to one address.
         if (!written.Exists(other => ReferenceEquals(other, connection)))

@@ -12,7 +12,7 @@ namespace Paxos.Remoting;
 /// A connection to another actor system. One thread receives messages, runs the actors, and sends their answers, so no other thread must
 /// wake up.
 /// </summary>
-internal sealed class Connection : AssociationHandle
+internal sealed class Connection : AssociationHandle, IFlushable
 {
     // If more bytes wait, Write returns false. Akka.Remote then keeps the message and tries again.
     private const int MaxWaitingBytes = 4 * 1024 * 1024;
