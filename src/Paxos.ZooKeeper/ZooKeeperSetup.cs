@@ -9,7 +9,7 @@ namespace Paxos.ZooKeeper;
 public static class ZooKeeperSetup
 {
     /// <summary>The name of the state machine, and of its group.</summary>
-    public const string Name = "zookeeper";
+    public const string Name = ReplicatedTree.Group;
 
     /// <summary>Lets the node serve ZooKeeper's clients. Call it on all nodes.</summary>
     /// <param name="admin">Answers the commands of ZooKeeper's admin server from then on.</param>

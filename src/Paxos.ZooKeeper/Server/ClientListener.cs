@@ -7,6 +7,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
 using Paxos.Remoting;
+using Paxos.ZooKeeper.Tree;
 
 namespace Paxos.ZooKeeper.Server;
 
@@ -47,7 +48,7 @@ internal sealed class ClientListener : IAsyncDisposable
     {
         foreach (var port in options.OpenPorts)
             OpenPort.Check(paxos.Settings, port, paxos.Logger);
-        var machine = paxos.StateMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>(ZooKeeperSetup.Name);
+        var machine = paxos.StateMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>(ReplicatedTree.Group);
         var server = new ZooKeeperServer(
             machine,
             new Ensemble(() => paxos.Status),
@@ -59,7 +60,7 @@ internal sealed class ClientListener : IAsyncDisposable
         {
             DataDirectory = new DirectoryInfo(paxos.Settings.DataDirectory),
             QuotaBytes = paxos.Settings.QuotaBytes,
-            TakesParts = () => paxos.TakesParts(ZooKeeperSetup.Name),
+            TakesParts = () => paxos.TakesParts(ReplicatedTree.Group),
             AtomicBroadcast = ((ReplicatedMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>)machine).WithInlineContinuations(),
             SecureAddress = await ResolveAsync(options.SecureAddress, ct).ConfigureAwait(false),
         };

@@ -14,9 +14,9 @@ internal readonly record struct ClientRequest(int Xid, RequestType Type, byte[] 
 /// <summary>
 /// ZooKeeper's request processor, for one connection after its handshake. Requests are served in their order: writes go to the atomic
 /// broadcast, which is the log, and reads use this node's copy of the replicated tree.
-/// All members need <see cref="LocalTree.Gate"/>, except those that say otherwise.
+/// All members need <see cref="TreeObserver.Gate"/>, except those that say otherwise.
 /// </summary>
-internal sealed class Connection
+internal sealed class Connection : IBatchSender
 {
     // A client that sends faster than it is served must wait. So must one that does not read its replies.
     private const int MaxWaiting = 5000;

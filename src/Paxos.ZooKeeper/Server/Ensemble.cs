@@ -1,4 +1,5 @@
 using Paxos.Actors.Monitoring;
+using Paxos.ZooKeeper.Tree;
 
 namespace Paxos.ZooKeeper.Server;
 
@@ -11,7 +12,7 @@ internal sealed class Ensemble(Func<NodeStatus> read)
 
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(2);
 
-    private GroupStatus Group => read().Groups.First(group => group.Group == ZooKeeperSetup.Name);
+    private GroupStatus Group => read().Groups.First(group => group.Group == ReplicatedTree.Group);
 
     /// <summary>True while this node hears a quorum and a leader.</summary>
     public bool HasLeader => Group is { QuorumConnected: true, Leader: not null, Reason: null };

@@ -2,7 +2,7 @@ namespace Paxos.ZooKeeper.Server;
 
 /// <summary>
 /// Passes the writes of a busy server to the log together, so that they share messages and a disk write. Callers must hold
-/// <see cref="Tree.LocalTree.Gate"/>.
+/// <see cref="Tree.TreeObserver.Gate"/>.
 /// </summary>
 /// <remarks>
 /// Most clients send their next request when they get a reply. So after many replies, the first new writes wait for the others. This class

@@ -9,7 +9,7 @@ using Paxos.ZooKeeper.Tree;
 namespace Paxos.ZooKeeper.Server;
 
 /// <summary>
-/// The figures that both the four-letter words and the admin commands report. Its members need <see cref="LocalTree.Gate"/>, except those
+/// The figures that both the four-letter words and the admin commands report. Its members need <see cref="TreeObserver.Gate"/>, except those
 /// that say otherwise.
 /// </summary>
 internal sealed class ServerReport(ZooKeeperServer server, LocalTree local)

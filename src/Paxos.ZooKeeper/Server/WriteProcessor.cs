@@ -5,7 +5,7 @@ namespace Paxos.ZooKeeper.Server;
 
 /// <summary>
 /// Passes the writes of one connection to the atomic broadcast in numbered batches, and keeps them until the tree has applied them. Callers
-/// must hold <see cref="LocalTree.Gate"/>.
+/// must hold <see cref="TreeObserver.Gate"/>.
 /// </summary>
 internal sealed class WriteProcessor(Connection connection, ZooKeeperServer server, LocalTree local)
 {

@@ -30,6 +30,8 @@ internal sealed record SnapshotMark(long Zxid, DateTimeOffset At);
 internal sealed class ReplicatedTree(TreeSettings settings)
     : StateMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>, IMeasuredMachine<ReadOnlyMemory<byte>>
 {
+    public const string Group = "zookeeper";
+
     private const int MaxCleaned = 10_000;
 
     // The first zxid of epoch 1.
@@ -65,7 +67,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
     private TreeImport? import;
 
     // Replaced when a server begins to use this copy.
-    private LocalTree local = new();
+    private TreeObserver local = new();
     private long nextCheckMs = long.MaxValue;
 
     // No ephemeral node is created before this log time. 0: there is no grace period.
@@ -117,7 +119,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
     /// From now on, the server reads this copy and is told about changes. The log calls it, between two commands.
     /// </summary>
     /// <returns>False: the server uses this copy already.</returns>
-    public bool Serve(LocalTree server)
+    public bool Serve(TreeObserver server)
     {
         if (local == server)
             return false;
@@ -186,7 +188,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
             {
                 var late = byDue.Min.Session;
                 End(late, Next(context));
-                local.OnExpired(late);
+                local.Close(late);
             }
             else if (graceUntilMs > 0 && (ulong)graceUntilMs <= context.TimeMs)
             {
@@ -223,7 +225,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
     {
         graceUntilMs = 0;
         foreach (var session in refusedInGrace)
-            local.Connections.GetValueOrDefault(session)?.Close();
+            local.Close(session);
         refusedInGrace.Clear();
     }
 
@@ -302,7 +304,7 @@ internal sealed class ReplicatedTree(TreeSettings settings)
     private bool TryExecute(RequestBatch batch, in Context context)
     {
         var connection = local.Find(batch);
-        // The client has gone to another server. Whoever still speaks for it is an old connection.
+        // The client has connected again since, so this batch comes from its earlier connection.
         if (sessions.TryGetValue(batch.Session, out var session) && session.Attachment != batch.Attachment)
         {
             connection?.Close();

@@ -1,21 +1,16 @@
 using Paxos.ZooKeeper.Records;
-using Paxos.ZooKeeper.Server;
+using Paxos.ZooKeeper.Tree;
 
-namespace Paxos.ZooKeeper.Tree;
+namespace Paxos.ZooKeeper.Server;
 
 /// <summary>
-/// The copy of the tree on this node, and the connections that it serves. Whoever holds <see cref="Gate"/> may use all of it. The log applies
+/// The copy of the tree on this node, and the connections that it serves. Whoever holds the gate may use all of it. The log applies
 /// its commands under the same lock, so replies and events leave in the order of the changes.
 /// </summary>
-internal sealed class LocalTree
+internal sealed class LocalTree : TreeObserver
 {
     // Of each session that has a connection to this server.
     private readonly Dictionary<long, Connection> connections = [];
-
-    public Lock Gate { get; } = new();
-
-    /// <summary>Null: the node is not ready yet.</summary>
-    public ReplicatedTree? Tree { get; set; }
 
     public Watches Watches { get; } = new();
 
@@ -28,9 +23,6 @@ internal sealed class LocalTree
     public Dictionary<long, long> Contacts { get; } = [];
 
     public long Zxid => Tree?.Zxid ?? 0;
-
-    /// <summary>The sizes of the commands that this node has applied. −1: there was none.</summary>
-    public (int Last, int Min, int Max) CommandBytes { get; private set; } = (-1, -1, -1);
 
     public void Add(Connection connection)
     {
@@ -46,37 +38,29 @@ internal sealed class LocalTree
             connections.Remove(connection.Session);
     }
 
-    /// <summary>Returns the connection that waits for the replies to this batch, or null if this node has none.</summary>
-    public Connection? Find(RequestBatch batch) =>
+    public override Connection? Find(RequestBatch batch) =>
         connections.TryGetValue(batch.Session, out var connection) && connection.Attachment == batch.Attachment && connection.Awaits(batch.Number) ? connection : null;
 
-    public void OnCommand(int bytes) =>
-        CommandBytes = (bytes, CommandBytes.Min < 0 ? bytes : Math.Min(CommandBytes.Min, bytes), Math.Max(CommandBytes.Max, bytes));
-
-    public void OnChanged(List<TreeEvent> events)
+    public override void OnChanged(List<TreeEvent> events)
     {
         foreach (var change in events)
             Watches.Publish(change);
         events.Clear();
     }
 
-    /// <summary>The session has a new connection, here or at another server.</summary>
-    public void OnMoved(long session, int attachment)
+    public override void OnMoved(long session, int attachment)
     {
         if (connections.TryGetValue(session, out var connection) && connection.Attachment < attachment)
             connection.Close();
     }
 
-    public void OnExpired(long session)
+    public override void Close(long session)
     {
         if (connections.TryGetValue(session, out var connection))
             connection.Close();
     }
 
-    /// <summary>The tree was restored from a snapshot. Events are missing, so all clients must connect again.</summary>
-    public void OnRestored() => CloseAll();
-
-    public void CloseAll()
+    public override void CloseAll()
     {
         foreach (var connection in connections.Values.ToList())
             connection.Close();
