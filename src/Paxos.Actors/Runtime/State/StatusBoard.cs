@@ -5,6 +5,7 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.State;
 
@@ -107,7 +108,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
     /// </summary>
     public bool DecisionsHaveMoved(Configuration configuration, Member self)
     {
-        return configuration.HasQuorum(voter => OpenEpochOf(voter) >= configuration.VoterEpoch);
+        return DecisionHandover.IsDone(configuration, OpenEpochOf);
 
         uint OpenEpochOf(Member voter) => voter == self ? OpenEpoch
             : heard.TryGetValue(voter.Id, out var known) && known.Incarnation == voter.Incarnation ? known.OpenEpoch

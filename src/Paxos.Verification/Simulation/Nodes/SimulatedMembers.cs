@@ -3,6 +3,7 @@ using Paxos.Protocol.Groups;
 using Paxos.Protocol.Healing;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Members;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.TestKit.Simulation;
 
@@ -87,7 +88,7 @@ internal sealed class SimulatedMembers : IHost, IMembershipView
     bool IMembershipView.WasRemoved => node.IsGone;
 
     bool IMembershipView.HaveDecisionsMoved(Configuration configuration) =>
-        !world.Options.WaitsForDecisions || configuration.HasQuorum(voter => node.OpenEpochOf(voter) >= configuration.VoterEpoch);
+        !world.Options.WaitsForDecisions || DecisionHandover.IsDone(configuration, node.OpenEpochOf);
 
     void IHost.Send(NodeId to, Message message)
     {
