@@ -438,16 +438,6 @@ internal sealed class PaxosClientActor(ClientSettings settings, KnownCluster clu
         public ulong Taken { get; set; } = taken;
     }
 
-    private sealed record Flush : INoSerializationVerificationNeeded
-    {
-        public static readonly Flush Instance = new();
-    }
-
-    private sealed record Tick : INoSerializationVerificationNeeded
-    {
-        public static readonly Tick Instance = new();
-    }
-
     public static Props Props(ClientSettings settings, KnownCluster cluster) =>
         Akka.Actor.Props.Create(() => new PaxosClientActor(settings, cluster));
 }

@@ -5,6 +5,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
@@ -447,11 +448,6 @@ internal sealed class ReceptionistActor(
 
     /// <summary>A message whose user is known now, or why it is not.</summary>
     private sealed record Checked(Proto.Calls Calls, User? User, Exception? Refusal) : INoSerializationVerificationNeeded;
-
-    private sealed record Sweep : INoSerializationVerificationNeeded
-    {
-        public static readonly Sweep Instance = new();
-    }
 
     public static Props Props(
         NodeContext node,

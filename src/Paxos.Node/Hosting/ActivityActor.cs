@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Paxos.Actors.Platforms;
 using Paxos.Node.Http;
 
 namespace Paxos.Node.Hosting;
@@ -25,11 +26,6 @@ internal sealed class ActivityActor : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Subscribe(Self, typeof(LogEvent));
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, Interval);
-    }
-
-    private sealed record Tick : INoSerializationVerificationNeeded
-    {
-        public static readonly Tick Instance = new();
     }
 
     public static Props Props(RecentActivity activity) => Akka.Actor.Props.Create(() => new ActivityActor(activity));

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -62,11 +63,6 @@ internal sealed class LeaderHandoverActor : UntypedActor, IWithTimers
             Context.Stop(Self);
         else
             Timers.StartSingleTimer(Tick.Instance, Tick.Instance, TickInterval);
-    }
-
-    private sealed record Tick : INoSerializationVerificationNeeded
-    {
-        public static readonly Tick Instance = new();
     }
 
     public static Props Props(NodeId self, IReadOnlyDictionary<GroupId, OpenLog> logs, Connectivity view, TaskCompletionSource done) =>

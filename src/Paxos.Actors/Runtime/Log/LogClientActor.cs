@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
@@ -355,16 +356,6 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     private static NotAppliedException NotApplied(CallRejection reason) => reason == CallRejection.Overloaded
         ? new NotAppliedException(NotAppliedReason.Overloaded, "Too many calls are in progress (paxos.log.max-in-flight, max-in-flight-bytes, queue-bytes). Try again later.")
         : new NotAppliedException(NotAppliedReason.NoQuorum, "There is no leader, or the leader is unreachable. Nothing was proposed. Check that enough nodes are up.");
-
-    private sealed record Flush : INoSerializationVerificationNeeded
-    {
-        public static readonly Flush Instance = new();
-    }
-
-    private sealed record Sweep : INoSerializationVerificationNeeded
-    {
-        public static readonly Sweep Instance = new();
-    }
 
     public static Props Props(NodeContext node, LogBoard board) => Akka.Actor.Props.Create(() => new LogClientActor(node, board));
 }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
@@ -100,11 +101,6 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
         node.Board.Healing = new HealingStatus(policy.Voters, current.Healing.IsPaused, waits, changes);
 
     private sealed record Ended(string? Failure) : INoSerializationVerificationNeeded;
-
-    private sealed record Tick : INoSerializationVerificationNeeded
-    {
-        public static readonly Tick Instance = new();
-    }
 
     public static Props Props(NodeContext node, HealingPolicy policy, IActorRef members) => Akka.Actor.Props.Create(() => new HealerActor(node, policy, members));
 }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Protocol;
@@ -160,11 +161,6 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
         public bool WasRemoved => node.Board.State == NodeState.Refused;
 
         public bool HaveDecisionsMoved(Configuration configuration) => node.Board.DecisionsHaveMoved(configuration, node.Self);
-    }
-
-    private sealed record Tick : INoSerializationVerificationNeeded
-    {
-        public static readonly Tick Instance = new();
     }
 
     public static Props Props(NodeContext node, LogGroups logs) => Akka.Actor.Props.Create(() => new MembersActor(node, logs));

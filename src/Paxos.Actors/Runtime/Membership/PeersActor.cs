@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Monitoring;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Remoting;
@@ -51,11 +52,6 @@ internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers
             outages.Warn($"Node {peer.Id} is silent: nothing has been heard from it for {silence.TotalSeconds:F0} s.{tried}", peer.Id.ToString());
         else if (outages.End(peer.Id.ToString()))
             log.Info("Node {0} is heard again.", peer.Id);
-    }
-
-    private sealed record Tick : INoSerializationVerificationNeeded
-    {
-        public static readonly Tick Instance = new();
     }
 
     public static Props Props(NodeContext node) => Akka.Actor.Props.Create(() => new PeersActor(node));

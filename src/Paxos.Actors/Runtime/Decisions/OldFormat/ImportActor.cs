@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Wire;
@@ -158,10 +159,5 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
     {
         (Board.IsImporting, Board.ImportNotice) = (false, null);
         Context.Parent.Tell(new OldFormatProgress(IsImported: true));
-    }
-
-    private sealed record Tick : INoSerializationVerificationNeeded
-    {
-        public static readonly Tick Instance = new();
     }
 }

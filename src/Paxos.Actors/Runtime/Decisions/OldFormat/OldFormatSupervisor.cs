@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Members;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
@@ -336,11 +337,6 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
     }
 
     private sealed record Revive(Entry Entry) : INoSerializationVerificationNeeded;
-
-    private sealed record Sweep : INoSerializationVerificationNeeded
-    {
-        public static readonly Sweep Instance = new();
-    }
 
     public static Props Props(GroupContext group, KnownValues known) =>
         Akka.Actor.Props.Create(() => new OldFormatSupervisor(group, known));

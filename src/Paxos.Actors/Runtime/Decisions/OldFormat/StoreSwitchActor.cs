@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Paxos.Actors.Members;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 
@@ -33,9 +34,4 @@ internal sealed class StoreSwitchActor(NodeContext node) : UntypedActor, IWithTi
         && !node.Board.Decisions.Lacks(current, node.Self.Id)
         && current.IsQuorumHeard(node.Self.Id, node.Board.Hearing.Hears)
         && !current.Voters.Any(voter => node.Board.Hearing.LacksDecisions(voter.Id));
-
-    private sealed record Tick : INoSerializationVerificationNeeded
-    {
-        public static readonly Tick Instance = new();
-    }
 }
