@@ -45,6 +45,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     private readonly NodeContext node;
     private readonly DataDirectory directory;
     private readonly PaxosSetup setup;
+    private readonly IActorRef endpoint;
     private readonly DecisionLists lists;
     private readonly Dictionary<string, HostedMachine> machines;
     private readonly IMachineCalls? leases;
@@ -93,9 +94,9 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         leases = hosted.GetValueOrDefault(LeaseGroup.Name)?.Client as IMachineCalls;
         var groups = new LogGroups([.. registers, .. hosted.Values.Select(machine => machine.Group)]);
         node.Board.Host(groups);
-        Decisions = system.ActorOf(EndpointActor.Props(node, directory, groups), EndpointName);
-        lists = new DecisionLists(node, Decisions, ReadDecisionAsync);
-        Members = new MemberCalls(system, Decisions, Settings);
+        endpoint = system.ActorOf(EndpointActor.Props(node, directory, groups), EndpointName);
+        lists = new DecisionLists(node, endpoint, ReadDecisionAsync);
+        Members = new MemberCalls(system, endpoint, Settings);
         system.ActorOf(
             ReceptionistActor.Props(
                 node,
@@ -106,7 +107,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 range => lists.ListAsync(range, CancellationToken.None),
                 setup.Users is null ? null : new CallerCheck(setup.Users, node.Board, Tls.Of(system) is { HasRules: true, AcceptsBoth: false })),
             ReceptionistActor.Name);
-        listeners = setup.Listeners.IsEmpty ? [] : Listen(system);
+        listeners = setup.Listeners.IsEmpty ? [] : new NodeListeners(this).Start(setup);
         // In this phase, the app has ended its own services, but the node has not left Akka.Cluster yet.
         CoordinatedShutdown.Get(system)
             .AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "paxos-leaders", () => HandOverAsync(system));
@@ -146,7 +147,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     internal PortCounts Ports { get; }
 
     /// <summary>Answers each <see cref="Decision.Request"/> with a <see cref="Decision.Response"/>.</summary>
-    public IActorRef Decisions { get; }
+    public IActorRef Decisions => endpoint;
 
     /// <summary>The replicated registers, with values as bytes.</summary>
     public IRegisterStore Registers { get; }
@@ -253,7 +254,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         if (CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason)
             return Done.Instance;
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Decisions.Tell(new HandOver(done));
+        endpoint.Tell(new HandOver(done));
         try
         {
             await done.Task.WaitAsync(Settings.Log.HandOverWithin, Settings.Time).ConfigureAwait(false);
@@ -277,49 +278,6 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 "paxos", $"protocols.{unknown}", $"names a group that this node does not have. Its groups are {string.Join(", ", groups)}");
         }
         return groups.ToDictionary(group => group, group => Settings.ProtocolOf(new GroupId(group)));
-    }
-
-    private List<Task<IAsyncDisposable>> Listen(ActorSystem system)
-    {
-        var ending = new CancellationTokenSource();
-        var starting = setup.Listeners.Select(start => Task.Run(() => StartAsync(start, ending.Token))).ToList();
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceUnbind, "paxos-listeners", async () =>
-        {
-            await ending.CancelAsync().ConfigureAwait(false);
-            foreach (var listener in starting)
-                await EndAsync(listener).ConfigureAwait(false);
-            return Done.Instance;
-        });
-        return starting;
-    }
-
-    private async Task<IAsyncDisposable> StartAsync(
-        Func<PaxosExtension, CancellationToken, Task<IAsyncDisposable>> start, CancellationToken ct)
-    {
-        try
-        {
-            return await start(this, ct).ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            Logger.Error("A listener could not start: {0}", e.Message);
-            throw;
-        }
-    }
-
-    private async Task EndAsync(Task<IAsyncDisposable> listener)
-    {
-        await ((Task)listener).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!listener.IsCompletedSuccessfully)
-            return;
-        try
-        {
-            await (await listener.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            Logger.Error(e, "A listener could not end.");
-        }
     }
 
     /// <inheritdoc/>
