@@ -20,14 +20,10 @@ using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors;
 
-/// <summary>The actor /user/paxos. It checks all messages from other nodes, and passes them to its children.</summary>
+/// <summary>The actor /user/paxos. It starts the node's other actors and its groups, and routes messages to them.</summary>
 internal sealed class EndpointActor(NodeContext node, DataDirectory directory, LogGroups logs) : UntypedActor
 {
-    private const int MaxDropped = 1000;
-
     private readonly ILoggingAdapter log = Context.GetLogger();
-    private readonly HashSet<(Member, string)> dropped = [];
-    private Membership? membership;
     private readonly Effects effects = new();
     private NodeGroups? groups;
 
@@ -49,7 +45,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     private IActorRef detector = ActorRefs.Nobody;
     private IActorRef members = ActorRefs.Nobody;
     private IActorRef healer = ActorRefs.Nobody;
-    private GroupContext? group;
+
+    private EnvelopeAdmission Admission => field ??= new(node, directory, hosted, log);
 
     private IReadOnlyDictionary<GroupId, OpenLog> Open => hosted.Open;
 
@@ -122,10 +119,10 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case Decision.Request or Relayed:
                 decisions.Forward(message);
                 break;
-            case CollectNames collect when group is null:
+            case CollectNames collect when Admission.Decisions is null:
                 collect.Done.TrySetException(NotStarted());
                 break;
-            case FindNames find when group is null:
+            case FindNames find when Admission.Decisions is null:
                 find.Done.TrySetException(NotStarted());
                 break;
             case CollectNames or FindNames or StoreAnnounced:
@@ -189,58 +186,11 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
 
     private void DeliverOrDrop(NodeEnvelope envelope)
     {
-        if (Problem(envelope) is not { } problem)
-        {
-            node.Meter.Received.Add();
-            OnEnvelope(envelope);
+        if (!Admission.Admits(envelope))
             return;
-        }
-        // Logged once, because a peer repeats its messages.
-        if (dropped.Count >= MaxDropped)
-            dropped.Clear();
-        if (dropped.Add((envelope.From, problem)))
-            log.Warning("Dropping messages from node {0} ({1}), because {2}.", envelope.From.Id, envelope.From.Incarnation, problem);
+        node.Meter.Received.Add();
+        OnEnvelope(envelope);
     }
-
-    private string? Problem(NodeEnvelope envelope)
-    {
-        if (envelope.Cluster != node.Settings.Cluster)
-            return $"it is in cluster '{envelope.Cluster}', and this node is in cluster '{node.Settings.Cluster}'";
-        // The sender of a heartbeat may know newer members, or must be told that it is not a member.
-        if (envelope.Message is Heartbeat)
-            return null;
-        if (envelope.To != node.Self)
-            return $"they are for node {envelope.To.Id} ({envelope.To.Incarnation}), and this is node {node.Self.Id} ({node.Self.Incarnation})";
-        // No warning, because the sender will soon be admitted, or told that it is not a member.
-        if (!IsHeard(envelope))
-            return null;
-        if (envelope.Message is Ping or Pong || IsOfLog(envelope.Message))
-            return ProblemOfLog(envelope);
-        if (group is null)
-            return null;
-        // The epochs may differ, because each ballot of a decision names its epoch.
-        if (!group.Knows(envelope.From) && !group.Knew(envelope.From))
-            return "the configuration names another incarnation of that node";
-        return envelope.Group == group.Group ? null : $"they are for group '{envelope.Group}', and this node decides in group '{group.Group}'";
-    }
-
-    // The epochs may differ, because each proposer of a log knows the configuration whose votes it counts.
-    private string? ProblemOfLog(NodeEnvelope envelope)
-    {
-        if (!Open.TryGetValue(envelope.Group, out var log))
-            return directory.Protocols.ContainsKey(envelope.Group.ToString()) ? null : $"they are for group '{envelope.Group}', which this node does not host";
-        var named = log.Log.Group;
-        return named.Names(envelope.From.Id) && !named.Knows(envelope.From) ? "the configuration names another incarnation of that node" : null;
-    }
-
-    private bool IsAdmitted(Member peer) => Open.Count > 0 && (peer == node.Self || membership?.Admitted.Contains(peer) == true);
-
-    // A former member may hold decisions that the new voters must take over.
-    private bool IsHeard(NodeEnvelope envelope) =>
-        IsAdmitted(envelope.From) || (envelope.Message is EpochMessage && group?.Knew(envelope.From) == true);
-
-    private static bool IsOfLog(Message message) =>
-        message is not (Forward or Answer or InstanceMessage or EpochMessage or ListNames or NamesListed);
 
     private NotAppliedException NotStarted() =>
         new(NotAppliedReason.NotMember, node.Board.Refusal?.Message ?? "The node has not started yet. Try again when it is ready.");
@@ -254,7 +204,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             return;
         }
         // A peer must first say what it remembers of this node, because this node's disk may be an old copy.
-        if (!IsHeard(envelope))
+        if (!Admission.IsHeard(envelope))
             return;
         var delivery = new Delivery(envelope.From.Id, envelope.Name, envelope.Message, envelope.From.Incarnation)
         {
@@ -264,7 +214,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             decisions.Tell(delivery);
         else if (envelope.Message is Ping or Pong)
             detector.Tell(delivery);
-        else if (IsOfLog(envelope.Message))
+        else if (LogTraffic.Includes(envelope.Message))
             Open.GetValueOrDefault(envelope.Group)?.Deliver(delivery);
         else
             roles.Tell(delivery);
@@ -278,7 +228,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         }
         else if (formed.Genesis is { } genesis && Open.Count == 0 && node.Board.State is not (NodeState.Refused or NodeState.Failed))
         {
-            group = new GroupContext(node, GroupId.Default, genesis);
+            var group = Admission.Decisions = new GroupContext(node, GroupId.Default, genesis);
             node.Board.Decisions.IsImporting = !genesis.HasStore;
             node.Board.Decisions.WhyNotReady = directory.HasStore ? "This node is opening its store of decisions." : null;
             roles = Context.ActorOf(RoleSupervisor.Props(group, directory), "roles");
@@ -286,7 +236,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             OpenLogs(genesis);
             node.Board.Lineage = genesis.Lineage;
             node.Board.Set(NodeState.Running);
-            var newest = membership?.Newest ?? genesis;
+            var newest = Admission.Membership?.Newest ?? genesis;
             var voters = newest.Voters.Length;
             log.Info("Node {0} takes part; a quorum is {1} of {2}.", node.Self.Id, newest.Rule.Phase1, voters);
             if (voters % 2 == 0 && node.Settings.Healing is null)
@@ -305,7 +255,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
 
     private void OnMembership(Membership now)
     {
-        membership = now;
+        Admission.Membership = now;
         detector.Tell(now);
         foreach (var log in Open.Values)
             log.Log.Group.Hear(now.Current);
@@ -332,8 +282,9 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     private void OpenLogs(Configuration genesis)
     {
         opened = genesis;
+        var membership = Admission.Membership!;
         groups = new NodeGroups(node.Self, genesis, [.. logs.All.Select(log => log.Group)], id => !PaxosSettings.IsRegisterGroup(id.ToString()));
-        groups.OnMembership(membership!.Current, membership.Newest, effects);
+        groups.OnMembership(membership.Current, membership.Newest, effects);
         groups.OnRoster(roster!.Roster, roster.HeldBack, effects);
         CarryOut();
         var (first, supervisor) = Open[logs.Membership.Group];
@@ -423,7 +374,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         // A refused node still sends heartbeats, because the other nodes may need its genesis. The journal of a failed node may be damaged.
         if (state == NodeState.Failed)
             Context.Stop(formation);
-        group = null;
+        Admission.Decisions = null;
         roles = ActorRefs.Nobody;
     }
 

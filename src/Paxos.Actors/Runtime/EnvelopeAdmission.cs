@@ -1,0 +1,93 @@
+using Akka.Actor;
+using Akka.Event;
+using Akka.Pattern;
+using Paxos.Actors.Decisions;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
+using Paxos.Actors.Members;
+using Paxos.Actors.Monitoring;
+using Paxos.Actors.Roles;
+using Paxos.Actors.Settings;
+using Paxos.Actors.SingleDecree;
+using Paxos.Actors.State;
+using Paxos.Actors.Storage;
+using Paxos.Actors.Transport;
+using Paxos.Actors.Wire;
+using Paxos.Protocol;
+using Paxos.Protocol.Groups;
+using Paxos.Protocol.Healing;
+using Paxos.Protocol.SingleDecree;
+
+namespace Paxos.Actors;
+
+/// <summary>Decides whether a message from another node is for this cluster and this incarnation, and comes from a member.</summary>
+internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory directory, HostedLogs hosted, ILoggingAdapter log)
+{
+    private const int MaxDropped = 1000;
+    private const string OtherIncarnation = "the configuration names another incarnation of that node";
+
+    private readonly HashSet<(Member, string)> dropped = [];
+
+    public Membership? Membership { get; set; }
+
+    /// <summary>Null: this node takes no part in decisions.</summary>
+    public GroupContext? Decisions { get; set; }
+
+    /// <summary>Logs the reason for a refusal only once, because a peer repeats its messages.</summary>
+    public bool Admits(NodeEnvelope envelope)
+    {
+        if (Problem(envelope) is not { } problem)
+            return true;
+        if (dropped.Count >= MaxDropped)
+            dropped.Clear();
+        if (dropped.Add((envelope.From, problem)))
+            log.Warning("Dropping messages from node {0} ({1}), because {2}.", envelope.From.Id, envelope.From.Incarnation, problem);
+        return false;
+    }
+
+    private string? Problem(NodeEnvelope envelope)
+    {
+        if (envelope.Cluster != node.Settings.Cluster)
+            return $"it is in cluster '{envelope.Cluster}', and this node is in cluster '{node.Settings.Cluster}'";
+        // The sender of a heartbeat may know newer members, or must be told that it is not a member.
+        if (envelope.Message is Heartbeat)
+            return null;
+        if (envelope.To != node.Self)
+        {
+            return $"they are for node {envelope.To.Id} ({envelope.To.Incarnation}), "
+                + $"and this is node {node.Self.Id} ({node.Self.Incarnation})";
+        }
+        // No warning, because the sender will soon be admitted, or told that it is not a member.
+        if (!IsHeard(envelope))
+            return null;
+        if (envelope.Message is Ping or Pong || LogTraffic.Includes(envelope.Message))
+            return ProblemOfLog(envelope);
+        if (Decisions is not { } group)
+            return null;
+        // The epochs may differ, because each ballot of a decision names its epoch.
+        if (!group.Knows(envelope.From) && !group.Knew(envelope.From))
+            return OtherIncarnation;
+        return envelope.Group == group.Group
+            ? null
+            : $"they are for group '{envelope.Group}', and this node decides in group '{group.Group}'";
+    }
+
+    // The epochs may differ, because each proposer of a log knows the configuration whose votes it counts.
+    private string? ProblemOfLog(NodeEnvelope envelope)
+    {
+        if (!hosted.Open.TryGetValue(envelope.Group, out var open))
+        {
+            return directory.Protocols.ContainsKey(envelope.Group.ToString())
+                ? null
+                : $"they are for group '{envelope.Group}', which this node does not host";
+        }
+        var named = open.Log.Group;
+        return named.Names(envelope.From.Id) && !named.Knows(envelope.From) ? OtherIncarnation : null;
+    }
+
+    private bool IsAdmitted(Member peer) => hosted.Open.Count > 0 && (peer == node.Self || Membership?.Admitted.Contains(peer) == true);
+
+    // A former member may hold decisions that the new voters must take over.
+    public bool IsHeard(NodeEnvelope envelope) =>
+        IsAdmitted(envelope.From) || (envelope.Message is EpochMessage && Decisions?.Knew(envelope.From) == true);
+}
