@@ -154,6 +154,33 @@ internal sealed class NodeConfiguration
         var members = options.Members is null ? null : MemberList.Parse(options.Members);
         var bind = options.Bind is null ? (HostPort?)null : HostPort.Parse(options.Bind, "--bind");
         var http = options.Http is null ? (HostPort?)null : HostPort.Parse(WithoutScheme(options.Http), "--http");
+        CheckOptions(options, members, bind);
+
+        var file = options.ConfigFile is null ? "" : NodeFile.Read(options.ConfigFile);
+        // All are one text, so that a later list of members replaces an earlier one. Akka would merge a fallback's list.
+        Config With(EnvironmentSettings variables) =>
+            NodeFile.Parse(options.ConfigFile ?? "the options", $"{file}\n{variables.ToHocon()}\n{ToHocon(options, members, bind)}");
+        var environment = ExistingNode.Protect(options.Environment, variables => TryReadSettings(With(variables)));
+        var given = With(environment);
+        var settings = ReadSettings(options.ConfigFile, given, bind);
+        List<string> warnings = [.. environment.Warnings, .. SimilarMembers(settings)];
+        CheckRemoting(given, settings);
+        var self = HostPort.Parse(WithoutSystem(settings.Self.Address), MembersSource(options, settings));
+        if (options.Membership.Address is { } address && HostPort.Parse(address, "--address") != self)
+            throw new UsageException($"--address: the list of members gives node {settings.Node} the address {self}. Change it there.");
+        var listen = (bind ?? Listen(given, self)).ToListen();
+        var serve = http ?? (settings.HttpAddress is { } announced ? FromUrl(announced) : DefaultHttp);
+        var isHttps = (options.Http ?? settings.HttpAddress)?.Trim().StartsWith(Https, StringComparison.OrdinalIgnoreCase) == true;
+        CheckHttps(given, settings, isHttps);
+        var all = Derive(given, settings, self, listen, serve, isHttps).WithFallback(given).WithFallback(Defaults);
+        CheckPorts(all, settings, serve);
+        var announcedHost = Uri.TryCreate(settings.HttpAddress, UriKind.Absolute, out var uri) ? uri.Host : serve.Host;
+        string[] hosts = [serve.Host, announcedHost, self.Host, listen.Host, Environment.MachineName, Dns.GetHostName(), .. settings.HttpHosts];
+        return new NodeConfiguration(all, settings, listen, serve, isHttps, hosts) { InputWarnings = warnings };
+    }
+
+    private static void CheckOptions(NodeOptions options, IReadOnlyDictionary<string, HostPort>? members, HostPort? bind)
+    {
         if (options.Id is { } id)
         {
             MemberList.CheckId(id, "--id");
@@ -172,28 +199,20 @@ internal sealed class NodeConfiguration
             throw new UsageException("--data: the directory's name is empty.");
         if (options.ConfigFile is null)
             RequireAll(options);
+    }
 
-        var file = options.ConfigFile is null ? "" : NodeFile.Read(options.ConfigFile);
-        // All are one text, so that a later list of members replaces an earlier one. Akka would merge a fallback's list.
-        Config With(EnvironmentSettings variables) =>
-            NodeFile.Parse(options.ConfigFile ?? "the options", $"{file}\n{variables.ToHocon()}\n{ToHocon(options, members, bind)}");
-        var environment = ExistingNode.Protect(options.Environment, variables => TryReadSettings(With(variables)));
-        var given = With(environment);
-        var settings = ReadSettings(options.ConfigFile, given, bind);
-        List<string> warnings = [.. environment.Warnings, .. SimilarMembers(settings)];
-        CheckRemoting(given, settings);
-        var self = HostPort.Parse(WithoutSystem(settings.Self.Address), MembersSource(options, settings));
-        if (options.Membership.Address is { } address && HostPort.Parse(address, "--address") != self)
-            throw new UsageException($"--address: the list of members gives node {settings.Node} the address {self}. Change it there.");
-        var listen = (bind ?? Listen(given, self)).ToListen();
-        var serve = http ?? (settings.HttpAddress is { } announced ? FromUrl(announced) : DefaultHttp);
-        var isHttps = (options.Http ?? settings.HttpAddress)?.Trim().StartsWith(Https, StringComparison.OrdinalIgnoreCase) == true;
+    private static void CheckHttps(Config given, PaxosSettings settings, bool isHttps)
+    {
         if (isHttps && TlsSwitches.All(setting => SettingText.Flag(Find(given, setting)?.GetString() ?? "") != true))
             throw new UsageException("HTTPS needs a certificate. Create it with 'paxos certificates', and use --certificate and --authority.");
         if (settings.HasHttpUsers && !isHttps)
             throw new UsageException("paxos.http-users: tokens need HTTPS. Begin --http or paxos.http-address with https://.");
         if (settings.HasHttpUsers && SettingText.Unquoted(Find(given, Authority)?.GetString() ?? "").Length == 0)
             throw new UsageException($"paxos.http-users: set {Authority} or --authority. Otherwise, other authorities could name users.");
+    }
+
+    private static Config Derive(Config given, PaxosSettings settings, HostPort self, HostPort listen, HostPort serve, bool isHttps)
+    {
         var derived = new StringBuilder();
         AkkaFlags.Respell(derived, given);
         Set(derived, "paxos.log-format", settings.LogFormat);
@@ -207,9 +226,11 @@ internal sealed class NodeConfiguration
         // The file has settings for a journal, but selects none. They must apply, and the node's data may be in that journal's database.
         if (!given.HasPath("paxos.journal-plugin") && Array.Find(["paxos.journal", "paxos.segment-journal", "paxos.sqlite-journal"], given.HasPath) is { } journal)
             Set(derived, "paxos.journal-plugin", journal);
-        var all = ConfigurationFactory.ParseString(derived.ToString())
-            .WithFallback(given)
-            .WithFallback(Defaults);
+        return ConfigurationFactory.ParseString(derived.ToString());
+    }
+
+    private static void CheckPorts(Config all, PaxosSettings settings, HostPort serve)
+    {
         try
         {
             // The transport would report these only after the actor system has begun to start.
@@ -228,9 +249,6 @@ internal sealed class NodeConfiguration
         {
             throw new UsageException(e.Message);
         }
-        var announcedHost = Uri.TryCreate(settings.HttpAddress, UriKind.Absolute, out var uri) ? uri.Host : serve.Host;
-        string[] hosts = [serve.Host, announcedHost, self.Host, listen.Host, Environment.MachineName, Dns.GetHostName(), .. settings.HttpHosts];
-        return new NodeConfiguration(all, settings, listen, serve, isHttps, hosts) { InputWarnings = warnings };
     }
 
     // A variable in capitals cannot name the member B_2, so it adds a member b-2.
