@@ -20,30 +20,13 @@ internal class Learner(
     // The acceptor of this node has all chosen entries up to this slot.
     private ulong logThrough;
 
-    // The node that was asked for missing entries, and the first missing slot.
-    private NodeId asked;
-    private ulong askedFrom;
-    private int turn;
-
-    private TimeSpan patience = options.Retry.Base;
-
-    private ulong snapshotSlot;
-    private ulong snapshotOffset;
-
-    // The slot of the last snapshot that was requested or restored, and the bytes of the entries since then.
-    private ulong snapshotAt;
-    private long bytesSinceSnapshot;
-
-    // The average size of an entry before that snapshot, in bytes. 1 or more.
-    private long bytesASlot = 1;
+    private readonly CatchUpRequest request = new(options.Retry);
+    private readonly SnapshotSchedule snapshots = new(options);
 
     // The slot of the newest snapshot on this node's disk, and whether BringLogUp has requested a newer one.
     private ulong durableThrough;
     private Ballot durableAt;
     private bool isSnapshotWanted;
-
-    // The size of the last snapshot, which another node may have written.
-    private long snapshotBytes;
 
     // The slot that the proposer of this node waits for.
     private ulong? awaited;
@@ -83,11 +66,11 @@ internal class Learner(
     public void Start(ulong snapshotThrough, InForce? inForce, Effects effects, long bytes = 0)
     {
         Adopt(inForce);
-        snapshotBytes = bytes;
+        snapshots.LastBytes = bytes;
         AppliedThrough = snapshotThrough;
         durableThrough = snapshotThrough;
         durableAt = consumer.Ballot;
-        snapshotAt = snapshotThrough;
+        snapshots.BeginAt(snapshotThrough);
         if (!keepsLog)
             return;
         TellProposer(effects);
@@ -111,7 +94,7 @@ internal class Learner(
                 On(from, m, effects);
                 break;
             case Kept when from == self:
-                GoOn(effects);
+                ContinueCatchUp(effects);
                 break;
             case Trimmed m:
                 OnTrimmed(from, m, effects);
@@ -136,7 +119,7 @@ internal class Learner(
     {
         leader = at;
         mark = Math.Max(mark, through);
-        if (mark > Through && asked == default)
+        if (mark > Through && request.State == CatchUpState.Idle)
             Ask(at, effects);
     }
 
@@ -163,21 +146,20 @@ internal class Learner(
         // The acceptor sends fetched entries together with new ones, so not every message answers a request. The learner waits for Kept.
         // Otherwise, it would fetch the same slots many times.
         if (from != self || mark <= Through)
-            GoOn(effects);
+            ContinueCatchUp(effects);
     }
 
-    private void GoOn(Effects effects)
+    private void ContinueCatchUp(Effects effects)
     {
-        if (asked == default || Through < askedFrom)
+        if (request.State == CatchUpState.Idle || Through < request.FirstSlot)
             return;
         if (mark > Through)
         {
-            Ask(asked, effects);
+            Ask(request.Source, effects);
         }
         else
         {
-            asked = default;
-            patience = options.Retry.Base;
+            request.OnAnswered();
             effects.StopTimer(Timer.Retry);
         }
     }
@@ -194,13 +176,13 @@ internal class Learner(
             effects.Tell(new Reconfigured(configuration, configurationSlot));
             effects.SendNow(self, new InForce(configuration, configurationSlot));
         }
-        bytesSinceSnapshot += entry.Size;
+        snapshots.OnApplied(entry);
         AppliedBytes += entry.Size;
         TellApplied(effects);
         // One slot does only some of the work that is due. The proposer must be told of the rest.
         if (keepsLog && (consumer.DueMs != dueTold || dueTold <= consumer.TimeMs || consumer.HasUserDeadline != userDeadlineTold))
             TellDue(effects);
-        if (IsSnapshotDue(AppliedThrough - snapshotAt))
+        if (snapshots.IsDue(AppliedThrough))
             WantSnapshot(effects);
     }
 
@@ -209,10 +191,7 @@ internal class Learner(
     {
         if (AppliedThrough <= durableThrough)
             return;
-        if (AppliedThrough > snapshotAt)
-            bytesASlot = Math.Max(1, bytesSinceSnapshot / (long)(AppliedThrough - snapshotAt));
-        snapshotAt = AppliedThrough;
-        bytesSinceSnapshot = 0;
+        snapshots.OnRequested(AppliedThrough);
         effects.Tell(new SnapshotWanted(AppliedThrough));
     }
 
@@ -222,15 +201,6 @@ internal class Learner(
         Assertion.Holds(through <= TrimmableThrough, Assertion.ChosenStaysChosen, "The log would lose an entry that no snapshot has.");
         effects.SendNow(self, new Trim(through));
     }
-
-    private bool IsSnapshotDue(ulong slots) =>
-        slots >= (ulong)Stretched(options.SnapshotEverySlots, snapshotBytes / LogOptions.SlotBytes)
-        || bytesSinceSnapshot >= Stretched(options.SnapshotEveryBytes, snapshotBytes)
-        || (slots >= (ulong)options.SnapshotSoonestSlots && bytesSinceSnapshot >= snapshotBytes);
-
-    // A large snapshot is expensive, so the next one waits until the log has grown by as much.
-    private static long Stretched(long every, long worth) =>
-        worth / LogOptions.MaxStretch >= every ? every * LogOptions.MaxStretch : Math.Max(every, worth);
 
     private void TellApplied(Effects effects)
     {
@@ -271,26 +241,22 @@ internal class Learner(
         if (slot > durableThrough)
             durableAt = at;
         durableThrough = Math.Max(durableThrough, slot);
-        snapshotBytes = bytes;
+        snapshots.LastBytes = bytes;
         isSnapshotWanted = false;
         if (!keepsLog)
             return;
         if (logThrough < slot)
             BringLogUp(effects);
-        else if (Retained(sinceLast) is var retained && slot > retained)
+        else if (snapshots.Retained(sinceLast) is var retained && slot > retained)
             effects.SendNow(self, new Trim(Math.Min(slot - retained, KeepAfter)));
     }
 
-    // Another node may have just received the previous snapshot, so the log keeps the entries since then. If these are few and small, it
-    // keeps more.
-    private ulong Retained(ulong sinceLast)
-    {
-        var little = Math.Min((ulong)options.SnapshotSoonestSlots, (ulong)(Math.Max(options.RetainBytes, snapshotBytes) / bytesASlot));
-        return Math.Min((ulong)options.RetainSlots, Math.Max(little, sinceLast));
-    }
-
     /// <summary>The next snapshot is due as usual, even if the last one was large.</summary>
-    public void OnSnapshotFailed() => (isSnapshotWanted, snapshotBytes) = (false, Math.Min(snapshotBytes, options.SnapshotEveryBytes));
+    public void OnSnapshotFailed()
+    {
+        isSnapshotWanted = false;
+        snapshots.OnFailed();
+    }
 
     // A crash can make the acceptor forget that the last entries were chosen, because it writes this only as a hint. If all nodes forget
     // it, nobody knows that these applied entries are chosen. So the learner lets the log begin after a durable snapshot of them.
@@ -312,15 +278,14 @@ internal class Learner(
     /// <summary>The consumer was restored from another node's snapshot, which is now durable here.</summary>
     public void OnRestored(ulong slot, InForce? inForce, Effects effects, long bytes = 0)
     {
-        snapshotBytes = bytes;
-        snapshotSlot = 0;
-        snapshotOffset = 0;
+        snapshots.LastBytes = bytes;
+        request.RestartDownload();
         if (slot > AppliedThrough)
             BeginAt(slot, inForce, effects);
         if (mark > Through)
-            Ask(asked, effects);
+            Ask(request.Source, effects);
         else
-            asked = default;
+            request.End();
     }
 
     private void BeginAt(ulong slot, InForce? inForce, Effects effects)
@@ -331,8 +296,7 @@ internal class Learner(
         AppliedThrough = slot;
         durableThrough = slot;
         durableAt = consumer.Ballot;
-        snapshotAt = slot;
-        bytesSinceSnapshot = 0;
+        snapshots.BeginAt(slot);
         TellApplied(effects);
         if (keepsLog)
         {
@@ -345,8 +309,7 @@ internal class Learner(
     /// <summary>The snapshot that arrived is damaged, or could not be written.</summary>
     public void OnRestoreFailed(Effects effects)
     {
-        snapshotSlot = 0;
-        snapshotOffset = 0;
+        request.RestartDownload();
         effects.StartTimer(Timer.Retry, options.Retry.Base, options.Retry.Base * 1.5);
     }
 
@@ -368,15 +331,10 @@ internal class Learner(
             return;
         if (mark <= Through)
         {
-            asked = default;
+            request.End();
             return;
         }
-        var before = Turns;
-        var next = Other();
-        // All nodes have been asked. Their answers are probably late and not lost.
-        if (Turns > before)
-            patience = options.Retry.After(patience);
-        Ask(next, effects, isRepeated: true);
+        Ask(request.OnTimeout(Sources, self), effects, isRepeated: true);
     }
 
     private void OnTrimmed(NodeId from, Trimmed trimmed, Effects effects)
@@ -387,14 +345,15 @@ internal class Learner(
             mark = Math.Max(mark, trimmed.Through);
             logThrough = Math.Max(logThrough, trimmed.Through);
             // Each request to another node also asks the local acceptor again. Its answer must not lead to a new request.
-            if (asked == default)
+            if (request.State == CatchUpState.Idle)
                 Ask(Other(), effects);
         }
-        else if (from == asked && trimmed.Through > AppliedThrough)
+        else if (from == request.Source && trimmed.Through > AppliedThrough)
         {
-            AskSnapshot(from, 0, 0, effects);
+            request.RestartDownload();
+            AskSnapshot(effects);
         }
-        else if (from == asked && trimmed.Through >= askedFrom)
+        else if (from == request.Source && trimmed.Through >= request.FirstSlot)
         {
             BringLogUp(effects);
         }
@@ -402,43 +361,28 @@ internal class Learner(
 
     private void On(NodeId from, SnapshotChunk chunk, Effects effects)
     {
-        if (from != asked || chunk.Slot <= AppliedThrough)
+        if (chunk.Slot <= AppliedThrough || !request.TryTake(from, chunk))
             return;
-        // The sender may change to another snapshot. Any other piece that does not fit is late.
-        if (chunk.Slot != snapshotSlot && chunk.Offset == 0)
-        {
-            snapshotSlot = chunk.Slot;
-            snapshotOffset = 0;
-        }
-        if (chunk.Slot != snapshotSlot || chunk.Offset != snapshotOffset)
-            return;
-        snapshotOffset += (ulong)chunk.Bytes.Bytes.Length;
         effects.Tell(new ChunkReceived(chunk.Slot, chunk.Offset, chunk.Total, chunk.Bytes));
-        if (snapshotOffset < chunk.Total)
-            AskSnapshot(from, snapshotSlot, snapshotOffset, effects);
+        if (request.ReceivedBytes < chunk.Total)
+            AskSnapshot(effects);
         else
             effects.StopTimer(Timer.Retry);
     }
 
     private void Ask(NodeId node, Effects effects, bool isRepeated = false)
     {
-        asked = node == default || node == self ? Other() : node;
-        askedFrom = Through + 1;
-        snapshotSlot = 0;
-        snapshotOffset = 0;
+        request.FetchEntries(node == default || node == self ? Other() : node, Through + 1);
         // The local acceptor may have more entries, and its message may be lost.
         if (AppliedThrough < logThrough || isRepeated)
             AskOwnLog(effects);
-        effects.SendNow(asked, new Fetch(askedFrom));
-        effects.StartTimer(Timer.Retry, patience, patience * 1.5);
+        effects.SendNow(request.Source, new Fetch(request.FirstSlot));
+        effects.StartTimer(Timer.Retry, request.Timeout, request.Timeout * 1.5);
     }
 
-    private void AskSnapshot(NodeId node, ulong slot, ulong offset, Effects effects)
+    private void AskSnapshot(Effects effects)
     {
-        asked = node;
-        snapshotSlot = slot;
-        snapshotOffset = offset;
-        effects.SendNow(node, new FetchSnapshot(slot, offset));
+        effects.SendNow(request.Source, request.NextChunk);
         effects.StartTimer(Timer.Retry, options.Retry.Max, options.Retry.Max * 1.5);
     }
 
@@ -446,19 +390,7 @@ internal class Learner(
     // and all nodes that this node hears.
     private ImmutableArray<NodeId> Sources => [.. configuration.Everyone, leader, .. Connectivity.Heard.Keys.Except(configuration.Everyone)];
 
-    private int Turns => turn / Sources.Length;
-
-    private NodeId Other()
-    {
-        var sources = Sources;
-        for (var i = 0; i < sources.Length; i++)
-        {
-            var node = sources[turn++ % sources.Length];
-            if (node != self && node != default)
-                return node;
-        }
-        return self;
-    }
+    private NodeId Other() => request.NextSource(Sources, self);
 
     public void Write(CanonicalWriter writer)
     {
@@ -468,19 +400,11 @@ internal class Learner(
         writer.Number(mark);
         writer.Node(leader);
         writer.Number(logThrough);
-        writer.Node(asked);
-        writer.Number(askedFrom);
-        writer.Number((ulong)turn);
-        writer.Number((ulong)patience.Ticks);
-        writer.Number(snapshotSlot);
-        writer.Number(snapshotOffset);
-        writer.Number(snapshotAt);
-        writer.Number((ulong)bytesSinceSnapshot);
-        writer.Number((ulong)bytesASlot);
+        request.Write(writer);
+        snapshots.Write(writer);
         writer.Number(durableThrough);
         writer.Ballot(durableAt);
         writer.Flag(isSnapshotWanted);
-        writer.Number((ulong)snapshotBytes);
         writer.Number(awaited is { } slot ? slot + 1 : 0);
         writer.Number(dueTold);
         writer.Flag(userDeadlineTold);
@@ -494,19 +418,11 @@ internal class Learner(
         mark = reader.Number();
         leader = reader.Node();
         logThrough = reader.Number();
-        asked = reader.Node();
-        askedFrom = reader.Number();
-        turn = (int)reader.Number();
-        patience = TimeSpan.FromTicks((long)reader.Number());
-        snapshotSlot = reader.Number();
-        snapshotOffset = reader.Number();
-        snapshotAt = reader.Number();
-        bytesSinceSnapshot = (long)reader.Number();
-        bytesASlot = (long)reader.Number();
+        request.Read(ref reader);
+        snapshots.Read(ref reader);
         durableThrough = reader.Number();
         durableAt = reader.Ballot();
         isSnapshotWanted = reader.Flag();
-        snapshotBytes = (long)reader.Number();
         awaited = reader.Number() is > 0 and var slot ? slot - 1 : null;
         dueTold = reader.Number();
         userDeadlineTold = reader.Flag();
