@@ -105,4 +105,21 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
     public void Close() => memory.Close();
 
     private readonly record struct WaitingReply(Proto.Reply Reply, int Bytes, SendQueue.Position Position);
+
+    /// <summary>Adds the reply when it is there, or the failure.</summary>
+    public async Task AnswerAsync(ulong id, Func<Task<Proto.Reply>> ask)
+    {
+        Proto.Reply reply;
+        try
+        {
+            reply = await ask().ConfigureAwait(false);
+            reply.Id = id;
+        }
+        catch (Exception e)
+        {
+            reply = new Proto.Reply { Id = id, Failed = CallFailure.ToProto(e) };
+        }
+        // Of these calls, only a range has a result. Decisions and pages of watches are never refused.
+        AddRead(reply);
+    }
 }
