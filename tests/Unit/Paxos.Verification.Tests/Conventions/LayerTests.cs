@@ -1,0 +1,91 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Paxos.Verification.Tests.SeededBugs;
+
+namespace Paxos.Verification.Tests.Conventions;
+
+/// <summary>The top folders of each project depend on each other in one direction only. Its loose files count as one folder.</summary>
+[Trait("Tier", "ci")]
+public sealed class LayerTests
+{
+    // In the other projects, public types of several layers share a namespace.
+    private static readonly string[] WithLayeredNamespaces = ["Paxos.Protocol", "Paxos.Actors", "Paxos.Verification", "Paxos.Node"];
+
+    public static TheoryData<string> Projects =>
+    [
+        .. SourceFile.All
+            .Where(file => file.Project.StartsWith("Paxos.", StringComparison.Ordinal) && FolderOf(file.Tree) != ".")
+            .Select(file => file.Project)
+            .Distinct(),
+    ];
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void No_two_folders_or_namespaces_depend_on_each_other(string project)
+    {
+        var sources = new ProjectSources(project, project == "Paxos.Node" ? "paxos" : project, OutputKind.ConsoleApplication);
+        var uses = Uses(sources.Compilation, sources.Sources);
+        var cycles = FolderCycles(uses).Concat(WithLayeredNamespaces.Contains(project) ? NamespaceCycles(uses) : []).ToList();
+
+        Assert.NotEmpty(uses);
+        Assert.True(cycles.Count == 0, $"These depend on each other:\n{string.Join('\n', cycles)}");
+    }
+
+    [Fact]
+    public void A_cycle_of_three_folders_in_one_namespace_is_found()
+    {
+        SyntaxTree[] files = [Planted("A", uses: "B"), Planted("B", uses: "C"), Planted("C", uses: "A"), Planted("D", uses: "A")];
+
+        Assert.Equal(["A -> B: B", "B -> C: C", "C -> A: A"], FolderCycles(Uses(PatchedSources.Compilation("Planted", files, []), files)));
+
+        static SyntaxTree Planted(string name, string uses) =>
+            SourceFile.Parse($"class {name} {{ {uses} other; }}", Path.Combine(Repository.Root, "src", "Planted", name, $"{name}.cs"));
+    }
+
+    private static string FolderOf(SyntaxTree file) =>
+        Path.GetRelativePath(Repository.Root, file.FilePath).Split(Path.DirectorySeparatorChar) is [_, _, var top, _, ..] ? top : ".";
+
+    private static IEnumerable<string> FolderCycles(IEnumerable<(SyntaxTree File, INamedTypeSymbol Type)> uses) => Cycles(
+        from use in uses
+        from declaration in use.Type.DeclaringSyntaxReferences
+        select (FolderOf(use.File), FolderOf(declaration.SyntaxTree), use.Type.Name));
+
+    private static IEnumerable<string> NamespaceCycles(IEnumerable<(SyntaxTree File, INamedTypeSymbol Type)> uses) => Cycles(
+        from use in uses
+        from space in use.File.GetRoot().ChildNodes().OfType<BaseNamespaceDeclarationSyntax>()
+        select (space.Name.ToString(), use.Type.ContainingNamespace.ToDisplayString(), use.Type.Name));
+
+    private static IEnumerable<string> Cycles(IEnumerable<(string From, string To, string What)> all)
+    {
+        var uses = all.Where(use => use.From != use.To).ToHashSet();
+        var edges = uses.Select(use => (use.From, use.To)).ToHashSet();
+        return uses
+            .GroupBy(use => (use.From, use.To))
+            .Where(edge => Reach(edge.Key.To, edges).Contains(edge.Key.From))
+            .Select(edge => $"{edge.Key.From} -> {edge.Key.To}: {string.Join(", ", edge.Select(use => use.What).Order())}")
+            .Order();
+    }
+
+    private static HashSet<(SyntaxTree File, INamedTypeSymbol Type)> Uses(Compilation compilation, IEnumerable<SyntaxTree> files) =>
+    [
+        .. from file in files
+           let model = compilation.GetSemanticModel(file)
+           from name in file.GetRoot().DescendantNodes(node => node is not UsingDirectiveSyntax).OfType<SimpleNameSyntax>()
+           let symbol = model.GetSymbolInfo(name).Symbol
+           let type = symbol as INamedTypeSymbol ?? symbol?.ContainingType
+           where type is not null && SymbolEqualityComparer.Default.Equals(type.ContainingAssembly, compilation.Assembly)
+           select (file, type),
+    ];
+
+    private static HashSet<string> Reach(string from, HashSet<(string From, string To)> edges)
+    {
+        var reached = new HashSet<string>();
+        var open = new Stack<string>([from]);
+        while (open.TryPop(out var next))
+        {
+            foreach (var edge in edges.Where(edge => edge.From == next && reached.Add(edge.To)))
+                open.Push(edge.To);
+        }
+        return reached;
+    }
+}
