@@ -1,22 +1,10 @@
-using Akka.Actor;
 using Google.Protobuf;
-using Paxos.Actors.Decisions;
-using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Log;
-using Paxos.Actors.Monitoring.Reports;
-using Paxos.Actors.Platforms;
-using Paxos.Actors.Registers;
-using Paxos.Actors.Roles;
-using Paxos.Actors.State;
 using Paxos.Actors.StateMachines;
-using Paxos.Actors.Transport;
 using Paxos.Actors.Users;
-using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Protocol.Registers;
-using Paxos.Remoting;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;

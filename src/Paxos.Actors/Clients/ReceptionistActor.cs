@@ -4,7 +4,6 @@ using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Log;
-using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
@@ -15,7 +14,6 @@ using Paxos.Actors.Users;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
-using Paxos.Protocol.Registers;
 using Paxos.Remoting;
 using Proto = Paxos.Actors.Wire.Proto;
 

@@ -16,7 +16,6 @@ using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
 using Paxos.Protocol.Healing;
-using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors;
 

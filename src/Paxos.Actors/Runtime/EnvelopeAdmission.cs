@@ -1,21 +1,9 @@
-using Akka.Actor;
 using Akka.Event;
-using Akka.Pattern;
-using Paxos.Actors.Decisions;
-using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
-using Paxos.Actors.Members;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
-using Paxos.Actors.Settings;
-using Paxos.Actors.SingleDecree;
-using Paxos.Actors.State;
 using Paxos.Actors.Storage;
-using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
-using Paxos.Protocol.Groups;
-using Paxos.Protocol.Healing;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors;

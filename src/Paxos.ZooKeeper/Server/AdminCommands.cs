@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Paxos.ZooKeeper.Tree;
 
 namespace Paxos.ZooKeeper.Server;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Paxos.ZooKeeper.Tree;
 
 namespace Paxos.ZooKeeper.Server;
 
