@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154 # cluster.sh defines the variables.
+# shellcheck shell=bash disable=SC2154,SC2034,SC2004 # cluster.sh defines the variables, and reads the associative array pids.
 # Builds the README's app with the defaults of `dotnet new web`, and runs three copies of it. compare sources this file.
 # Environment:
 #   APP    a directory for the build. If it has one, that build is used
