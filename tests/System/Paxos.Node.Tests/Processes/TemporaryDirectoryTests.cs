@@ -1,5 +1,6 @@
 namespace Paxos.Node.Tests.Processes;
 
+[Collection(OneClusterAtATime.Name)]
 [Trait("Tier", "ci")]
 public sealed class TemporaryDirectoryTests
 {
