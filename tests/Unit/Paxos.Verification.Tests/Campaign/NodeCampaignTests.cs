@@ -12,7 +12,7 @@ public sealed class NodeCampaignTests
     [Trait("Tier", "ci")]
     public async Task Whole_nodes_keep_their_guarantees_and_a_seed_repeats_its_run(string protocol)
     {
-        var (first, second) = (await CampaignRun.RunAsync(seed: 2, protocol), await CampaignRun.RunAsync(seed: 2, protocol));
+        var (first, second) = (await CampaignRun.RunAsync(seed: 1, protocol), await CampaignRun.RunAsync(seed: 1, protocol));
 
         Assert.True(first.Run.Failure is null, $"{first.Run.Failure}\n{first.Run.Report}");
         Assert.Equal(protocol, first.Plan.Protocol);
