@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Reflection;
 
 namespace Paxos.Samples.Tests;
@@ -9,7 +10,12 @@ internal static class SampleProgram
     /// <summary>Returns what the program has printed. Its exit code must be 0.</summary>
     public static async Task<string> RunAsync(Assembly program, params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo("dotnet", ["exec", program.Location, .. arguments])
+        // The copy beside the tests lacks the libraries that the tests get from ASP.NET Core.
+        var tests = new DirectoryInfo(AppContext.BaseDirectory);
+        var name = program.GetName().Name!;
+        var folder = Path.Combine(Repository.Root, "src", "Samples", CultureInfo.InvariantCulture.TextInfo.ToTitleCase(name));
+        var built = Path.Combine(folder, "bin", tests.Parent!.Name, tests.Name, $"{name}.dll");
+        using var process = Process.Start(new ProcessStartInfo("dotnet", ["exec", built, .. arguments])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
