@@ -4,7 +4,6 @@ using Akka.Configuration;
 using Akka.Event;
 using Paxos.Actors.Clients;
 using Paxos.Actors.Members;
-using Paxos.Actors.Messaging;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.State;
 using Paxos.Actors.Transport;
@@ -101,12 +100,12 @@ internal sealed class OrderlyStop : IExtension
     }
 
     private Task DrainGatewaysAsync() => Task.WhenAll(
-        ChildrenOf(system.Guardian).Concat(ChildrenOf(system.SystemGuardian)).Where(IsGateway).Select(GatewayActor.DrainAsync));
+        ChildrenOf(system.Guardian).Concat(ChildrenOf(system.SystemGuardian)).Where(IsGateway).Select(Drain.RunAsync));
 
     private static IEnumerable<IActorRef> ChildrenOf(IActorRef guardian) =>
         ((ActorRefWithCell)guardian).Children.OrderBy(actor => actor.Path.Name, StringComparer.Ordinal);
 
-    private static bool IsGateway(IActorRef actor) => (actor as ActorRefWithCell)?.Underlying.Props.Type == typeof(GatewayActor);
+    private static bool IsGateway(IActorRef actor) => typeof(IDrainable).IsAssignableFrom((actor as ActorRefWithCell)?.Underlying.Props.Type);
 
     private sealed class Provider : ExtensionIdProvider<OrderlyStop>
     {

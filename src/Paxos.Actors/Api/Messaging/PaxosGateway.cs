@@ -21,7 +21,7 @@ public sealed class PaxosGateway
     }
 }
 
-internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor
+internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor, IDrainable
 {
     // The queued calls of each sender. Only the first one runs, because the log may reorder calls that are in flight together.
     private readonly Dictionary<IActorRef, Queue<GatewayCall>> calls = [];
@@ -32,14 +32,6 @@ internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor
     private readonly Dictionary<IActorRef, List<Watch>> watches = [];
 
     private TaskCompletionSource? drained;
-
-    /// <summary>Completes when the gateway has no unanswered call.</summary>
-    public static Task DrainAsync(IActorRef gateway)
-    {
-        var drain = new Drain(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-        gateway.Tell(drain, ActorRefs.NoSender);
-        return drain.Done.Task;
-    }
 
     protected override void OnReceive(object message)
     {
@@ -183,8 +175,6 @@ internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor
     }
 
     private sealed record Watch(GatewaySubscription Subscription, CancellationTokenSource Ending);
-
-    private sealed record Drain(TaskCompletionSource Done) : INoSerializationVerificationNeeded;
 
     private sealed record CallEnded(GatewayActor Gateway, IActorRef Sender, GatewayReply Reply) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
