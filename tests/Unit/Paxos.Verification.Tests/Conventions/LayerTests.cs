@@ -14,7 +14,7 @@ public sealed class LayerTests
     public static TheoryData<string> Projects =>
     [
         .. SourceFile.All
-            .Where(file => file.Project.StartsWith("Paxos.", StringComparison.Ordinal) && FolderOf(file.Tree) != ".")
+            .Where(file => !file.Project.StartsWith("Paxos.Samples", StringComparison.Ordinal) && FolderOf(file.Tree) != ".")
             .Select(file => file.Project)
             .Distinct(),
     ];
