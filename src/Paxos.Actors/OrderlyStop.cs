@@ -105,7 +105,8 @@ internal sealed class OrderlyStop : IExtension
     private static IEnumerable<IActorRef> ChildrenOf(IActorRef guardian) =>
         ((ActorRefWithCell)guardian).Children.OrderBy(actor => actor.Path.Name, StringComparer.Ordinal);
 
-    private static bool IsGateway(IActorRef actor) => typeof(IDrainable).IsAssignableFrom((actor as ActorRefWithCell)?.Underlying.Props.Type);
+    private static bool IsGateway(IActorRef actor) =>
+        typeof(IDrainable).IsAssignableFrom((actor as ActorRefWithCell)?.Underlying.Props.Type);
 
     private sealed class Provider : ExtensionIdProvider<OrderlyStop>
     {
