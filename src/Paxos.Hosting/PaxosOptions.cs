@@ -1,5 +1,6 @@
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Storage;
 
 namespace Paxos.Hosting;
 
@@ -84,7 +85,7 @@ public sealed class PaxosOptions
     {
         null => null,
         PaxosJournal.Sql => "paxos.journal",
-        PaxosJournal.Segments => "paxos.segment-journal",
+        PaxosJournal.Segments => SegmentJournal.Section,
         _ => throw new PaxosConfigurationException($"The option Journal is {Journal}. Use Sql or Segments."),
     };
 }
