@@ -53,8 +53,7 @@ internal static class GuardSynonyms
         foreach (var (name, value) in request.QueryString.HasValue ? RequestTarget.Parameters(context) : [])
         {
             var letters = RequestInputs.Letters(name);
-            var isNumber = ulong.TryParse(Uri.UnescapeDataString(value).Trim('"'), out _);
-            if (ByParameter.TryGetValue(letters, out var guard) || (isNumber && ByNumber.TryGetValue(letters, out guard)))
+            if (ByParameter.TryGetValue(letters, out var guard) || (ByNumber.TryGetValue(letters, out guard) && IsNumber(value)))
                 Refuse(context, inputs, guard, $"parameter '{name.Trim()}'");
         }
         foreach (var (name, _) in request.Headers)
@@ -67,6 +66,8 @@ internal static class GuardSynonyms
                 RequestInputs.Warn(context, $"The header '{name}' was ignored, because this request does not take it.");
         }
     }
+
+    private static bool IsNumber(string escaped) => ulong.TryParse(Uri.UnescapeDataString(escaped).Trim('"'), out _);
 
     private static void Refuse(HttpContext context, RequestInputs inputs, Guard guard, string given)
     {
