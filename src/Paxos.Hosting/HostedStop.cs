@@ -8,7 +8,7 @@ using Paxos.Actors.Platforms;
 
 namespace Paxos.Hosting;
 
-/// <summary>Makes the coordinated shutdown wait for the app's hosted services, whichever of the two begins to stop first.</summary>
+/// <summary>Makes the coordinated shutdown wait for the app's hosted services, whether Akka.NET or the host begins the stop.</summary>
 internal sealed class HostedStop : IExtension
 {
     // A host that was only started, and not run, does not react to StopApplication.

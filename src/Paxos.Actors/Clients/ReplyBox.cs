@@ -106,7 +106,7 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
 
     private readonly record struct WaitingReply(Proto.Reply Reply, int Bytes, SendQueue.Position Position);
 
-    /// <summary>Adds the reply when it is there, or the failure.</summary>
+    /// <summary>Runs a call, and adds its reply or its failure.</summary>
     public async Task AnswerAsync(ulong id, Func<Task<Proto.Reply>> ask)
     {
         Proto.Reply reply;

@@ -32,7 +32,7 @@ public sealed class SimulatedEventFilters
             && text.Contains(contains ?? "", StringComparison.OrdinalIgnoreCase));
 }
 
-/// <summary>Runs an action, and expects a number of log entries within a virtual time after it, by default 3 seconds.</summary>
+/// <summary>Runs an action, and waits for the expected log entries. The default timeout is 3 seconds of virtual time.</summary>
 public sealed class SimulatedEventFilter
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);

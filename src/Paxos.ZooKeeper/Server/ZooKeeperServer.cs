@@ -98,7 +98,7 @@ internal sealed class ZooKeeperServer
         }
     }
 
-    /// <summary>The requests of all connections. It needs <see cref="TreeObserver.Gate"/>.</summary>
+    /// <summary>Counts the requests of all connections. Callers must hold <see cref="TreeObserver.Gate"/>.</summary>
     public RequestCounts Counts { get; } = new();
 
     /// <summary>Keeps the sessions alive until the node ends.</summary>

@@ -53,8 +53,8 @@ internal sealed class TruckDispatcher(PaxosExtension paxos, IRegister<Truck> las
         {
             var next = new Truck(((await last.ReadAsync(leading.Token))?.Value.Number ?? 0) + 1, self);
             await warehouse.SendTruckAsync(next.Number, leading.Token);
-            // The truck has left, so this write is not canceled. If the process was paused meanwhile and another copy has gone on, the
-            // token keeps the number from falling.
+            // The truck has left, so this write is not canceled. If the process was paused meanwhile and another copy has taken over, the
+            // fencing token keeps this write from overwriting a newer number.
             await last.PutAsync(next, new() { FencingToken = leadership.Token }, CancellationToken.None);
             await Task.Delay(Interval, leading.Token);
         }

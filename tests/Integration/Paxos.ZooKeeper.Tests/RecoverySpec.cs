@@ -20,7 +20,7 @@ public sealed class RecoverySpec
 
         Assert.Null(await Client.ConnectAsync(port, known.Session.SessionId, known.Session.Password!, Ahead));
         Assert.Null(await Client.ConnectAsync(port, 0, new byte[16], Ahead));
-        // An empty cluster may give the id of a lost session to another one.
+        // A cluster that has lost its data may reuse the id of an old session for a new one.
         foreach (var lost in (long[])[known.Session.SessionId, 17])
         {
             using var told = await Client.ConnectAsync(port, lost, new byte[16], Ahead);

@@ -10,7 +10,7 @@ internal static class SampleProgram
     /// <summary>Returns what the program has printed. Its exit code must be 0.</summary>
     public static async Task<string> RunAsync(Assembly program, params string[] arguments)
     {
-        // The copy beside the tests lacks the libraries that the tests get from ASP.NET Core.
+        // Runs the sample's own build. The tests' output folder omits libraries that ASP.NET Core provides, and the sample needs them.
         var tests = new DirectoryInfo(AppContext.BaseDirectory);
         var name = program.GetName().Name!;
         var folder = Path.Combine(Repository.Root, "src", "Samples", CultureInfo.InvariantCulture.TextInfo.ToTitleCase(name));

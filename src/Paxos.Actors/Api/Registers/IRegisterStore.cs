@@ -56,8 +56,8 @@ public sealed record RegisterItem(string Key, ulong Version, ReadOnlyMemory<byte
     public TimeSpan? Ttl { get; init; }
 
     /// <summary>
-    /// The session with which the key ends. A write keeps it only with <see cref="RegisterOptions.Session"/>. Null: there is none, or a
-    /// <c>PaxosClient</c> has asked a member of an older version.
+    /// The session that owns the key. The key is deleted when that session ends. A write without <see cref="RegisterOptions.Session"/>
+    /// detaches the key. Null if the key has no session, or if a <c>PaxosClient</c> has read it from a member of an older version.
     /// </summary>
     public ulong? Session { get; init; }
 }

@@ -3,7 +3,8 @@ using Akka.Cluster;
 
 namespace Paxos.Actors.Members;
 
-/// <summary>Reports that Akka.Cluster has downed this node. A shutdown that is running keeps its first reason, and does not tell.</summary>
+/// <summary>Reports that Akka.Cluster has downed this node.</summary>
+/// <remarks>If the shutdown began before the downing, its <c>ShutdownReason</c> does not show the downing.</remarks>
 internal sealed class DowningWatch(TaskCompletionSource downed) : UntypedActor
 {
     private readonly Cluster cluster = Cluster.Get(Context.System);

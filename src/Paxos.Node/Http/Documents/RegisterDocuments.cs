@@ -38,7 +38,7 @@ internal sealed record RangeDocument(ulong Revision, IReadOnlyList<RegisterDocum
         new(page.Revision, [.. page.Items.Select(RegisterDocument.From)], page.Next);
 }
 
-/// <param name="User">Empty: an admin or a member's own app has opened the session, or the cluster has no users.</param>
+/// <param name="User">The session's owner. Empty if an admin or a member's own app opened it, or if the cluster has no users.</param>
 /// <param name="Timeout">In seconds.</param>
 internal sealed record SessionItem(ulong Id, string User, double Timeout, IReadOnlyList<string> Keys, bool MoreKeys);
 
