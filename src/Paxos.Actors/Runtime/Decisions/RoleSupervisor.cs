@@ -31,7 +31,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     private readonly HashSet<IActorRef> listers = [];
 
     // All configurations from the log, in order, because EpochsActor needs each one.
-    private readonly List<ConfigurationInForce> comeThrough = [];
+    private readonly List<ConfigurationInForce> configurations = [];
 
     // Null: the node has no records of the old format, or has imported them.
     private OldFormat? old;
@@ -221,7 +221,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     private void OnConfiguration(ConfigurationInForce next)
     {
         group.Adopt(next.Configuration);
-        comeThrough.Add(next);
+        configurations.Add(next);
         foreach (var child in listers.Concat([proposer?.Child, learner?.Child, epochs?.Child]))
             child?.Tell(next);
         StartRoles();
@@ -248,7 +248,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     {
         role.Start(Context);
         if (role.Name == RoleNames.Epochs)
-            comeThrough.ForEach(each => role.Tell(each, Self));
+            configurations.ForEach(each => role.Tell(each, Self));
         return role;
     }
 

@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
-using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
@@ -20,7 +19,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
     private readonly LogBoard.Opening published;
     private readonly IActorRef client;
     private readonly NodeId self;
-    private readonly Dictionary<Role, Child> children = [];
+    private readonly Dictionary<Role, SupervisedRole> children = [];
     private readonly IActorRef watches;
     private readonly Effects effects = new();
     private readonly Outbox outbox = new();
@@ -37,7 +36,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         watches = Context.ActorOf(WatchesActor.Props(log.Settings, log.Group.Node.Board.Memory.HistoryBytes), "watches");
     }
 
-    private IActorRef Learner => children[Role.Learner].Actor;
+    private IActorRef Learner => children[Role.Learner].Child ?? ActorRefs.Nobody;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -52,9 +51,9 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
             if (children.ContainsKey(role))
                 continue;
             var props = role == Role.Learner ? LogLearnerActor.Props(log, client, watches) : LogRoleActor.Props(log, role);
-            children.Add(role, new Child(role, props, log.Group.Node.Settings));
+            children.Add(role, new SupervisedRole(role.ToString().ToLowerInvariant(), props, log.Group.Node.Settings));
             if (role != Role.Learner || life.State.Fault is null)
-                Start(children[role]);
+                Start(role);
             else
                 log.Router.Set(role, ActorRefs.Nobody);
         }
@@ -114,7 +113,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
                 OnStopped(terminated.ActorRef);
                 break;
             case Revive revive:
-                Start(revive.Child);
+                Start(revive.Role);
                 break;
             case DivergedHere diverged:
                 StopServing(diverged.Told);
@@ -229,57 +228,44 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
 
     private void Say(ConnectivityChanged changed)
     {
-        children[log.Protocol.Leading].Actor.Tell(changed);
+        children[log.Protocol.Leading].Child?.Tell(changed);
         Learner.Tell(changed);
     }
 
-    private void Say(Message message) => children[log.Protocol.Leading].Actor.Tell(new Delivery(self, "", message));
+    private void Say(Message message) => children[log.Protocol.Leading].Child?.Tell(new Delivery(self, "", message));
 
-    private void Start(Child child)
+    private void Start(Role role)
     {
         using var starting = log.Router.Gate.EnterScope();
         // The previous actor has not released the entries that arrived while it stopped.
-        if (child.Role == log.Protocol.Storing)
+        if (role == log.Protocol.Storing)
             log.Memory.Clear();
-        child.Actor = Context.Watch(Context.ActorOf(child.Props, $"{child.Name}-{++started}"));
-        if (child.Role == log.Protocol.Leading && life.State.Fault is not null)
-            child.Actor.Tell(new Delivery(self, "", new Resign()));
-        if (child.Role == log.Protocol.Leading || child.Role == Role.Learner)
-            child.Actor.Tell(new ConnectivityChanged(life.Connectivity));
-        log.Router.Set(child.Role, child.Actor);
+        var actor = children[role].Start(Context, $"-{++started}");
+        if (role == log.Protocol.Leading && life.State.Fault is not null)
+            actor.Tell(new Delivery(self, "", new Resign()));
+        if (role == log.Protocol.Leading || role == Role.Learner)
+            actor.Tell(new ConnectivityChanged(life.Connectivity));
+        log.Router.Set(role, actor);
     }
 
     private void OnStopped(IActorRef actor)
     {
-        if (children.Values.FirstOrDefault(one => actor.Equals(one.Actor)) is not { } child)
+        if (children.FirstOrDefault(each => actor.Equals(each.Value.Child)) is not (var role, { } child))
             return;
-        log.Router.Set(child.Role, child.Actor = ActorRefs.Nobody);
-        if (child.Role == Role.Learner)
+        var delay = child.OnStopped(Context.System.Scheduler.MonotonicClock);
+        log.Router.Set(role, ActorRefs.Nobody);
+        if (role == Role.Learner)
             log.Board.OnLearnerStopped();
         // Without this role, the node does not know who leads.
-        if (child.Role == log.Protocol.Leading)
+        if (role == log.Protocol.Leading)
             OnDelivery(new Delivery(self, "", new LeaderIs(default, life.State.Ballot)));
-        if (life.State.Fault is not null && child.Role == Role.Learner)
+        if (life.State.Fault is not null && role == Role.Learner)
             return;
-        var delay = child.Restarts.Next(Context.System.Scheduler.MonotonicClock);
         logger.Warning("Group {0}: the {1} stopped; it starts again in {2:F1} s.", log.Group.Group, child.Name, delay.TotalSeconds);
-        Timers.StartSingleTimer(child, new Revive(child), delay);
+        Timers.StartSingleTimer(child, new Revive(role), delay);
     }
 
-    private sealed class Child(Role role, Props props, PaxosSettings settings)
-    {
-        public Role Role => role;
-
-        public string Name { get; } = role.ToString().ToLowerInvariant();
-
-        public Props Props => props;
-
-        public IActorRef Actor { get; set; } = ActorRefs.Nobody;
-
-        public RestartDelay Restarts { get; } = new(settings);
-    }
-
-    private sealed record Revive(Child Child) : INoSerializationVerificationNeeded;
+    private sealed record Revive(Role Role) : INoSerializationVerificationNeeded;
 
     public static Props Props(LogContext log, GroupLife life, LogBoard.Opening published, IActorRef client) =>
         Akka.Actor.Props.Create(() => new LogSupervisor(log, life, published, client));

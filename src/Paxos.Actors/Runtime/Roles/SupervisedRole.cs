@@ -1,10 +1,9 @@
 using Akka.Actor;
-using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 
-namespace Paxos.Actors.SingleDecree;
+namespace Paxos.Actors.Roles;
 
-/// <summary>A child of <see cref="RoleSupervisor"/> that starts again after a failure. Its messages keep their order meanwhile.</summary>
+/// <summary>The actor of a role, which starts again after a failure. Its messages keep their order meanwhile.</summary>
 internal sealed class SupervisedRole(string name, Props props, PaxosSettings settings) : INoSerializationVerificationNeeded
 {
     // Further messages are dropped, and the senders repeat them.
@@ -18,11 +17,13 @@ internal sealed class SupervisedRole(string name, Props props, PaxosSettings set
     /// <summary>Null while the role is down.</summary>
     public IActorRef? Child { get; private set; }
 
-    public void Start(IActorContext context)
+    /// <param name="suffix">Appended to the name of this actor.</param>
+    public IActorRef Start(IActorContext context, string suffix = "")
     {
-        Child = context.Watch(context.ActorOf(props, name));
+        Child = context.Watch(context.ActorOf(props, name + suffix));
         while (held.TryDequeue(out var next))
             Child.Tell(next.Message, next.Sender);
+        return Child;
     }
 
     public void Tell(object message, IActorRef sender)
