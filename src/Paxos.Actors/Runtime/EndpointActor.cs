@@ -19,12 +19,11 @@ using Paxos.Protocol.Healing;
 
 namespace Paxos.Actors;
 
-/// <summary>The actor /user/paxos. It starts the node's other actors and its groups, and routes messages to them.</summary>
+/// <summary>The actor /user/paxos. It starts the node's other actors, and routes messages to them.</summary>
 internal sealed class EndpointActor(NodeContext node, DataDirectory directory, LogGroups logs) : UntypedActor
 {
     private readonly ILoggingAdapter log = Context.GetLogger();
-    private readonly Effects effects = new();
-    private NodeGroups? groups;
+    private GroupHost groups = null!;
 
     // The newest epoch that the membership group has had in force.
     private uint latestEpoch;
@@ -32,14 +31,9 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     private IActorRef decisions = ActorRefs.Nobody;
     private readonly HostedLogs hosted = new(node, directory, logs, Context);
     private IActorRef rosterKeeper = ActorRefs.Nobody;
-    private RosterIs? roster;
 
     // The logs open when both the genesis and the roster are known.
     private Formed? waitsForRoster;
-    private Configuration? opened;
-    private IActorRef balancer = ActorRefs.Nobody;
-    private int balancers;
-    private Connectivity connectivity = Connectivity.Nobody;
     private IActorRef roles = ActorRefs.Nobody;
     private IActorRef detector = ActorRefs.Nobody;
     private IActorRef members = ActorRefs.Nobody;
@@ -66,6 +60,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             log.Open(Context.ActorOf(LogClientActor.Props(node, log.Board), $"client-{log.Group}"));
         formation = Context.ActorOf(Restarting(FormationActor.Props(node, directory), "formation"), "forming");
         rosterKeeper = Context.ActorOf(Restarting(RosterActor.Props(node, directory, logs), "roster"), "rostering");
+        groups = new GroupHost(node, logs, hosted, Context, formation, rosterKeeper);
     }
 
     private Props Restarting(Props child, string name)
@@ -101,7 +96,6 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         catch (Exception e)
         {
             log.Error(e, "A message of type {0} could not be handled.", message.GetType().Name);
-            effects.Clear();
             StopTakingPart(NodeState.Failed, $"The node has met an error that it cannot repair. Remove the cause, and restart the node: {e.Message}");
         }
     }
@@ -127,7 +121,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case CollectNames or FindNames or StoreAnnounced:
                 roles.Tell(message);
                 break;
-            case Formed { Genesis: not null } formed when roster is null:
+            case Formed { Genesis: not null } formed when groups.Roster is null:
                 waitsForRoster = formed;
                 break;
             case Formed formed:
@@ -136,25 +130,18 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case RosterIs now:
                 OnRoster(now);
                 break;
-            case Terminated ended when hosted.OnStopped(ended.ActorRef) is { } stopped:
-                groups?.OnStopped(stopped, effects);
+            case Terminated ended:
+                groups.OnStopped(ended.ActorRef);
                 break;
             case HeartbeatRound or ProcessEnded:
                 detector.Tell(message);
                 break;
             case ConnectivityChanged changed:
-                connectivity = changed.View;
                 node.Board.Hearing = changed.View;
-                foreach (var log in Open.Values)
-                    log.Supervisor.Tell(changed);
-                balancer.Tell(changed);
-                Context.Child(LeaderHandoverActor.Name).Tell(changed);
+                groups.OnConnectivity(changed);
                 break;
             case HandOver ending:
-                Context.Stop(balancer);
-                balancer = ActorRefs.Nobody;
-                Context.ActorOf(
-                    LeaderHandoverActor.Props(node.Self.Id, Open.ToDictionary(), connectivity, ending.Done), LeaderHandoverActor.Name);
+                groups.HandOver(ending.Done);
                 break;
             case ConfigurationInForce next:
                 roles.Tell(next);
@@ -179,8 +166,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
                 node.Board.Quarantined.TrySetResult(quarantined.Reason);
                 break;
         }
-        if (effects.Count > 0)
-            CarryOut();
+        groups.CarryOut();
     }
 
     private void DeliverOrDrop(NodeEnvelope envelope)
@@ -245,10 +231,10 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         {
             node.Board.Set(formed.State, formed.Reason);
         }
-        else if (groups is not null)
+        else
         {
             // The formation actor has restarted, and does not know the configurations of the groups.
-            ReportInForce();
+            groups.ReportInForce();
         }
     }
 
@@ -256,18 +242,17 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     {
         Admission.Membership = now;
         detector.Tell(now);
-        foreach (var log in Open.Values)
-            log.Log.Group.Hear(now.Current);
-        groups?.OnMembership(now.Current, now.Newest, effects);
+        groups.OnMembership(now);
     }
 
     private void OnApplied(ConfigurationApplied applied)
     {
-        groups?.OnApplied(applied.Group, applied.Configuration, applied.Configurations, effects);
+        groups.OnApplied(applied);
         if (applied.Group != logs.Membership.Group)
             return;
-        node.Board.NoteMembers(applied.Configurations.Prepend(opened!).SelectMany(each => each.Voters.Concat(each.Learners)));
-        node.Board.Removed = node.Board.Removed.Union(Rejoining.RemovedIn([opened!, .. applied.Configurations]));
+        List<Configuration> all = [groups.Genesis!, .. applied.Configurations];
+        node.Board.NoteMembers(all.SelectMany(each => each.Voters.Concat(each.Learners)));
+        node.Board.Removed = node.Board.Removed.Union(Rejoining.RemovedIn(all));
         healer.Tell(applied);
         members.Tell(applied);
         foreach (var configuration in applied.Configurations)
@@ -280,12 +265,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
 
     private void OpenLogs(Configuration genesis)
     {
-        opened = genesis;
         var membership = Admission.Membership!;
-        groups = new NodeGroups(node.Self, genesis, [.. logs.All.Select(log => log.Group)], id => !PaxosSettings.IsRegisterGroup(id.ToString()));
-        groups.OnMembership(membership.Current, membership.Newest, effects);
-        groups.OnRoster(roster!.Roster, roster.HeldBack, effects);
-        CarryOut();
+        groups.OpenAll(genesis, membership);
         var (first, supervisor) = Open[logs.Membership.Group];
         members.Tell(new LogOpened(first, supervisor));
         detector = Context.ActorOf(FailureDetectorActor.Props(node, membership, logs.Membership.Group, logs.All.Count), "hearing");
@@ -293,8 +274,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
 
     private void OnRoster(RosterIs now)
     {
-        roster = now;
-        groups?.OnRoster(now.Roster, now.HeldBack, effects);
+        groups.OnRoster(now);
         if (waitsForRoster is { } formed)
         {
             waitsForRoster = null;
@@ -309,54 +289,6 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             rosterKeeper.Tell(new RosterNeeded(log));
     }
 
-    private void CarryOut()
-    {
-        List<Effect> told = [.. effects];
-        effects.Clear();
-        foreach (var effect in told)
-        {
-            switch (effect)
-            {
-                case GroupStart start:
-                    var supervisor = hosted.Start(start, opened!).Supervisor;
-                    if (!detector.IsNobody())
-                        supervisor.Tell(new ConnectivityChanged(connectivity));
-                    break;
-                case StartConfirmed confirmed when Open[confirmed.Group].Log is var shared:
-                    shared.Start = shared.Start with { IsKnown = true };
-                    break;
-                case GroupClosed closed:
-                    hosted.Close(closed.Group);
-                    break;
-                case HeldBackStopped:
-                    rosterKeeper.Tell(new GroupsClosed());
-                    break;
-                case FollowMembers follow:
-                    Open[follow.Group].Supervisor.Tell(new Follow(follow.Configurations));
-                    break;
-                case VoteNeeded needed:
-                    Open[needed.Group].Supervisor.Tell(AcceptorNeeded.Instance);
-                    break;
-                case InForceChanged:
-                    ReportInForce();
-                    break;
-            }
-        }
-        if (told.Exists(effect => effect is GroupStart or GroupClosed))
-            Balance();
-    }
-
-    private void ReportInForce() => formation.Tell(new GroupsMoved(groups!.InForce));
-
-    private void Balance()
-    {
-        Context.Stop(balancer);
-        var balanced = logs.Open.Where(log => !log.IsOptional).Select(log => Open[log.Group]).ToList();
-        var isWanted = balanced.Count > 1 && node.Settings.Log.SpreadLeaders && Context.Child(LeaderHandoverActor.Name).IsNobody();
-        balancer = isWanted ? Context.ActorOf(LeaderBalancerActor.Props(node, balanced), $"balancer-{++balancers}") : ActorRefs.Nobody;
-        balancer.Tell(new ConnectivityChanged(connectivity));
-    }
-
     // This is final, because a node that voted without its full memory could break its promises.
     private void StopTakingPart(NodeState state, string reason)
     {
@@ -366,10 +298,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         node.Board.Set(state, reason);
         Context.Stop(roles);
         Context.Stop(detector);
-        Context.Stop(balancer);
-        Context.Stop(rosterKeeper);
-        hosted.StopAll();
-        groups = null;
+        groups.StopAll();
         // A refused node still sends heartbeats, because the other nodes may need its genesis. The journal of a failed node may be damaged.
         if (state == NodeState.Failed)
             Context.Stop(formation);
