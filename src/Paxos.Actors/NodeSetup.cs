@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Paxos.Actors.Leases;
 using Paxos.Actors.Lookups;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
@@ -8,6 +9,7 @@ using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
+using Paxos.Protocol;
 using Paxos.Remoting;
 
 namespace Paxos.Actors;
@@ -27,8 +29,46 @@ internal static class NodeSetup
         return new PaxosSettings(config.GetConfig("paxos"), address) { Platform = Platform.Of(system) };
     }
 
-    /// <param name="directory">Closed when the actor system ends.</param>
-    public static NodeContext Prepare(
+    /// <summary>Opens the data directory and the journal. Both are closed when the actor system ends.</summary>
+    public static (DataDirectory Directory, NodeContext Node) Open(
+        ExtendedActorSystem system, PaxosSettings settings, PaxosSetup setup, PortCounts ports)
+    {
+        var directory = DataDirectory.Open(
+            settings.DataDirectory,
+            settings.Cluster,
+            settings.Node,
+            settings.Bootstrap || settings.Join || settings.AutoJoin,
+            registerGroups: settings.KeyLayout,
+            protocols: Protocols(settings, setup),
+            isBeingFilled: !setup.Succession.IsNone,
+            platform: settings.Platform);
+        try
+        {
+            directory.PrepareSnapshots();
+            return (directory, Prepare(system, settings, setup, directory, ports));
+        }
+        catch
+        {
+            directory.Dispose();
+            throw;
+        }
+    }
+
+    // The protocol of each group that this node hosts. All groups of the registers have the same.
+    private static Dictionary<string, string> Protocols(PaxosSettings settings, PaxosSetup setup)
+    {
+        List<string> groups = [GroupId.Default.ToString(), .. setup.Machines.Select(machine => machine.Name)];
+        if (settings.KeepsLeases)
+            groups.Add(LeaseGroup.Name);
+        if (settings.GroupsWithProtocol.FirstOrDefault(group => group != LeaseGroup.Name && !groups.Contains(group)) is { } unknown)
+        {
+            throw SettingReader.Wrong(
+                "paxos", $"protocols.{unknown}", $"names a group that this node does not have. Its groups are {string.Join(", ", groups)}");
+        }
+        return groups.ToDictionary(group => group, group => settings.ProtocolOf(new GroupId(group)));
+    }
+
+    private static NodeContext Prepare(
         ExtendedActorSystem system, PaxosSettings settings, PaxosSetup setup, DataDirectory directory, PortCounts ports)
     {
         var discovery = AddressSource.ForNode(system, settings.Discovery);

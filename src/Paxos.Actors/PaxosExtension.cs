@@ -46,6 +46,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     private readonly DataDirectory directory;
     private readonly PaxosSetup setup;
     private readonly IActorRef endpoint;
+    private readonly DecisionCalls decisions;
     private readonly DecisionLists lists;
     private readonly Dictionary<string, HostedMachine> machines;
     private readonly IMachineCalls? leases;
@@ -65,25 +66,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         if (setup.Transport is null)
             RemotingCheck.Check(system, Settings);
-        directory = DataDirectory.Open(
-            Settings.DataDirectory,
-            Settings.Cluster,
-            Settings.Node,
-            Settings.Bootstrap || Settings.Join || Settings.AutoJoin,
-            registerGroups: Settings.KeyLayout,
-            protocols: Protocols(),
-            isBeingFilled: !setup.Succession.IsNone,
-            platform: Settings.Platform);
-        try
-        {
-            directory.PrepareSnapshots();
-            node = NodeSetup.Prepare(system, Settings, setup, directory, Ports);
-        }
-        catch
-        {
-            directory.Dispose();
-            throw;
-        }
+        (directory, node) = NodeSetup.Open(system, Settings, setup, Ports);
         var registers = RegisterGroups.Create(Settings);
         Registers = RegisterGroups.Open(registers, Settings);
         machines = setup.Machines.ToDictionary(machine => machine.Name, machine => machine.Host(Settings, node.Time));
@@ -95,6 +78,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var groups = new LogGroups([.. registers, .. hosted.Values.Select(machine => machine.Group)]);
         node.Board.Host(groups);
         endpoint = system.ActorOf(EndpointActor.Props(node, directory, groups), EndpointName);
+        decisions = new DecisionCalls(node, endpoint);
         lists = new DecisionLists(node, endpoint, ReadDecisionAsync);
         Members = new MemberCalls(system, endpoint, Settings);
         system.ActorOf(
@@ -103,7 +87,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 registers,
                 hosted,
                 Registers,
-                request => AskAsync(request, CancellationToken.None),
+                request => decisions.AskAsync(request, CancellationToken.None),
                 range => lists.ListAsync(range, CancellationToken.None),
                 setup.Users is null ? null : new CallerCheck(setup.Users, node.Board, Tls.Of(system) is { HasRules: true, AcceptsBoth: false })),
             ReceptionistActor.Name);
@@ -266,72 +250,19 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         return Done.Instance;
     }
 
-    // The protocol of each group that this node hosts. All groups of the registers have the same.
-    private Dictionary<string, string> Protocols()
-    {
-        List<string> groups = [GroupId.Default.ToString(), .. setup.Machines.Select(machine => machine.Name)];
-        if (Settings.KeepsLeases)
-            groups.Add(LeaseGroup.Name);
-        if (Settings.GroupsWithProtocol.FirstOrDefault(group => group != LeaseGroup.Name && !groups.Contains(group)) is { } unknown)
-        {
-            throw SettingReader.Wrong(
-                "paxos", $"protocols.{unknown}", $"names a group that this node does not have. Its groups are {string.Join(", ", groups)}");
-        }
-        return groups.ToDictionary(group => group, group => Settings.ProtocolOf(new GroupId(group)));
-    }
-
     /// <inheritdoc/>
     public async Task<string> DecideAsync(string name, string value, CancellationToken ct = default) =>
-        await AskAsync(new Decision.Decide(name, value), ct).ConfigureAwait(false) is Decision.Decided decided
+        await decisions.AskAsync(new Decision.Decide(name, value), ct).ConfigureAwait(false) is Decision.Decided decided
             ? decided.Value
             : throw new OutcomeUnknownException("The node sent an unexpected answer. The operation may have happened.");
 
     /// <inheritdoc/>
     public async Task<string?> ReadDecisionAsync(string name, CancellationToken ct = default) =>
-        await AskAsync(new Decision.Read(name), ct).ConfigureAwait(false) is Decision.Decided decided ? decided.Value : null;
+        await decisions.AskAsync(new Decision.Read(name), ct).ConfigureAwait(false) is Decision.Decided decided ? decided.Value : null;
 
     /// <inheritdoc/>
     public Task<DecisionPage> ListDecisionsAsync(string prefix = "", string? after = null, int limit = 100, CancellationToken ct = default) =>
         lists.ListAsync(new NameRange(prefix, after ?? "", limit), ct);
-
-    private async Task<Decision.Response> AskAsync(Decision.Request request, CancellationToken ct)
-    {
-        if (request.Problem is { } problem)
-            throw new ArgumentException(problem);
-        ct.ThrowIfCancellationRequested();
-        // This timeout matters only if the actor system stops.
-        using var limit = new CancellationTokenSource(Settings.OperationTimeout * 2, Settings.Time);
-        using var link = ct.UnsafeRegister(static limit => ((CancellationTokenSource)limit!).Cancel(), limit);
-        try
-        {
-            var since = Settings.Time.GetTimestamp();
-#pragma warning disable RS0030 // Without a timeout, Ask starts no timer.
-            var response = await Decisions.Ask<Decision.Response>(request, Timeout.InfiniteTimeSpan, limit.Token).ConfigureAwait(false);
-#pragma warning restore RS0030
-            if (response is Decision.Failed failed)
-                throw ToException(failed);
-            if (request is Decision.Decide)
-                node.Board.Calls.Wrote(since);
-            else
-                node.Board.Calls.Read(since);
-            return response;
-        }
-        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
-        {
-            throw new OutcomeUnknownException("The node ended before it answered: the operation may have happened.");
-        }
-    }
-
-    private static Exception ToException(Decision.Failed failed) => failed.Failure switch
-    {
-        Decision.Failure.Invalid => new ArgumentException(failed.Message),
-        Decision.Failure.Overloaded => new NotAppliedException(NotAppliedReason.Overloaded, failed.Message),
-        Decision.Failure.NoQuorum => new NotAppliedException(NotAppliedReason.NoQuorum, failed.Message),
-        Decision.Failure.NotMember => new NotAppliedException(NotAppliedReason.NotMember, failed.Message),
-        Decision.Failure.Forming => new NotAppliedException(NotAppliedReason.Forming, failed.Message),
-        Decision.Failure.QuotaExceeded => new NotAppliedException(NotAppliedReason.QuotaExceeded, failed.Message),
-        _ => new OutcomeUnknownException(failed.Message),
-    };
 }
 
 public sealed class PaxosExtensionProvider : ExtensionIdProvider<PaxosExtension>
