@@ -27,12 +27,12 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
         // Once a transaction is applied, its reply cannot be refused.
         if (box.IsFull && command is RegisterCommand.Transaction transaction && transaction.Steps.Any(step => step is RegisterCommand.Get))
             throw box.Refuse();
-        if (command.OnlyReads)
-            call.IdempotencyKey = "";
+        var (key, isUrgent) = command.Submission(call.IdempotencyKey is "" ? null : call.IdempotencyKey);
+        call.IdempotencyKey = key ?? "";
         var whole = gathered.NewCommand(call, registers[only ?? 0], encoded, box, user, command.Rules);
         if (command.OnlyReads)
             whole = whole with { Done = new CommandCall(call.Id, box) { Span = whole.Done.Span, OnlyReads = true } };
-        if (command.IsUrgent)
+        if (isUrgent)
             whole = whole with { IsUrgent = true };
         if (only is { } index)
         {
@@ -66,23 +66,15 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
     {
         var consistency = isLocal ? Consistency.Local : Consistency.Linearizable;
         var page = await store.RangeAsync(range.Prefix, range.After, range.Limit, consistency).ConfigureAwait(false);
+        var rows = page.Items.Select(item => new RegisterRow(item.Key, item.Version, new Value(item.Value))
+        {
+            TtlMs = (ulong)(item.Ttl?.TotalMilliseconds ?? 0),
+            Session = item.Session ?? 0,
+        });
         // The store limits only the bytes of the values in a page. The keys count here too, because remoting drops a message that is larger
         // than a frame.
-        var rows = new List<RegisterRow>();
-        var bytes = 0;
-        foreach (var item in page.Items)
-        {
-            bytes += item.Value.Length + InstanceName.MaxBytes + (item.Session is null ? 0 : sizeof(ulong));
-            if (rows.Count > 0 && bytes > RegisterQuery.MaxPageBytes)
-                break;
-            rows.Add(new RegisterRow(item.Key, item.Version, new Value(item.Value))
-            {
-                TtlMs = (ulong)(item.Ttl?.TotalMilliseconds ?? 0),
-                Session = item.Session ?? 0,
-            });
-        }
-        var answer = new RegisterAnswer(page.Revision, new([.. rows]), rows.Count < page.Items.Count ? rows[^1].Key : page.Next);
-        return RegisterReply.ToProto(answer);
+        var answer = range.Cut(page.Revision, rows, row => InstanceName.MaxBytes + (row.Session == 0 ? 0 : sizeof(ulong)));
+        return RegisterReply.ToProto(answer with { Next = answer.Next ?? page.Next });
     }
 
     private static Func<IStateMachine, Proto.Reply> Answering(LogGroup group, RegisterQuery query) =>

@@ -80,6 +80,10 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
     /// <summary>Other calls must not crowd out such a command, because keys would end too early or stay too long.</summary>
     public bool IsUrgent => this is RenewSession or CloseSession;
 
+    /// <summary>Returns the idempotency key with which a member submits this command, and whether it passes waiting calls.</summary>
+    internal (string? Key, bool IsUrgent) Submission(string? idempotencyKey) =>
+        (OnlyReads ? null : idempotencyKey, IsUrgent && idempotencyKey is null);
+
     public bool HasExtras => Session != 0 || Fence != 0 || User.Length > 0;
 
     /// <summary>The command must not be proposed until the log uses these <see cref="LogRules"/>.</summary>

@@ -256,17 +256,6 @@ internal sealed class RegisterMachine : IStateMachine
         return deleted.Count;
     }
 
-    private RegisterAnswer AnswerRange(RegisterQuery.Range range, ulong? timeMs)
-    {
-        var rows = ImmutableArray.CreateBuilder<RegisterRow>();
-        var bytes = 0L;
-        foreach (var register in Registers.Range(range.Prefix, range.After).Stored)
-        {
-            bytes += register.Value.Bytes.Length;
-            if (rows.Count == range.Limit || (rows.Count > 0 && bytes > RegisterQuery.MaxPageBytes))
-                return new RegisterAnswer(Revision, rows.ToImmutable(), rows[^1].Key);
-            rows.Add(register.ToRow(timeMs));
-        }
-        return new RegisterAnswer(Revision, rows.ToImmutable(), Next: null);
-    }
+    private RegisterAnswer AnswerRange(RegisterQuery.Range range, ulong? timeMs) =>
+        range.Cut(Revision, Registers.Range(range.Prefix, range.After).Stored.Select(register => register.ToRow(timeMs)));
 }

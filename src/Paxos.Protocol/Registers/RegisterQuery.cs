@@ -15,7 +15,24 @@ internal abstract record RegisterQuery
 
     /// <param name="After">The answer begins after this key, or with the first one.</param>
     /// <param name="Limit">The maximum number of registers in the answer, 1 to <see cref="MaxLimit"/>.</param>
-    public sealed record Range(string Prefix, string? After, int Limit) : RegisterQuery;
+    public sealed record Range(string Prefix, string? After, int Limit) : RegisterQuery
+    {
+        /// <summary>Returns as many of the first rows as <see cref="Limit"/> and <see cref="MaxPageBytes"/> allow.</summary>
+        /// <param name="extraBytes">What a row counts besides its value. Null: nothing.</param>
+        public RegisterAnswer Cut(ulong revision, IEnumerable<RegisterRow> rows, Func<RegisterRow, int>? extraBytes = null)
+        {
+            var page = ImmutableArray.CreateBuilder<RegisterRow>();
+            var bytes = 0L;
+            foreach (var row in rows)
+            {
+                bytes += row.Value.Bytes.Length + (extraBytes?.Invoke(row) ?? 0);
+                if (page.Count == Limit || (page.Count > 0 && bytes > MaxPageBytes))
+                    return new RegisterAnswer(revision, page.ToImmutable(), page[^1].Key);
+                page.Add(row);
+            }
+            return new RegisterAnswer(revision, page.ToImmutable(), Next: null);
+        }
+    }
 
     public Value Encode()
     {

@@ -12,10 +12,13 @@ internal sealed class GroupCalls(LogGroup group, PaxosSettings settings) : IRegi
 
     public SessionContext Context => calls.Sessions;
 
-    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default) =>
-        command.IsUrgent && idempotencyKey is null
+    public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
+    {
+        var (key, isUrgent) = command.Submission(idempotencyKey);
+        return isUrgent
             ? calls.ApplyUrgentAsync(command.Encode(), command.Rules, ct)
-            : calls.ApplyAsync(command.Encode(), command.OnlyReads ? null : idempotencyKey, command.Rules, options, ct);
+            : calls.ApplyAsync(command.Encode(), key, command.Rules, options, ct);
+    }
 
     public Task<ulong> RevokeAsync(ulong generation, CancellationToken ct) => calls.RevokeAsync(generation, ct);
 

@@ -75,20 +75,11 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
         var pages = await Task.WhenAll(groups.Select(group => group.QueryAsync(range, consistency, ct))).ConfigureAwait(false);
         // A group may have more keys after its page. So the combined page must end where the first of these pages ends.
         var end = pages.Select(page => page.Next).OfType<string>().Min(RegisterKey.ByBytes);
-        var rows = new List<RegisterRow>();
-        var bytes = 0L;
-        var isCut = false;
-        foreach (var row in pages.SelectMany(page => page.Rows).OrderBy(row => row.Key, RegisterKey.ByBytes))
-        {
-            bytes += row.Value.Bytes.Length;
-            isCut = (end is not null && RegisterKey.ByBytes.Compare(row.Key, end) > 0)
-                || rows.Count == range.Limit
-                || (rows.Count > 0 && bytes > RegisterQuery.MaxPageBytes);
-            if (isCut)
-                break;
-            rows.Add(row);
-        }
+        var rows = pages.SelectMany(page => page.Rows)
+            .Where(row => end is null || RegisterKey.ByBytes.Compare(row.Key, end) <= 0)
+            .OrderBy(row => row.Key, RegisterKey.ByBytes);
         // A watch that begins after the lowest revision misses no change of these keys.
-        return new RegisterAnswer(pages.Min(page => page.Revision), new([.. rows]), isCut || end is not null ? rows[^1].Key : null);
+        var answer = range.Cut(pages.Min(page => page.Revision), rows);
+        return answer with { Next = answer.Next ?? end };
     }
 }
