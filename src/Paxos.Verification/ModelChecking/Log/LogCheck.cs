@@ -20,42 +20,30 @@ public static class LogCheck
 
     private readonly record struct Step(int Place, LogMove Move, int Letter, LogStep Result);
 
-    private sealed class LogSearch : DescribedSearch<Step>
+    private sealed class LogSearch : NetworkSearch<Step>
     {
         private readonly LogCheckOptions options;
         private readonly LogCast cast;
         private readonly LogFacts facts;
         private readonly LogNodeModel model;
-        private readonly LetterSets sets = new();
-        private readonly int count;
-        private readonly int[] next;
 
         public LogSearch(LogCheckOptions options, IProgress<CheckProgress>? progress)
-            : base(Width(new LogCast(options)), options.MaxStates, progress)
+            : base(new LogCast(options).Nodes.Length, options.MaxStates, progress)
         {
             this.options = options;
             cast = new LogCast(options);
             facts = new LogFacts(cast.Genesis, options.Slots);
             model = new LogNodeModel(cast, facts);
-            count = cast.Nodes.Length;
-            next = new int[Width(cast)];
         }
-
-        private int Facts => 2 * count;
-
-        private int Crashes => 2 * count + 1;
-
-        // Each node has two numbers: one for the node, and one for the letters to it. Then follow the facts and the number of crashes.
-        private static int Width(LogCast cast) => 2 * cast.Nodes.Length + 2;
 
         public LogCheckResult Run()
         {
-            LogStep[] starts = [.. Enumerable.Range(0, count).Select(model.Start)];
-            for (var place = 0; place < count; place++)
-                next[place] = starts[place].After;
+            LogStep[] starts = [.. Enumerable.Range(0, Nodes).Select(model.Start)];
+            for (var place = 0; place < Nodes; place++)
+                Next[place] = starts[place].After;
             foreach (var start in starts)
                 Add(start);
-            Visit(next);
+            Visit(Next);
             return new LogCheckResult(options, States.Count, Transitions, Depth, Elapsed, IsComplete, Violation());
         }
 
@@ -63,9 +51,9 @@ public static class LogCheck
 
         protected override void Expand(ReadOnlySpan<int> state)
         {
-            for (var place = 0; place < count; place++)
+            for (var place = 0; place < Nodes; place++)
             {
-                foreach (var letter in sets[state[count + place]])
+                foreach (var letter in MessagesTo(place, state))
                 {
                     if (!IsUnchangedBy(state[place], letter))
                         Act(state, place, LogMove.Deliver, letter);
@@ -99,34 +87,29 @@ public static class LogCheck
         private void Visit(ReadOnlySpan<int> state, Step step, bool isCrash)
         {
             var (place, result) = (step.Place, step.Result);
-            state.CopyTo(next);
-            next[place] = result.After;
-            if (isCrash)
-                next[Crashes]++;
+            BeginNext(state, place, result.After, isCrash);
             if (result.After != state[place])
-                Forget(place);
+                RemoveDeadMessages(place);
             Add(result);
-            foreach (var letter in sets[next[count + place]])
+            foreach (var letter in MessagesTo(place, Next))
                 AnswerAtOnce(place, letter);
             var isReused = result.Issued >= 0 && facts.Contains(state[Facts], result.Issued);
             var broken = result.Broken;
             if (broken is null && isReused)
                 broken = new(Invariant.BallotsAreNotReused, $"{facts[result.Issued].Ballot} was issued before");
-            Reach(next, broken, step);
+            Reach(Next, broken, step);
         }
 
         // Adds the letters and facts of a step to the next state.
         private void Add(LogStep step)
         {
             foreach (var fact in step.Facts)
-                next[Facts] = facts.Add(next[Facts], fact);
+                Next[Facts] = facts.Add(Next[Facts], fact);
             foreach (var letter in step.Letters)
             {
                 var to = model.LetterOf(letter).To;
-                if (model.IsDead(next[to], letter) || sets.Contains(next[count + to], letter))
-                    continue;
-                next[count + to] = sets.Add(next[count + to], letter);
-                AnswerAtOnce(to, letter);
+                if (!IsDead(to, letter) && AddMessage(to, letter))
+                    AnswerAtOnce(to, letter);
             }
         }
 
@@ -134,21 +117,14 @@ public static class LogCheck
         // letters can do all that the state with fewer letters can do. So the check needs only the state after such a delivery.
         private void AnswerAtOnce(int place, int letter)
         {
-            if (IsUnchangedBy(next[place], letter))
-                Add(model.Do(next[place], LogMove.Deliver, letter)[0]);
+            if (IsUnchangedBy(Next[place], letter))
+                Add(model.Do(Next[place], LogMove.Deliver, letter)[0]);
         }
 
         private bool IsUnchangedBy(int node, int letter) =>
             model.Do(node, LogMove.Deliver, letter) is [{ Broken: null } only] && only.After == node;
 
-        private void Forget(int place)
-        {
-            foreach (var letter in sets[next[count + place]])
-            {
-                if (model.IsDead(next[place], letter))
-                    next[count + place] = sets.Remove(next[count + place], letter);
-            }
-        }
+        protected override bool IsDead(int place, int message) => model.IsDead(Next[place], message);
 
         protected override string Describe(Step step)
         {

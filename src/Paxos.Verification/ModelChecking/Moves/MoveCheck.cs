@@ -17,39 +17,27 @@ public static class MoveCheck
 
     private readonly record struct Step(int Place, int Letter, MoveStep Result);
 
-    private sealed class MoveSearch : DescribedSearch<Step>
+    private sealed class MoveSearch : NetworkSearch<Step>
     {
         private readonly MoveCheckOptions options;
         private readonly MoveCast cast;
         private readonly MoveFacts facts;
         private readonly MoveModel model;
-        private readonly LetterSets sets = new();
-        private readonly int count;
-        private readonly int[] next;
         private int opened;
 
         public MoveSearch(MoveCheckOptions options, IProgress<CheckProgress>? progress)
-            : base(Width(new MoveCast(options)), options.MaxStates, progress)
+            : base(new MoveCast(options).Nodes.Length, options.MaxStates, progress)
         {
             this.options = options;
             cast = new MoveCast(options);
             facts = new MoveFacts(cast);
             model = new MoveModel(cast, facts);
-            count = cast.Nodes.Length;
-            next = new int[Width(cast)];
         }
-
-        private int Facts => 2 * count;
-
-        private int Crashes => 2 * count + 1;
-
-        // Two numbers for each node: its state and the letters to it. Then the facts, and the number of crashes.
-        private static int Width(MoveCast cast) => 2 * cast.Nodes.Length + 2;
 
         public MoveCheckResult Run()
         {
             Begin();
-            Visit(next);
+            Visit(Next);
             return new MoveCheckResult(options, States.Count, Transitions, Depth, opened, Elapsed, IsComplete, Violation());
         }
 
@@ -57,9 +45,9 @@ public static class MoveCheck
 
         private void Begin()
         {
-            for (var place = 0; place < count; place++)
+            for (var place = 0; place < Nodes; place++)
             {
-                next[place] = model.Newborn(place, out var sent);
+                Next[place] = model.Newborn(place, out var sent);
                 foreach (var letter in sent)
                     Post(letter);
                 if (cast.Reads(place))
@@ -69,20 +57,16 @@ public static class MoveCheck
             }
         }
 
-        private void Post(int letter)
-        {
-            var to = model.LetterOf(letter).To;
-            next[count + to] = sets.Add(next[count + to], letter);
-        }
+        private void Post(int letter) => AddMessage(model.LetterOf(letter).To, letter);
 
         protected override void Expand(ReadOnlySpan<int> state)
         {
             if (!IsDescribing && facts.IsOpen(state[Facts]))
                 opened++;
             var isChosen = facts.IsChosen(state[Facts]);
-            for (var place = 0; place < count; place++)
+            for (var place = 0; place < Nodes; place++)
             {
-                foreach (var letter in sets[state[count + place]])
+                foreach (var letter in MessagesTo(place, state))
                 {
                     foreach (var step in model.Do(state[place], letter, isChosen))
                     {
@@ -96,36 +80,21 @@ public static class MoveCheck
 
         private void Visit(ReadOnlySpan<int> state, Step step)
         {
-            state.CopyTo(next);
-            next[step.Place] = step.Result.After;
-            if (step.Result.IsCrash)
-                next[Crashes]++;
+            BeginNext(state, step.Place, step.Result.After, step.Result.IsCrash);
             foreach (var fact in step.Result.Facts)
-                next[Facts] = facts.Add(next[Facts], fact);
+                Next[Facts] = facts.Add(Next[Facts], fact);
             foreach (var sent in step.Result.Letters)
                 Post(sent);
-            Forget();
-            Reach(next, step.Result.Broken, step);
+            for (var place = 0; place < Nodes; place++)
+                RemoveDeadMessages(place);
+            Reach(Next, step.Result.Broken, step);
         }
 
-        private void Forget()
+        protected override bool IsDead(int place, int message)
         {
-            var mayCrash = next[Crashes] < options.Crashes;
-            for (var place = 0; place < count; place++)
-            {
-                foreach (var letter in sets[next[count + place]])
-                {
-                    if (IsDead(place, letter, mayCrash))
-                        next[count + place] = sets.Remove(next[count + place], letter);
-                }
-            }
-        }
-
-        private bool IsDead(int place, int letter, bool mayCrash)
-        {
-            var (from, _, message) = model.LetterOf(letter);
-            return model.IsDead(next[place], letter, mayCrash)
-                || (message is Copy && model.IsOutdated(next[cast.Nodes.IndexOf(from)], message));
+            var (from, _, content) = model.LetterOf(message);
+            return model.IsDead(Next[place], message, mayCrash: Next[Crashes] < options.Crashes)
+                || (content is Copy && model.IsOutdated(Next[cast.Nodes.IndexOf(from)], content));
         }
 
         protected override string Describe(Step step)

@@ -1,5 +1,6 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.TestKit.Scenarios;
 
 namespace Paxos.TestKit.Checking.Moves;
 
@@ -11,7 +12,6 @@ namespace Paxos.TestKit.Checking.Moves;
 internal sealed class MoveTurn(MoveCast cast, MoveNode before, int writes)
 {
     private readonly NodeId self = cast.Nodes[before.Place];
-    private readonly Queue<Effect> work = new();
     private readonly Effects effects = new();
     private Epochs epochs = Load(cast.NewEpochs(before.Place), before.Epochs);
     private readonly Epochs epochsJournal = Load(cast.NewEpochs(before.Place), before.EpochsJournal);
@@ -79,15 +79,12 @@ internal sealed class MoveTurn(MoveCast cast, MoveNode before, int writes)
 
     private void CarryOut()
     {
-        do
+        foreach (var effect in EpochEffects.Drain(effects, epochs, acceptor, "x"))
         {
-            foreach (var effect in effects)
-                work.Enqueue(effect);
-            effects.Clear();
-            if (work.TryDequeue(out var next) && !isDown)
-                Do(next);
+            Do(effect);
+            if (isDown)
+                return;
         }
-        while (!isDown && (work.Count > 0 || effects.Count > 0));
     }
 
     private void Do(Effect effect)
@@ -105,15 +102,6 @@ internal sealed class MoveTurn(MoveCast cast, MoveNode before, int writes)
                 break;
             case Effect.Undecided when isLate:
                 Broken ??= new(Invariant.Linearizable, $"the reader at {self} was told undecided, but something was chosen before it began");
-                break;
-            case PageWanted page:
-                epochs.OnPage(page, 1, isLast: true, acceptor.Copy("x") is { } held ? new([held]) : default, effects);
-                break;
-            case CopiesArrived page:
-                foreach (var item in page.Items)
-                    acceptor.Take(item, page.Epoch, effects);
-                // The acceptor has queued its writes, so the writes of the next call become durable after them.
-                epochs.OnTaken(page, effects);
                 break;
         }
     }
@@ -163,7 +151,6 @@ internal sealed class MoveTurn(MoveCast cast, MoveNode before, int writes)
     {
         isDown = false;
         left = -1;
-        work.Clear();
         effects.Clear();
         epochs = Load(cast.NewEpochs(before.Place), Bytes(epochsJournal.Write));
         acceptor = Load(new Acceptor(), Bytes(acceptorJournal.Write));

@@ -44,35 +44,16 @@ internal sealed class NodeEpochs
         CarryOut(yields);
     }
 
-    // There is only one instance, so each page is read and copied at once.
     private void CarryOut(Effects yields)
     {
-        var work = new Queue<Effect>();
-        do
-        {
-            foreach (var effect in effects)
-                work.Enqueue(effect);
-            effects.Clear();
-            if (work.TryDequeue(out var next))
-                Do(next, yields);
-        }
-        while (work.Count > 0 || effects.Count > 0);
+        foreach (var effect in EpochEffects.Drain(effects, epochs, acceptor, Name))
+            Do(effect, yields);
     }
 
-    private void Do(Effect effect, Effects yields)
+    private static void Do(Effect effect, Effects yields)
     {
         switch (effect)
         {
-            case PageWanted page:
-                epochs.OnPage(page, 1, isLast: true, acceptor.Copy(Name) is { } held ? new([held]) : default, effects);
-                break;
-            case CopiesArrived page:
-                foreach (var item in page.Items)
-                    acceptor.Take(item, page.Epoch, effects);
-                epochs.OnTaken(page, effects);
-                break;
-            case EpochIsOpen:
-                break;
             case Effect.Persist persist:
                 yields.Persist(persist.Event);
                 break;
