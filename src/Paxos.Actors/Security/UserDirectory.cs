@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Paxos.Actors.Log;
+using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Transport;
 
@@ -16,7 +17,7 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
     public static readonly TimeSpan ReadInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The name of the state machine, and of its group.</summary>
-    public const string Group = "users";
+    public const string Group = ServiceGroups.Users;
 
     private const string AddUser = "An admin adds users and creates tokens with 'paxos users add'.";
 

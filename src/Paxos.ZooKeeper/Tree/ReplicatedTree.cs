@@ -1,4 +1,5 @@
 using Paxos.Actors.Platforms;
+using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
 using Paxos.ZooKeeper.Records;
@@ -30,7 +31,7 @@ internal sealed record SnapshotMark(long Zxid, DateTimeOffset At);
 internal sealed class ReplicatedTree(TreeSettings settings)
     : StateMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>, IMeasuredMachine<ReadOnlyMemory<byte>>
 {
-    public const string Group = "zookeeper";
+    public const string Group = ServiceGroups.ZooKeeper;
 
     private const int MaxCleaned = 10_000;
 

@@ -11,7 +11,7 @@ namespace Paxos.Actors.Leases;
 internal static class LeaseGroup
 {
     /// <summary>Reserved: no state machine of an app may have this name.</summary>
-    public const string Name = "paxos-leases";
+    public const string Name = ServiceGroups.Leases;
 
     public static HostedMachine Host(PaxosSettings settings)
     {

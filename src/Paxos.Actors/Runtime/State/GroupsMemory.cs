@@ -7,9 +7,6 @@ namespace Paxos.Actors.State;
 /// <summary>What the groups of a node share of its <see cref="MemoryBudget"/>. Any thread may use it.</summary>
 internal sealed class GroupsMemory
 {
-    // The groups of leases, users and ZooKeeper. They must not shorten the idempotency window of the registers.
-    private static readonly HashSet<string> Services = ["paxos-leases", "users", "zookeeper"];
-
     private readonly LogLimits limits;
     private readonly Dictionary<GroupId, LogMemory.Part> parts;
     private readonly int services;
@@ -44,5 +41,6 @@ internal sealed class GroupsMemory
         ? limits.OfBatches(smallest, isService: true, services, parts.Count)
         : limits.OfBatches(smallest, isService: false, parts.Count - services, parts.Count);
 
-    private static bool IsService(GroupId group) => Services.Contains(group.ToString());
+    // These groups must not shorten the idempotency window of the registers.
+    private static bool IsService(GroupId group) => ServiceGroups.Includes(group.ToString());
 }
