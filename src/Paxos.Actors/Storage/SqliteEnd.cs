@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.IO.Hashing;
 using Microsoft.Data.Sqlite;
 using Paxos.Actors.Exceptions;
 using Paxos.Protocol;
@@ -23,8 +21,6 @@ internal sealed class SqliteEnd(string journal, ulong owner, bool hasSegments, u
     /// <summary>The node sets it for its own plugin, to the number of its incarnation.</summary>
     public const string OwnerSetting = "end-of-node";
 
-    private const int RowAt = 24;
-    private const int ChecksumAt = 32;
     private const int Bytes = 40;
     private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
 
@@ -57,10 +53,9 @@ internal sealed class SqliteEnd(string journal, ulong owner, bool hasSegments, u
         {
             return null;
         }
-        var durable = BinaryPrimitives.ReadUInt64LittleEndian(found[RowAt..]);
-        Span<byte> valid = stackalloc byte[Bytes];
-        Encode(valid, (ulong)owner.Number, SqliteFiles.HasSegments(connection), durable);
-        return found.SequenceEqual(valid) && SqliteFiles.HighestOrdering(connection) is var highest && highest < durable
+        return EndRecord.Decode(found, Magic, count: 3) is [var writer, var segments, var durable]
+            && (writer, segments) == ((ulong)owner.Number, SqliteFiles.HasSegments(connection) ? 1UL : 0)
+            && SqliteFiles.HighestOrdering(connection) is var highest && highest < durable
             ? $"The journal {journal} is damaged, or is an older copy: it ends with row {highest}, but it was durable up to row {durable}."
             : null;
     }
@@ -98,21 +93,12 @@ internal sealed class SqliteEnd(string journal, ulong owner, bool hasSegments, u
         }
     }
 
-    private static void Encode(Span<byte> bytes, ulong owner, bool hasSegments, ulong row)
-    {
-        Magic.CopyTo(bytes);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[8..], owner);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[16..], hasSegments ? 1UL : 0);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[RowAt..], row);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[ChecksumAt..], XxHash3.HashToUInt64(bytes[..ChecksumAt]));
-    }
-
     private void Write(ulong durable)
     {
         if (isDisposed)
             return;
         Span<byte> bytes = stackalloc byte[Bytes];
-        Encode(bytes, owner, hasSegments, durable);
+        EndRecord.Encode(bytes, Magic, owner, hasSegments ? 1UL : 0, durable);
         try
         {
             file ??= PrivateFiles.Open(journal + Suffix, FileMode.OpenOrCreate, Shared);
