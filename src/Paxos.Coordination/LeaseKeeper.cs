@@ -139,7 +139,7 @@ internal sealed class LeaseKeeper
         {
             await ReleaseAsync(lease, limit.Token).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is PaxosException or OperationCanceledException or ArgumentException)
+        catch (Exception e) when (IsFailedCall(e))
         {
             // The cluster ends the lease after its timeout.
         }
@@ -237,7 +237,7 @@ internal sealed class LeaseKeeper
             using var releasing = new CancellationTokenSource(within, clock.Time);
             await CallUntilAcceptedAsync(cluster, new LeaseCommand.Release(answer.Ticket), null, releasing.Token).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is PaxosException or OperationCanceledException or ArgumentException)
+        catch (Exception e) when (IsFailedCall(e))
         {
             // The cluster ends the ticket after its timeout, because nobody renews it.
         }
@@ -293,6 +293,8 @@ internal sealed class LeaseKeeper
             }
         }
     }
+
+    private static bool IsFailedCall(Exception e) => e is PaxosException or OperationCanceledException or ArgumentException;
 
     private static bool MayPass(PaxosException failure) => failure
         is NotAppliedException { Reason: not (NotAppliedReason.NotMember or NotAppliedReason.Forbidden or NotAppliedReason.QuotaExceeded) }
@@ -378,7 +380,7 @@ internal sealed class LeaseKeeper
                     await RenewAsync([lease], ending.Token).ConfigureAwait(false);
             }
         }
-        catch (Exception e) when (e is PaxosException or OperationCanceledException or ArgumentException)
+        catch (Exception e) when (IsFailedCall(e))
         {
             // The lease is won or has ended, or the renewals will say so.
         }

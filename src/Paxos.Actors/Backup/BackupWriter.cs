@@ -58,7 +58,7 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
     {
         var freeze = new FreezeQuestion(group.Group);
         (await group.Client.WaitAsync(ct).ConfigureAwait(false)).Tell(new LogRead(freeze, IsLocal: false), Akka.Actor.ActorRefs.NoSender);
-        return await freeze.Frozen.WaitAsync(ct).ConfigureAwait(false);
+        return await freeze.Answered.WaitAsync(ct).ConfigureAwait(false);
     }
 
     private void Write(ZipArchive archive, FrozenState copy, CancellationToken ct)
@@ -93,24 +93,8 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
 
     private sealed record FrozenState(GroupId Group, ulong Slot, ISnapshotView View);
 
-    private sealed class FreezeQuestion(GroupId group) : Question
+    private sealed class FreezeQuestion(GroupId group) : AwaitedQuestion<FrozenState>
     {
-        private readonly TaskCompletionSource<FrozenState> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task<FrozenState> Frozen => done.Task;
-
-        public override void Ask(Replica replica)
-        {
-            try
-            {
-                done.TrySetResult(new FrozenState(group, replica.AppliedSlot, replica.Freeze()));
-            }
-            catch (Exception e)
-            {
-                done.TrySetException(e);
-            }
-        }
-
-        public override void Fail(Exception reason) => done.TrySetException(reason);
+        protected override FrozenState Answer(Replica replica) => new(group, replica.AppliedSlot, replica.Freeze());
     }
 }

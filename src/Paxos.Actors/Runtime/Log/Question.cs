@@ -10,7 +10,7 @@ internal abstract class Question
     public abstract void Fail(Exception reason);
 }
 
-internal sealed class Question<TAnswer>(Func<IStateMachine, TAnswer> question) : Question
+internal abstract class AwaitedQuestion<TAnswer> : Question
 {
     private readonly TaskCompletionSource<TAnswer> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -20,7 +20,7 @@ internal sealed class Question<TAnswer>(Func<IStateMachine, TAnswer> question) :
     {
         try
         {
-            done.TrySetResult(replica.Query(question));
+            done.TrySetResult(Answer(replica));
         }
         catch (Exception e)
         {
@@ -29,4 +29,11 @@ internal sealed class Question<TAnswer>(Func<IStateMachine, TAnswer> question) :
     }
 
     public override void Fail(Exception reason) => done.TrySetException(reason);
+
+    protected abstract TAnswer Answer(Replica replica);
+}
+
+internal sealed class Question<TAnswer>(Func<IStateMachine, TAnswer> question) : AwaitedQuestion<TAnswer>
+{
+    protected override TAnswer Answer(Replica replica) => replica.Query(question);
 }

@@ -255,5 +255,5 @@ internal sealed class Administrator(LogSimulation world)
         return node;
     }
 
-    private static List<Member> Members(Configuration configuration) => [.. configuration.Voters, .. configuration.Learners];
+    public static List<Member> Members(Configuration configuration) => [.. configuration.Voters, .. configuration.Learners];
 }

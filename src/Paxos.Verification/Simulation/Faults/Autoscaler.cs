@@ -82,11 +82,9 @@ internal sealed class Autoscaler(LogSimulation world)
         var (had, has) = (before.Voters.Length + before.Joining.Count, next.Voters.Length + next.Joining.Count);
         if (has < world.Options.Voters || (has < had && before.Healing.Outgoing == default))
             world.Invariants.Break(LogInvariant.KeepsVoters, $"self-healing has made {next} from {before}");
-        if (before.Healing.IsPaused && (has != had || !Members(before).SetEquals(Members(next))))
+        if (before.Healing.IsPaused && (has != had || !Administrator.Members(before).ToHashSet().SetEquals(Administrator.Members(next))))
             world.Invariants.Break(LogInvariant.KeepsVoters, $"self-healing was paused, and has made {next} from {before}");
     }
-
-    private static HashSet<Member> Members(Configuration configuration) => [.. configuration.Voters, .. configuration.Learners];
 
     private static void Pause(SimulatedNode node, bool isPaused)
     {
