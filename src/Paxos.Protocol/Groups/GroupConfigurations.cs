@@ -68,6 +68,10 @@ internal sealed class GroupConfigurations
 
     private void UpdateInForce()
     {
+        Assertion.Holds(
+            counts.Values.Sum(each => each.Groups) == epochs.Count,
+            Assertion.Progress,
+            "A group is not counted under exactly one configuration.");
         var (oldest, newest) = (counts.Keys.First(), counts.Keys.Last());
         InForce =
         [

@@ -86,6 +86,7 @@ internal sealed class GroupLife
         Learn(applied.Configuration);
         if (applied.Configuration.IndexOfVoter(self) >= 0)
             BecomeVoter(effects);
+        Assertion.Holds(Votes || Members.IndexOfVoter(self) < 0, Assertion.Progress, "The group counts on a node that does not vote.");
         AskWhetherSettled(effects);
         AskToFollow(effects);
     }

@@ -222,7 +222,14 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
             Reject(request, why, effects);
     }
 
-    private void Reject(Request request, string why, Effects effects) => End(request, new ChangeRejected(request.CallId, why), effects);
+    private void Reject(Request request, string why, Effects effects)
+    {
+        Assertion.Holds(
+            request.IsTransfer || request.Open.Count == 0,
+            Assertion.RefusedIsNotProposed,
+            "A change is reported as rejected while a leader may still make it.");
+        End(request, new ChangeRejected(request.CallId, why), effects);
+    }
 
     private void GiveUp(Request request, Effects effects) => End(
         request,
@@ -234,7 +241,8 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
 
     private void End(Request request, Effect.Told outcome, Effects effects)
     {
-        requests.Remove(request);
+        var wasPending = requests.Remove(request);
+        Assertion.Holds(wasPending, Assertion.ExactlyOnce, "A call gets a second outcome.");
         effects.Tell(outcome);
     }
 

@@ -133,8 +133,13 @@ internal sealed class NodeGroups(Member self, Configuration genesis, IReadOnlyLi
             }
         }
         Report(effects);
-        if (heldBack.Count > 0 && stopping.Count == 0)
-            effects.Tell(new HeldBackStopped());
+        if (heldBack.Count == 0 || stopping.Count > 0)
+            return;
+        Assertion.Holds(
+            !open.Keys.Any(group => isInRoster(group) && heldBack.Contains(group.ToString())),
+            Assertion.Agreement,
+            "A group that is held back is still open, and could begin with other members.");
+        effects.Tell(new HeldBackStopped());
     }
 
     private GroupStart? StartOf(GroupId group)
@@ -150,6 +155,7 @@ internal sealed class NodeGroups(Member self, Configuration genesis, IReadOnlyLi
 
     private void Open(GroupStart start, Effects effects)
     {
+        Assertion.Holds(!stopping.Contains(start.Group), Assertion.Agreement, "Two sets of roles would write the journal of a group.");
         open.Add(start.Group, start);
         closed.Remove(start.Group);
         configurations.Move(start.Group, start.First);

@@ -154,6 +154,14 @@ internal sealed class Formation
             next = founding.MayOpen(Genesis) ? new Opened() : null;
         else if (members.Unwritten is { } newest)
             next = new ConfigurationKnown(newest);
+        Assertion.Holds(
+            next is not GenesisAgreed agreed || agreed.Genesis.Names(self.Member),
+            Assertion.OneCluster,
+            "A node adopts a genesis that does not name its incarnation.");
+        Assertion.Holds(
+            next is not ConfigurationKnown known || known.Configuration.Names(self.Member),
+            Assertion.OneCluster,
+            "A node records a configuration as its own that does not name its incarnation.");
         isWriting = next is not null;
         return next;
     }

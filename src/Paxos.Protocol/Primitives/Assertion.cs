@@ -20,6 +20,11 @@ internal static class Assertion
     public const string ChosenStaysChosen = nameof(ChosenStaysChosen);
     public const string ElectionSafety = nameof(ElectionSafety);
     public const string LogMatching = nameof(LogMatching);
+    public const string Linearizable = nameof(Linearizable);
+    public const string RefusedIsNotProposed = nameof(RefusedIsNotProposed);
+    public const string ExactlyOnce = nameof(ExactlyOnce);
+    public const string Progress = nameof(Progress);
+    public const string OneCluster = nameof(OneCluster);
 
     public static void Holds([DoesNotReturnIf(false)] bool condition, string invariant, string message)
     {

@@ -60,6 +60,7 @@ internal sealed class CommandQueue(LogOptions options)
         }
         bytes -= size;
         commands -= batch.Count;
+        Assertion.Holds(!IsEmpty || (bytes, commands) == (0, 0), Assertion.Progress, "An empty queue counts against its limits.");
         return batch.ToImmutable();
     }
 

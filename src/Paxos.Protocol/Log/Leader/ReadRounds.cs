@@ -25,6 +25,7 @@ internal sealed class ReadRounds
     /// <summary>Starts a round for all waiting reads. The leader must then ask the voters to confirm that it still leads.</summary>
     public void Start(Configuration configuration, ulong chosenThrough)
     {
+        Assertion.Holds(!IsUnderWay, Assertion.Linearizable, "A round of reads starts before the last one has ended.");
         (confirming, arrived) = (arrived, confirming);
         confirmed = new Quorum(configuration);
         mark = chosenThrough;

@@ -33,7 +33,15 @@ internal sealed class CatchUpRequest(RetryDelays retry)
     /// <summary>The snapshot has arrived up to this offset, without a gap.</summary>
     public ulong ReceivedBytes { get; private set; }
 
-    public FetchSnapshot NextChunk => new(snapshotSlot, ReceivedBytes);
+    public FetchSnapshot NextChunk()
+    {
+        Assertion.Holds(State != CatchUpState.Idle, Assertion.Progress, "The learner asks for a chunk, but has no source.");
+        Assertion.Holds(
+            State == CatchUpState.Downloading || ReceivedBytes == 0,
+            Assertion.Agreement,
+            "A download continues with the offset of another snapshot.");
+        return new FetchSnapshot(snapshotSlot, ReceivedBytes);
+    }
 
     public void FetchEntries(NodeId source, ulong firstSlot)
     {
@@ -58,7 +66,6 @@ internal sealed class CatchUpRequest(RetryDelays retry)
         if (chunk.Slot != snapshotSlot || chunk.Offset != ReceivedBytes)
             return false;
         ReceivedBytes += (ulong)chunk.Bytes.Bytes.Length;
-        Assertion.Holds(State == CatchUpState.Downloading, Assertion.Agreement, "The learner takes a snapshot that it has not asked for.");
         return true;
     }
 

@@ -372,6 +372,7 @@ internal class Learner(
 
     private void Ask(NodeId node, Effects effects, bool isRepeated = false)
     {
+        Assertion.Holds(mark > Through, Assertion.Progress, "The learner asks for an entry that nobody has reported as chosen.");
         request.FetchEntries(node == default || node == self ? Other() : node, Through + 1);
         // The local acceptor may have more entries, and its message may be lost.
         if (AppliedThrough < logThrough || isRepeated)
@@ -382,7 +383,7 @@ internal class Learner(
 
     private void AskSnapshot(Effects effects)
     {
-        effects.SendNow(request.Source, request.NextChunk);
+        effects.SendNow(request.Source, request.NextChunk());
         effects.StartTimer(Timer.Retry, options.Retry.Max, options.Retry.Max * 1.5);
     }
 
