@@ -65,6 +65,7 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
     public Server AddNode(string settings)
     {
         var machine = cluster.Add($"{NodeNames[Nodes.Count]}", hasDisk: true);
+        machine.Logged += entry => FailOnAssertion(machine, entry.Cause);
         servers.Add(new Server(machine, settings) { IsMember = true, HasLateGroup = HasLateGroup });
         return servers[^1];
     }
@@ -136,6 +137,13 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
             world.Count(Rare.Migrated, line.Contains("the migration has ended", StringComparison.Ordinal));
             world.Count(Rare.KeysForgotten, line.Contains("idempotency", StringComparison.Ordinal));
         }
+    }
+
+    // The role only restarts, so the clients may never notice.
+    private void FailOnAssertion(Machine machine, Exception? logged)
+    {
+        if (logged?.GetBaseException() is Protocol.InvariantException broken)
+            world.Require(false, Enum.Parse<LogInvariant>(broken.Invariant), () => $"on node {machine.Name}: {broken.Message}");
     }
 
     private void StartClient(Server server, IPaxos paxos, bool hasLedger, bool hasLeases) =>

@@ -1,3 +1,5 @@
+using Akka.Actor;
+using Paxos.Protocol;
 using Paxos.TestKit.Campaign;
 using Paxos.TestKit.Protocols;
 using Paxos.TestKit.Runtime;
@@ -19,6 +21,23 @@ public sealed class NodeCampaignTests
         Assert.True(first.Counts[Rare.ServedWhileReady] > 0);
         Assert.Equal(first.Run, second.Run);
         Assert.Equal(first.Counts, second.Counts);
+    }
+
+    [Fact]
+    public async Task A_broken_assertion_in_an_actor_ends_the_run()
+    {
+        var result = await VirtualRun.RunAsync(new RunOptions(1, TimeSpan.FromMinutes(1)), async () =>
+        {
+            var run = VirtualRun.Current!;
+            var world = new World(run, RunPlan.Draw(new SeededRandom(1), "paxos")) { Ending = new CancellationToken(canceled: true) };
+            var site = new Site(world, new VirtualCluster(run), new Workloads(world));
+            var node = site.AddNode(Site.MembersSetting(["a"]) + "paxos.bootstrap = on\n");
+            await site.StartAsync(node);
+            node.Machine.Running!.System.ActorOf(Props.Create(() => new BrokenRole())).Tell("planted");
+            await world.DelayAsync(TimeSpan.FromSeconds(1));
+        });
+
+        Assert.Equal("OneCluster is broken: on node a: planted", result.Failure?.Message);
     }
 
     [Fact]
@@ -52,4 +71,9 @@ public sealed class NodeCampaignTests
         new RunResult(seed, Trace: 1, Steps: 1, TimeSpan.Zero, fails ? new ViolationException(LogInvariant.Progress, "test") : null, "", null),
         RunPlan.Draw(new SeededRandom(1), protocol: null),
         new Dictionary<string, int> { [Rare.Crash] = 1 });
+
+    public sealed class BrokenRole : UntypedActor
+    {
+        protected override void OnReceive(object message) => Assertion.Holds(false, Assertion.OneCluster, (string)message);
+    }
 }
