@@ -68,7 +68,8 @@ internal static class NodeSetup
         return groups.ToDictionary(group => group, group => settings.ProtocolOf(new GroupId(group)));
     }
 
-    private static NodeContext Prepare(
+    /// <param name="directory">Closed when the actor system ends.</param>
+    public static NodeContext Prepare(
         ExtendedActorSystem system, PaxosSettings settings, PaxosSetup setup, DataDirectory directory, PortCounts ports)
     {
         var discovery = AddressSource.ForNode(system, settings.Discovery);

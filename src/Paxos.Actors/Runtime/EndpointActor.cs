@@ -7,14 +7,12 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Members;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
-using Paxos.Actors.Settings;
 using Paxos.Actors.SingleDecree;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
-using Paxos.Protocol.Groups;
 using Paxos.Protocol.Healing;
 
 namespace Paxos.Actors;
