@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Paxos.Verification.Tests.Conventions.Tiers;
 
-/// <summary>Every test belongs to one of the tiers in docs/internals/testing.md. A test that nothing runs would rot.</summary>
+/// <summary>Every test belongs to one of the tiers in .github/CONTRIBUTING.md. A test that nothing runs would rot.</summary>
 public sealed partial class TierTests
 {
     // Scripts that check nothing. They write files that are checked in, and a person runs them.
