@@ -1,4 +1,6 @@
+using System.Net;
 using Akka.Actor;
+using Akka.Cluster;
 using Akka.Discovery;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
@@ -159,4 +161,27 @@ internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings s
     private Discovered Failed(string what) => new([], $"The discovery of '{settings.ServiceName}' ({settings.Method}) {what}.");
 
     private static string Cause(Exception e) => e.GetBaseException().Message.TrimEnd('.');
+}
+
+/// <summary>Finds all addresses of a host name with the resolver of the operating system. Akka.Discovery itself has no such method.</summary>
+internal sealed class DnsDiscovery : ServiceDiscovery
+{
+    public override async Task<Resolved> Lookup(Lookup lookup, TimeSpan resolveTimeout)
+    {
+        var addresses = await Dns.GetHostAddressesAsync(lookup.ServiceName).ConfigureAwait(false);
+        return new Resolved(lookup.ServiceName, addresses.Select(address => new ResolvedTarget(address.ToString())));
+    }
+}
+
+/// <summary>Finds the nodes of Akka.Cluster that have a role, in any state. Gossip may lag, and only Paxos decides which node counts.</summary>
+internal sealed class RoleDiscovery(ActorSystem system) : ServiceDiscovery
+{
+    public override Task<Resolved> Lookup(Lookup lookup, TimeSpan resolveTimeout)
+    {
+        var members = Cluster.Get(system).State.Members;
+        if (members.IsEmpty)
+            throw new InvalidOperationException("This node has not joined Akka.Cluster yet.");
+        var addresses = members.Where(member => member.HasRole(lookup.ServiceName)).Select(member => member.Address);
+        return Task.FromResult(new Resolved(lookup.ServiceName, addresses.Select(address => new ResolvedTarget(address.Host, address.Port))));
+    }
 }

@@ -91,3 +91,11 @@ internal sealed record User
         return false;
     }
 }
+
+/// <summary>What a request does with a key. Each permission includes those before it.</summary>
+internal enum Access
+{
+    Read,
+    Write,
+    Admin,
+}

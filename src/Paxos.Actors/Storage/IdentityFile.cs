@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using System.Text;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.Storage;
@@ -48,4 +50,15 @@ internal static class IdentityFile
     }
 
     private static string Word(string line) => line[(line.LastIndexOf(' ') + 1)..];
+}
+
+/// <summary>Draws random numbers of 128 bits, so that no number is ever drawn twice.</summary>
+internal static class Incarnations
+{
+    public static Incarnation Draw(Platform platform)
+    {
+        Span<byte> random = stackalloc byte[16];
+        platform.FillUnique(random);
+        return new Incarnation(BinaryPrimitives.ReadUInt128BigEndian(random));
+    }
 }

@@ -93,3 +93,11 @@ internal static class EventFormat
 
     private static ValueAccepted FromProto(Proto.ValueAccepted e) => new(e.Ballot.FromProto(), e.Value.FromProto());
 }
+
+/// <summary>A change of the voters finds the instances of this node's acceptors by these names.</summary>
+internal sealed record InstanceNamed(string Name) : Event;
+
+/// <summary>
+/// The records before this number may be missing. If a journal begins later and has no such event, its beginning was lost.
+/// </summary>
+internal sealed record JournalKept(ulong First) : Event;

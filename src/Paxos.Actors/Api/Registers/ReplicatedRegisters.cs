@@ -2,6 +2,7 @@ using System.Text;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
 
@@ -163,4 +164,27 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
         if (Encoding.UTF8.GetByteCount(prefix) > InstanceName.MaxBytes)
             throw new ArgumentException($"The prefix is longer than the longest key, which has {InstanceName.MaxBytes} bytes.", nameof(prefix));
     }
+}
+
+/// <summary>A store that knows the clock and the lifetime of its actor system. An app's own store does not.</summary>
+internal interface IHasContext
+{
+    SessionContext? Context { get; }
+
+    static Platform PlatformOf(IRegisterStore? store) => (store as IHasContext)?.Context?.Platform ?? Platform.Real;
+}
+
+internal interface IRegisterCalls : IRevocable
+{
+    SessionContext Context { get; }
+
+    Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default);
+
+    Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct);
+
+    /// <summary>Returns sessions in the order of their ids. Only a member can.</summary>
+    Task<IReadOnlyList<ListedSession>> ListSessionsAsync(ulong after, int limit, CancellationToken ct) => throw new NotSupportedException();
+
+    /// <summary>The caller has already checked the key or prefix.</summary>
+    IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct);
 }

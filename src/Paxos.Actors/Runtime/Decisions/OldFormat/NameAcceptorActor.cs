@@ -105,3 +105,16 @@ internal sealed class NameAcceptorActor(GroupContext group, string name)
 
     public static Props Props(GroupContext group, string name) => Akka.Actor.Props.Create(() => new NameAcceptorActor(group, name));
 }
+
+/// <summary>Tells <see cref="OldFormatSupervisor"/> the size of the value that the sender keeps in memory.</summary>
+internal sealed record InstanceSize(int Bytes) : INoSerializationVerificationNeeded
+{
+    /// <summary>Returns null if the event has no value.</summary>
+    public static InstanceSize? After(Event @event) => @event switch
+    {
+        ValueAccepted accepted => new InstanceSize(accepted.Value.Bytes.Length),
+        ValueCopied copied => new InstanceSize(copied.Value.Bytes.Length),
+        ValueChosen chosen => new InstanceSize(chosen.Value.Bytes.Length),
+        _ => null,
+    };
+}
