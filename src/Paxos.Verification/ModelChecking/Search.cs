@@ -99,3 +99,11 @@ internal abstract class DescribedSearch<TMove>(int width, int maxStates, IProgre
         return new LogViolation(Broken, moves);
     }
 }
+
+/// <summary>A broken invariant, and a shortest path to it, one line for each move.</summary>
+public sealed record LogViolation(BrokenInvariant Broken, IReadOnlyList<string> Moves)
+{
+    public Invariant Invariant => Broken.Invariant;
+
+    public override string ToString() => $"{Broken}\nThe shortest way there:\n{string.Join('\n', Moves)}\n";
+}

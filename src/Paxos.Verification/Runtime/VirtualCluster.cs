@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Paxos.Actors;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 
@@ -200,5 +201,18 @@ internal sealed class VirtualCluster : IRunPart
             disks.ForEach(disk => disk.Dispose());
             Directory.Delete(directory, recursive: true);
         }
+    }
+}
+
+internal static class StatusLine
+{
+    /// <summary>Returns the status of a node as one line, for the message of a failed spec.</summary>
+    public static string Of(NodeStatus status)
+    {
+        var groups = status.Groups.Select(group =>
+            $"{group.Group} led by {(group.Leader is { } leader ? $"{leader}" : "nobody")} at {group.Ballot}, chosen {group.Chosen}, applied {group.Applied}"
+            + (group.QuorumConnected ? "" : ", hears no quorum") + (group.Reason is null ? "" : $", {group.Reason}"));
+        var peers = status.Peers.Select(peer => peer.HeardAgo is { } ago ? $"{peer.Id} heard {ago.TotalSeconds:0.0} s ago" : $"{peer.Id} never heard");
+        return $"{status.State}{(status.Reason is null ? "" : $" ({status.Reason})")}; {string.Join("; ", groups.Concat(peers))}";
     }
 }

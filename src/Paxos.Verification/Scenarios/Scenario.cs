@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 using Paxos.TestKit.Protocols;
 
 namespace Paxos.TestKit.Scenarios;
@@ -80,3 +82,41 @@ public sealed class Scenario
 
     public string WithCourse(string course) => $"{Source}{Separator}\n{course}";
 }
+
+/// <param name="Outside">Nodes that run, but are not members yet.</param>
+/// <param name="ChunkBytes">The size of a snapshot chunk.</param>
+internal sealed record LogSetup(TestedProtocol Protocol, LogOptions Options, ImmutableArray<NodeId> Outside, int ChunkBytes)
+{
+    /// <summary>False: a node that wants to lead asks for votes at once.</summary>
+    public bool HasPreVotes { get; init; } = true;
+
+    /// <summary>False: each command has a key of its own, so the log has no entries that open sessions.</summary>
+    public bool HasSessions { get; init; } = true;
+
+    /// <summary>True: the founders have agreed on <see cref="Configuration.FirstRules"/>.</summary>
+    public bool HasFirstRules { get; init; }
+}
+
+/// <summary>Ends a run that takes too long.</summary>
+/// <param name="Messages">How many messages the nodes may send.</param>
+internal sealed record RunLimits(int Messages, CancellationToken Cancellation)
+{
+    /// <summary>More messages mean that the roles send them in an endless loop.</summary>
+    public static readonly RunLimits Default = new(100_000, CancellationToken.None);
+}
+
+internal sealed class RunTooLongException(string message) : Exception(message);
+
+/// <summary>A scenario file is invalid, or a step has no effect. The message names the file and the line.</summary>
+public class ScenarioException(string fileName, int line, string problem) : Exception($"{fileName}:{line}: {problem}")
+{
+    public string FileName { get; } = fileName;
+
+    public int Line { get; } = line;
+
+    /// <summary>The message without the file, the line and the command.</summary>
+    public string Reason { get; init; } = problem;
+}
+
+/// <summary>An expectation of a scenario is not met.</summary>
+public sealed class ExpectationException(string fileName, int line, string problem) : ScenarioException(fileName, line, problem);

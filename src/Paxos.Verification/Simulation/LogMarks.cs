@@ -44,3 +44,35 @@ internal static class LogMarks
         CameDamaged, Transfer, TransferRefused, StartedWhileDeleting, RulesUsed, KeyUsedAgain, KeyStillKept, TooLate,
     ];
 }
+
+internal static class DecisionMarks
+{
+    public const string Decided = "a name was decided";
+    public const string Undecided = "a read was told undecided";
+    public const string Theirs = "a proposal met another's decision";
+    public const string Outbid = "a proposer was outbid";
+    public const string Adopted = "a proposer adopted another's value";
+    public const string Copied = "a voter copied decisions";
+    public const string Page = "a copy had a second page";
+    public const string Moved = "voters changed under a proposal";
+    public const string HandedBack = "another node answered a call that was handed on";
+    public const string HandedOnUnknown = "a call that was handed on ended unknown";
+    public const string NotApplied = "a call about a decision ended as not applied";
+
+    public static readonly string[] All =
+        [Decided, Undecided, Theirs, Outbid, Adopted, Copied, Page, Moved, HandedBack, HandedOnUnknown, NotApplied];
+}
+
+/// <summary>Rare events in the life of leases. They happen only in runs with <see cref="SimulationOptions.LeaseOwners"/>.</summary>
+internal static class LeaseMarks
+{
+    public const string WonFromQueue = "an owner that waited got the lease";
+    public const string Refused = "a lease was refused, because another owner held it";
+    public const string Expired = "a lease was not renewed in time";
+    public const string TakenOver = "a process took over the lease of an earlier process of the same owner";
+    public const string GivenUpFirst = "an owner had given up a lease before the log did";
+    public const string Paused = "an owner paused while it held a lease";
+    public const string LeaderChanged = "the leader changed while a lease was held";
+
+    public static readonly string[] All = [WonFromQueue, Refused, Expired, TakenOver, GivenUpFirst, Paused, LeaderChanged];
+}

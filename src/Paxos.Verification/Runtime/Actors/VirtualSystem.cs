@@ -97,3 +97,26 @@ internal sealed class VirtualSystem
         return task;
     }
 }
+
+/// <summary>One run of a user's app that creates its actor system itself.</summary>
+internal interface IVirtualApp
+{
+    bool HasStarted { get; }
+
+    /// <param name="settings">They override those of the app.</param>
+    ActorSystem Start(VirtualSystem owner, Config settings, ITransport transport);
+
+    Task StopAsync();
+}
+
+/// <summary>Hands the log of an actor system to the simulation. Akka's other loggers block the start of a system.</summary>
+internal sealed class VirtualLogger : MinimalLogger
+{
+    private readonly VirtualSystem owner = VirtualSystem.Starting;
+
+    protected override void Log(object message)
+    {
+        if (message is LogEvent entry)
+            owner.OnLogged(entry);
+    }
+}

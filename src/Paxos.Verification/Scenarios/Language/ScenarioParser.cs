@@ -184,3 +184,9 @@ internal sealed partial class ScenarioParser(string fileName, TestedProtocol? pr
     [GeneratedRegex(@"(^#|\s+#(?![^()]*\)))\s*(?<text>.*)$")]
     private static partial Regex Comment();
 }
+
+internal interface ILanguage
+{
+    /// <exception cref="ScenarioException">The command is unknown or incomplete.</exception>
+    Command Parse(string verb, string rest);
+}
