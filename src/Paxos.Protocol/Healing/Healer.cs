@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Protocol.Healing;
@@ -69,4 +70,14 @@ internal sealed class Healer(Member self, HealingPolicy policy, Func<Member, str
     public static string? WhyUnsupported(Configuration current, ulong rules) => Math.Max(rules, current.FirstRules) >= LogRules.ClustersHeal
         ? null
         : $"Self-healing needs log rules {LogRules.ClustersHeal}. All members must be up with this version, and without a lower paxos.log.newest-rules.";
+}
+
+/// <summary>The settings of <c>paxos.healing</c>. reference.conf describes each one.</summary>
+/// <param name="SilentAfter">An applicant that has said no Hello for this long is forgotten.</param>
+internal sealed record HealingPolicy(int Voters, int MaxLearners, TimeSpan ReplaceAfter, TimeSpan EvictAfter, TimeSpan StableAfter, TimeSpan SilentAfter)
+{
+    /// <summary>The nodes that the settings name without the acceptor role. As learners, they get no vote and are never evicted.</summary>
+    public ImmutableHashSet<NodeId> FixedLearners { get; init; } = [];
+
+    public bool RejoinsAfterRestore { get; init; }
 }

@@ -193,3 +193,9 @@ internal sealed class SameThreadQueue(Action? onBroken = null, bool isTimed = tr
             turn++;
     }
 }
+
+/// <summary>Buffers what a turn writes, so that all of it is sent at once.</summary>
+internal interface IFlushable
+{
+    void Flush();
+}

@@ -190,3 +190,6 @@ internal sealed class DataDirectory
         public string Name => System.IO.Path.GetFileName(Path);
     }
 }
+
+/// <summary>A data directory cannot be imported. The message says why, and what to do.</summary>
+internal sealed class ImportException(string message) : Exception(message);

@@ -51,3 +51,15 @@ internal interface IBatchSender
 
     void Close();
 }
+
+internal enum TreeEventType
+{
+    Created = 1,
+    Deleted = 2,
+    DataChanged = 3,
+    ChildrenChanged = 4,
+}
+
+/// <summary>A change that clients can watch.</summary>
+/// <param name="Acl">The list of the node. Only those who may read it are told.</param>
+internal readonly record struct TreeEvent(TreeEventType Type, string Path, AclEntry[] Acl);

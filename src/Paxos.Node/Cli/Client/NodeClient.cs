@@ -3,8 +3,11 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Paxos.Node.Configuration;
 using Paxos.Node.Http;
+using Paxos.Remoting;
 
 namespace Paxos.Node.Client;
 
@@ -212,4 +215,35 @@ internal sealed class NodeClient : IDisposable
             HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden => ", or a proxy or the app has refused your credentials",
             _ => "",
         };
+}
+
+internal sealed record EndpointStatus(string Endpoint, StatusDocument? Status, string? Problem)
+{
+    /// <summary>True: the node has answered, but the user may not see its status.</summary>
+    [JsonIgnore]
+    public bool IsRefused { get; init; }
+}
+
+/// <summary>Loads the CAs of the machine before an HTTPS request, so that this work does not count toward the timeout of the connection.</summary>
+internal sealed class MachineAuthoritiesFirst(HttpMessageHandler inner) : DelegatingHandler(inner)
+{
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        if (request.RequestUri?.Scheme == Uri.UriSchemeHttps)
+            MachineAuthorities.Load();
+        return base.SendAsync(request, cancellationToken);
+    }
+}
+
+/// <summary>A request that any node answers with a JSON document.</summary>
+/// <param name="Target">The path and the query.</param>
+internal sealed record JsonRequest<T>(HttpMethod Method, string Target, JsonTypeInfo<T> Answer, string? IdempotencyKey = null, byte[]? Body = null)
+{
+    public HttpRequestMessage For(Uri endpoint)
+    {
+        var request = new HttpRequestMessage(Method, endpoint.At(Target)) { Content = Body is null ? null : new ByteArrayContent(Body) };
+        if (IdempotencyKey is not null)
+            request.Headers.Add(RegisterRoutes.IdempotencyKey, IdempotencyKey);
+        return request;
+    }
 }
