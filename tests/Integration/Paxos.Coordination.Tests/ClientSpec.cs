@@ -6,9 +6,9 @@ using Paxos.Actors;
 namespace Paxos.Coordination.Tests;
 
 /// <summary>An app that is not a member uses leases, locks and elections over Akka.Remote.</summary>
-public sealed class ClientSpec : IAsyncLifetime
+public sealed class ClientSpec : IAsyncLifetime, IDisposable
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-spec-");
+    private readonly TemporaryDirectory directory = new();
     private readonly int port = FreePorts.Take(1)[0];
     private ActorSystem member = null!;
     private ActorSystem app = null!;
@@ -37,7 +37,7 @@ public sealed class ClientSpec : IAsyncLifetime
         member = ActorSystem.Create("paxos", Settings(port, $$"""
             paxos.node = a
             paxos.bootstrap = on
-            paxos.data-dir = "{{HoconPath.Of(directory.FullName)}}"
+            paxos.data-dir = "{{HoconPath.Of(directory.Path)}}"
             paxos.members.a.address = "127.0.0.1:{{port}}"
             """));
         app = ActorSystem.Create("app", Settings(0, $"paxos.client {{ system = paxos, contacts = [\"127.0.0.1:{port}\"] }}"));
@@ -47,8 +47,9 @@ public sealed class ClientSpec : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await Task.WhenAll(app.Terminate(), member.Terminate());
-        directory.Delete(recursive: true);
     }
+
+    public void Dispose() => directory.Dispose();
 
     private static Config Settings(int port, string more) => ConfigurationFactory.ParseString($$"""
         akka.loglevel = WARNING

@@ -15,19 +15,18 @@ public sealed class LeaseStartSpec
     [Fact]
     public async Task The_lease_starts_Paxos_if_the_app_has_not()
     {
-        var directory = Directory.CreateTempSubdirectory("paxos-spec-");
+        using var directory = new TemporaryDirectory();
         var port = FreePorts.Take(1)[0];
         using (var app = App(port, $$"""
             paxos.node = a
             paxos.bootstrap = on
-            paxos.data-dir = "{{HoconPath.Of(directory.FullName)}}"
+            paxos.data-dir = "{{HoconPath.Of(directory.Path)}}"
             paxos.members.a.address = "127.0.0.1:{{port}}"
             """))
         {
             await app.LogsAsync("Node a takes part");
             await PaxosExtension.For(app.System).ReadyAsync();
         }
-        directory.Delete(recursive: true);
     }
 
     [Fact]

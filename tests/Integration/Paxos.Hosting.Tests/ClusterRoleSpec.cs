@@ -35,7 +35,7 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
 
     private static readonly TimeSpan Bound = TimeSpan.FromMinutes(3);
 
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-role-");
+    private readonly TemporaryDirectory directory = new();
     private readonly int[] ports = FreePorts.Take(9);
     private readonly ConcurrentDictionary<string, App> apps = [];
     private readonly ConcurrentDictionary<ulong, string> holders = [];
@@ -53,7 +53,7 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(apps.Keys.Select(StopAsync));
-        directory.Delete(recursive: true);
+        directory.Dispose();
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
         mayAsk = name => !holders.Values.Contains(name);
         await UntilAsync(() => holders.Values.Distinct().Count() == 9);
         Assert.Null(apps["n8"].Status);
-        Assert.False(Directory.Exists(Path.Combine(directory.FullName, "n8")));
+        Assert.False(Directory.Exists(directory["n8"]));
         Assert.IsType<PaxosClient>(apps["n0"].Host.Services.GetRequiredService<IPaxos>());
         var health = apps["n8"].Host.Services.GetRequiredService<HealthCheckService>();
         await UntilAsync(async () => (await health.CheckHealthAsync(Ct)).Status == HealthStatus.Healthy);
@@ -142,7 +142,7 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
             .WithPaxos(options =>
             {
                 options.Node = name;
-                options.DataDirectory = Path.Combine(directory.FullName, name);
+                options.DataDirectory = directory[name];
                 options.ClusterRole = Role;
                 options.Founders = ["n0", "n1", "n2"];
                 options.Healing = new() { EvictAfter = TimeSpan.FromSeconds(5), StableAfter = TimeSpan.FromSeconds(1) };

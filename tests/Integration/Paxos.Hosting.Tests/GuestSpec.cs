@@ -20,7 +20,7 @@ public sealed class GuestSpec : IAsyncLifetime
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
 
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-guest-");
+    private readonly TemporaryDirectory directory = new();
     private readonly int[] ports = FreePorts.Take(2);
     private readonly List<IHost> apps = [];
 
@@ -32,7 +32,7 @@ public sealed class GuestSpec : IAsyncLifetime
     {
         await Task.WhenAll(apps.Select(app => app.StopAsync(Ct)));
         apps.ForEach(app => app.Dispose());
-        directory.Delete(recursive: true);
+        directory.Dispose();
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class GuestSpec : IAsyncLifetime
         options.Node = "a";
         options.Members = new Dictionary<string, string> { ["a"] = $"127.0.0.1:{ports[0]}" };
         options.Bootstrap = true;
-        options.DataDirectory = directory.FullName;
+        options.DataDirectory = directory.Path;
         options.OperationTimeout = Bound;
     });
 

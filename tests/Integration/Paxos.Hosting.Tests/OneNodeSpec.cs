@@ -12,7 +12,7 @@ namespace Paxos.Hosting.Tests;
 /// <summary>An app that is a cluster of its own.</summary>
 public sealed class OneNodeSpec : Akka.Hosting.TestKit.TestKit
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-hosting-");
+    private readonly TemporaryDirectory directory = new();
 
     protected override void ConfigureServices(HostBuilderContext context, IServiceCollection services)
     {
@@ -26,7 +26,7 @@ public sealed class OneNodeSpec : Akka.Hosting.TestKit.TestKit
             options.Node = "a";
             options.Members = new Dictionary<string, string> { ["a"] = $"127.0.0.1:{FreePorts.Take(1)[0]}" };
             options.Bootstrap = true;
-            options.DataDirectory = directory.FullName;
+            options.DataDirectory = directory.Path;
             options.Setup = PaxosSetup.Empty.WithMachine("sum", () => new Sum());
         })
         .WithPaxosReadinessCheck(HealthStatus.Degraded);
@@ -34,7 +34,7 @@ public sealed class OneNodeSpec : Akka.Hosting.TestKit.TestKit
     protected override async Task AfterAllAsync()
     {
         await Sys.Terminate();
-        directory.Delete(recursive: true);
+        directory.Dispose();
     }
 
     [Fact]

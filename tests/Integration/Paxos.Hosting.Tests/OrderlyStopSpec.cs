@@ -16,7 +16,7 @@ public sealed class OrderlyStopSpec : IAsyncLifetime
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
     private static readonly LockOptions Long = new() { Timeout = TimeSpan.FromHours(1) };
 
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-stop-");
+    private readonly TemporaryDirectory directory = new();
     private readonly string address = $"127.0.0.1:{FreePorts.Take(1)[0]}";
     private readonly List<IHost> apps = [];
 
@@ -28,7 +28,7 @@ public sealed class OrderlyStopSpec : IAsyncLifetime
     {
         await Task.WhenAll(apps.Select(app => app.StopAsync(Ct)));
         apps.ForEach(app => app.Dispose());
-        directory.Delete(recursive: true);
+        directory.Dispose();
     }
 
     [Theory]
@@ -147,7 +147,7 @@ public sealed class OrderlyStopSpec : IAsyncLifetime
                     Node = "a",
                     Members = new Dictionary<string, string> { ["a"] = address },
                     Bootstrap = true,
-                    DataDirectory = directory.FullName,
+                    DataDirectory = directory.Path,
                     Journal = PaxosJournal.Segments,
                     OperationTimeout = Bound,
                 });

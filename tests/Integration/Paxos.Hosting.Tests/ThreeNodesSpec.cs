@@ -22,7 +22,7 @@ public sealed class ThreeNodesSpec : IAsyncLifetime
 
     private static readonly string[] Names = ["a", "b", "c"];
 
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-hosting-");
+    private readonly TemporaryDirectory directory = new();
     private readonly Dictionary<string, string> members =
         Names.Zip(FreePorts.Take(Names.Length), (name, port) => (name, $"127.0.0.1:{port}")).ToDictionary();
     private readonly Dictionary<string, IHost> apps = [];
@@ -36,7 +36,7 @@ public sealed class ThreeNodesSpec : IAsyncLifetime
         await Task.WhenAll(apps.Values.Select(app => app.StopAsync(CancellationToken.None)));
         foreach (var app in apps.Values)
             app.Dispose();
-        directory.Delete(recursive: true);
+        directory.Dispose();
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class ThreeNodesSpec : IAsyncLifetime
             options.Node = name;
             options.Members = members;
             options.Bootstrap = true;
-            options.DataDirectory = Path.Combine(directory.FullName, name);
+            options.DataDirectory = directory[name];
         })
         .WithPaxosReadinessCheck()
         .WithActorSystemLivenessCheck());

@@ -11,10 +11,10 @@ public sealed class DataDirectoryTests : IDisposable
     private const string Newest = "3.8";
     private const string Oldest = "3.5";
 
-    private readonly string directory = Directory.CreateTempSubdirectory("paxos-").FullName;
+    private readonly TemporaryDirectory directory = new();
     private readonly List<string> warnings = [];
 
-    public void Dispose() => Directory.Delete(directory, recursive: true);
+    public void Dispose() => directory.Dispose();
 
     [Theory]
     [InlineData(Newest, "snapshot.0")]
@@ -151,7 +151,7 @@ public sealed class DataDirectoryTests : IDisposable
         File.Delete(At("log.1"));
         File.Delete(At("log.35"));
         Assert.Contains("--logs", Refusal());
-        Assert.Equal(0x34, new DataDirectory(directory, directory, warnings.Add).Read().LastZxid);
+        Assert.Equal(0x34, new DataDirectory(directory.Path, directory.Path, warnings.Add).Read().LastZxid);
     }
 
     [Fact]
@@ -166,9 +166,9 @@ public sealed class DataDirectoryTests : IDisposable
     {
         Copy(Newest, "snapshot.0");
         var logs = Directory.CreateDirectory(At("logs/version-2")).FullName;
-        foreach (var log in Directory.GetFiles(directory, "log.*"))
+        foreach (var log in Directory.GetFiles(directory.Path, "log.*"))
             File.Move(log, Path.Combine(logs, Path.GetFileName(log)));
-        Assert.Equal(Seen(Newest), Describe(new DataDirectory(directory, At("logs"), warnings.Add).Read().Tree));
+        Assert.Equal(Seen(Newest), Describe(new DataDirectory(directory.Path, At("logs"), warnings.Add).Read().Tree));
     }
 
     [Fact]
@@ -193,7 +193,7 @@ public sealed class DataDirectoryTests : IDisposable
         Assert.Contains("All snapshots", Refusal());
     }
 
-    private string At(string name) => Path.Combine(directory, name);
+    private string At(string name) => directory[name];
 
     private void Copy(string version, params string[] snapshots)
     {
@@ -204,7 +204,7 @@ public sealed class DataDirectoryTests : IDisposable
         }
     }
 
-    private StoredEnsemble Read() => new DataDirectory(directory, null, warnings.Add).Read();
+    private StoredEnsemble Read() => new DataDirectory(directory.Path, null, warnings.Add).Read();
 
     private string Refusal() => Assert.Throws<ImportException>(() => Read()).Message;
 

@@ -14,12 +14,12 @@ using Paxos.ZooKeeper.Records;
 namespace Paxos.ZooKeeper.Tests;
 
 /// <summary>A node that serves clients with TLS on one port, and without on another one.</summary>
-public sealed class SecurePortSpec : IAsyncLifetime
+public sealed class SecurePortSpec : IAsyncLifetime, IDisposable
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;
     private static readonly CertificateAuthority Authority = CertificateAuthority.Create(Now.AddDays(-1), Now.AddDays(1));
 
-    private readonly string directory = Directory.CreateTempSubdirectory("paxos-zookeeper-").FullName;
+    private readonly TemporaryDirectory directory = new();
     private readonly int[] ports = FreePorts.Take(2);
     private readonly ConcurrentQueue<string> logged = [];
     private PaxosCluster cluster = null!;
@@ -45,8 +45,9 @@ public sealed class SecurePortSpec : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await cluster.DisposeAsync();
-        Directory.Delete(directory, recursive: true);
     }
+
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task The_subject_of_a_certificate_is_a_user_of_the_scheme_x509()
@@ -94,7 +95,7 @@ public sealed class SecurePortSpec : IAsyncLifetime
         await LoggedAsync("Its certificate (CN=shop) is from another authority");
     }
 
-    private string PathOf(string file) => Path.Combine(directory, file);
+    private string PathOf(string file) => directory[file];
 
     private Task LoggedAsync(string words) =>
         cluster.UntilAsync(() => logged.Any(line => line.Contains(words, StringComparison.Ordinal)), $"'{words}' is logged, and not only {string.Join('\n', logged)}");

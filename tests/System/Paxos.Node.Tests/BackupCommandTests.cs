@@ -3,14 +3,14 @@ using Paxos.Node.Tests.Http;
 
 namespace Paxos.Node.Tests;
 
-public sealed class BackupCommandTests : IAsyncLifetime
+public sealed class BackupCommandTests : IAsyncLifetime, IDisposable
 {
-    private readonly string directory = Directory.CreateTempSubdirectory("paxos-backup-").FullName;
+    private readonly TemporaryDirectory directory = new();
     private readonly List<Exception> mistakes = [];
     private Func<Stream, CancellationToken, Task> backup = (_, _) => Task.CompletedTask;
     private HttpServer server = null!;
 
-    private string NewFile => Path.Combine(directory, "new.backup");
+    private string NewFile => directory["new.backup"];
 
     public async Task InitializeAsync() => server = await HttpServer.StartAsync(
         new(new HostPort("127.0.0.1", 0), new StandInDecisions(), Registers: null, mistakes.Add) { Backup = (stream, ct) => backup(stream, ct) });
@@ -18,8 +18,9 @@ public sealed class BackupCommandTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await server.DisposeAsync();
-        Directory.Delete(directory, recursive: true);
     }
+
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task A_backup_that_breaks_off_leaves_no_file()
@@ -32,7 +33,7 @@ public sealed class BackupCommandTests : IAsyncLifetime
         var run = await RunAsync();
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("the copy broke off", run.Error);
-        Assert.Empty(Directory.EnumerateFiles(directory));
+        Assert.Empty(Directory.EnumerateFiles(directory.Path));
         Assert.IsType<IOException>(Assert.Single(mistakes));
     }
 
@@ -43,7 +44,7 @@ public sealed class BackupCommandTests : IAsyncLifetime
         var run = await RunAsync();
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("it is cut off, or no backup of paxos", run.Error);
-        Assert.Empty(Directory.EnumerateFiles(directory));
+        Assert.Empty(Directory.EnumerateFiles(directory.Path));
     }
 
     [Fact]

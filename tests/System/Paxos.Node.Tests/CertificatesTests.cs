@@ -5,15 +5,15 @@ namespace Paxos.Node.Tests;
 /// <summary><c>paxos certificates</c></summary>
 public sealed class CertificatesTests : IDisposable
 {
-    private readonly string directory = Directory.CreateTempSubdirectory("paxos-certificates-").FullName;
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => Directory.Delete(directory, recursive: true);
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task Each_holder_gets_a_file_of_the_same_authority_also_later()
     {
-        var run = await CommandLineRun.Of("certificates", directory, "a=10.0.0.1,node-a.example.com", "reports");
-        var later = await CommandLineRun.Of("certificates", directory, "d=10.0.0.4", "--days", "10");
+        var run = await CommandLineRun.Of("certificates", directory.Path, "a=10.0.0.1,node-a.example.com", "reports");
+        var later = await CommandLineRun.Of("certificates", directory.Path, "d=10.0.0.4", "--days", "10");
 
         Assert.Equal((0, 0), (run.ExitCode, later.ExitCode));
         Assert.Contains("node a (10.0.0.1, node-a.example.com). Copy it to this machine only", run.Output);
@@ -38,7 +38,7 @@ public sealed class CertificatesTests : IDisposable
     {
         if (OperatingSystem.IsWindows())
             return;
-        await CommandLineRun.Of("certificates", directory, "a=10.0.0.1");
+        await CommandLineRun.Of("certificates", directory.Path, "a=10.0.0.1");
 
         foreach (var file in (string[])["a.pem", "authority-key.pem"])
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(PathOf(file)));
@@ -48,12 +48,12 @@ public sealed class CertificatesTests : IDisposable
     [Fact]
     public async Task No_file_is_overwritten_and_without_the_key_of_the_authority_none_is_created()
     {
-        await CommandLineRun.Of("certificates", directory, "a=10.0.0.1");
+        await CommandLineRun.Of("certificates", directory.Path, "a=10.0.0.1");
         var before = await File.ReadAllTextAsync(PathOf("a.pem"));
 
-        var again = await CommandLineRun.Of("certificates", directory, "b=10.0.0.2", "a=10.0.0.1");
+        var again = await CommandLineRun.Of("certificates", directory.Path, "b=10.0.0.2", "a=10.0.0.1");
         File.Delete(PathOf("authority-key.pem"));
-        var withoutKey = await CommandLineRun.Of("certificates", directory, "b=10.0.0.2");
+        var withoutKey = await CommandLineRun.Of("certificates", directory.Path, "b=10.0.0.2");
 
         Assert.Equal((2, 2), (again.ExitCode, withoutKey.ExitCode));
         Assert.Contains("a.pem exists already. To renew this certificate, delete the file first.", again.Error);
@@ -62,5 +62,5 @@ public sealed class CertificatesTests : IDisposable
         Assert.False(File.Exists(PathOf("b.pem")));
     }
 
-    private string PathOf(string file) => Path.Combine(directory, file);
+    private string PathOf(string file) => directory[file];
 }

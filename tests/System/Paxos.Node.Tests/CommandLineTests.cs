@@ -148,10 +148,10 @@ public sealed class CommandLineTests
     [Fact]
     public async Task A_token_is_not_sent_without_encryption()
     {
-        var file = Path.GetTempFileName();
+        using var directory = new TemporaryDirectory();
+        var file = directory["file"];
         await File.WriteAllTextAsync(file, "secret");
         var run = await CommandLineRun.Of("status", "--endpoints", "http://h:80", "--token-file", file);
-        File.Delete(file);
 
         Assert.Equal((2, ""), (run.ExitCode, run.Output));
         Assert.Contains("would get the token without encryption", run.Error);
@@ -183,75 +183,51 @@ public sealed class CommandLineTests
     [Fact]
     public async Task Scenarios_are_listed_played_and_drawn()
     {
-        var svg = Path.GetTempFileName();
-        try
-        {
-            var list = await CommandLineRun.Of("scenario");
-            var played = await CommandLineRun.Of("scenario", "01-all-goes-well", "--svg", svg);
+        using var directory = new TemporaryDirectory();
+        var svg = directory["svg"];
+        var list = await CommandLineRun.Of("scenario");
+        var played = await CommandLineRun.Of("scenario", "01-all-goes-well", "--svg", svg);
 
-            Assert.Equal(0, list.ExitCode);
-            Assert.Contains("01-all-goes-well", list.Output);
-            Assert.Equal(0, played.ExitCode);
-            Assert.Contains("blue is chosen", played.Output);
-            Assert.StartsWith("<svg", File.ReadAllText(svg));
-        }
-        finally
-        {
-            File.Delete(svg);
-        }
+        Assert.Equal(0, list.ExitCode);
+        Assert.Contains("01-all-goes-well", list.Output);
+        Assert.Equal(0, played.ExitCode);
+        Assert.Contains("blue is chosen", played.Output);
+        Assert.StartsWith("<svg", File.ReadAllText(svg));
     }
 
     [Fact]
     public async Task The_picture_in_the_readme_is_what_its_scenario_draws()
     {
-        var svg = Path.GetTempFileName();
-        try
-        {
-            await CommandLineRun.Of("scenario", "5", "--svg", svg);
-            Assert.Equal(File.ReadAllText(Path.Combine(Repository.Root, "docs", "guide", "proposer-dies-during-accept.svg")), File.ReadAllText(svg));
-        }
-        finally
-        {
-            File.Delete(svg);
-        }
+        using var directory = new TemporaryDirectory();
+        var svg = directory["svg"];
+        await CommandLineRun.Of("scenario", "5", "--svg", svg);
+        Assert.Equal(File.ReadAllText(Path.Combine(Repository.Root, "docs", "guide", "proposer-dies-during-accept.svg")), File.ReadAllText(svg));
     }
 
     [Fact]
     public async Task A_mistake_in_a_scenario_file_is_told_with_file_and_line()
     {
-        var file = Path.GetTempFileName();
-        try
-        {
-            File.WriteAllText(file, "nodes a b c\ndecide a blue\ndeliver Promise b->a\n");
+        using var directory = new TemporaryDirectory();
+        var file = directory["file"];
+        File.WriteAllText(file, "nodes a b c\ndecide a blue\ndeliver Promise b->a\n");
 
-            var run = await CommandLineRun.Of("scenario", file);
+        var run = await CommandLineRun.Of("scenario", file);
 
-            Assert.Equal(2, run.ExitCode);
-            Assert.Contains($"{file}:3: ", run.Error);
-        }
-        finally
-        {
-            File.Delete(file);
-        }
+        Assert.Equal(2, run.ExitCode);
+        Assert.Contains($"{file}:3: ", run.Error);
     }
 
     [Fact]
     public async Task An_expectation_of_a_scenario_that_is_not_so_is_no_mistake_of_usage()
     {
-        var file = Path.GetTempFileName();
-        try
-        {
-            File.WriteAllText(file, "log a b c\nstand a\nrun\nexpect leader b\n");
+        using var directory = new TemporaryDirectory();
+        var file = directory["file"];
+        File.WriteAllText(file, "log a b c\nstand a\nrun\nexpect leader b\n");
 
-            var run = await CommandLineRun.Of("scenario", file);
+        var run = await CommandLineRun.Of("scenario", file);
 
-            Assert.Equal(1, run.ExitCode);
-            Assert.Contains($"{file}:4: 'expect leader b' is not so: a leads", run.Error);
-        }
-        finally
-        {
-            File.Delete(file);
-        }
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains($"{file}:4: 'expect leader b' is not so: a leads", run.Error);
     }
 
     [Fact]

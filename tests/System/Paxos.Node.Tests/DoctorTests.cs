@@ -7,11 +7,11 @@ namespace Paxos.Node.Tests;
 
 public sealed class DoctorTests : IDisposable
 {
-    private readonly DirectoryInfo parent = Directory.CreateTempSubdirectory("paxos-doctor-tests-");
+    private readonly TemporaryDirectory parent = new();
 
-    private string Data => Path.Combine(parent.FullName, "data");
+    private string Data => parent["data"];
 
-    public void Dispose() => parent.Delete(recursive: true);
+    public void Dispose() => parent.Dispose();
 
     [Fact]
     public async Task The_doctor_says_whose_a_directory_is_and_what_is_damaged()
@@ -38,13 +38,13 @@ public sealed class DoctorTests : IDisposable
     {
         Assert.Equal(2, (await CommandLineRun.Of("doctor", Data)).ExitCode);
         Directory.CreateDirectory(Data);
-        foreach (var command in (string[][])[["doctor", Data], ["recover", Data, "--data", Path.Combine(parent.FullName, "new")]])
+        foreach (var command in (string[][])[["doctor", Data], ["recover", Data, "--data", parent["new"]]])
         {
             var run = await CommandLineRun.Of(command);
             Assert.Equal(1, run.ExitCode);
             Assert.Contains("is not the data directory of a node", run.Error);
         }
         Assert.Empty(Directory.EnumerateFileSystemEntries(Data));
-        Assert.Single(parent.EnumerateFileSystemInfos());
+        Assert.Single(new DirectoryInfo(parent.Path).EnumerateFileSystemInfos());
     }
 }

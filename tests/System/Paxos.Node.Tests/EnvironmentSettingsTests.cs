@@ -27,7 +27,8 @@ public sealed class EnvironmentSettingsTests
     [Fact]
     public void They_override_the_file_and_the_options_override_them()
     {
-        var file = Path.GetTempFileName();
+        using var directory = new TemporaryDirectory();
+        var file = directory["file"];
         File.WriteAllText(file, """
             paxos {
               node = "x"
@@ -43,7 +44,6 @@ public sealed class EnvironmentSettingsTests
         Assert.Equal("a", settings.Node.ToString());
         Assert.Equal(3, settings.Members.Count);
         Assert.Equal("of-options", settings.DataDirectory);
-        File.Delete(file);
     }
 
     [Theory]

@@ -8,9 +8,9 @@ using Paxos.Protocol;
 namespace Paxos.Node.Tests;
 
 /// <summary>Restore and recover work with directories as operators have them.</summary>
-public sealed class NewDirectoryTests : IAsyncLifetime
+public sealed class NewDirectoryTests : IAsyncLifetime, IDisposable
 {
-    private readonly DirectoryInfo parent = Directory.CreateTempSubdirectory("paxos-directories-");
+    private readonly TemporaryDirectory parent = new();
 
     private string Old => PathOf("old");
 
@@ -21,9 +21,10 @@ public sealed class NewDirectoryTests : IAsyncLifetime
 
     public Task DisposeAsync()
     {
-        parent.Delete(recursive: true);
         return Task.CompletedTask;
     }
+
+    public void Dispose() => parent.Dispose();
 
     [Fact]
     public async Task The_root_of_a_file_system_is_filled_in_place()
@@ -33,7 +34,7 @@ public sealed class NewDirectoryTests : IAsyncLifetime
         Assert.Throws<PaxosConfigurationException>(() => DataDirectory.Open(Target, "shop", new NodeId("a"), bootstrap: false));
         await RecoverAsync(Target);
         Assert.True(Directory.Exists(kept.FullName));
-        Assert.Equal(["old", "target"], parent.EnumerateFileSystemInfos().Select(entry => entry.Name).Order());
+        Assert.Equal(["old", "target"], new DirectoryInfo(parent.Path).EnumerateFileSystemInfos().Select(entry => entry.Name).Order());
     }
 
     [Fact]
@@ -96,7 +97,7 @@ public sealed class NewDirectoryTests : IAsyncLifetime
 
         Assert.Equal(Shared, File.GetUnixFileMode(Target));
         Assert.All(
-            parent.EnumerateFileSystemInfos("*", SearchOption.AllDirectories).Where(entry => entry.FullName != Target),
+            new DirectoryInfo(parent.Path).EnumerateFileSystemInfos("*", SearchOption.AllDirectories).Where(entry => entry.FullName != Target),
             entry => Assert.Equal(entry is DirectoryInfo ? Owner | UnixFileMode.UserExecute : Owner, entry.UnixFileMode));
     }
 
@@ -109,5 +110,5 @@ public sealed class NewDirectoryTests : IAsyncLifetime
         }
     }
 
-    private string PathOf(string name) => Path.Combine(parent.FullName, name);
+    private string PathOf(string name) => parent[name];
 }

@@ -11,11 +11,11 @@ public sealed class TypedSettingsTests : IDisposable
 {
     private const string Members = "paxos.members.a.address = \"127.0.0.1:4053\"";
 
-    private readonly string root = Directory.CreateTempSubdirectory("paxos-typed-").FullName;
+    private readonly TemporaryDirectory root = new();
 
-    private string NodeFile => Path.Combine(root, "node.conf");
+    private string NodeFile => root["node.conf"];
 
-    public void Dispose() => Directory.Delete(root, recursive: true);
+    public void Dispose() => root.Dispose();
 
     [Theory]
     [InlineData("Paxos__DataDir", "x")]
@@ -86,7 +86,7 @@ public sealed class TypedSettingsTests : IDisposable
     [InlineData("Paxos__Cluster")]
     public void A_variable_that_older_versions_ignore_does_not_separate_a_node_from_its_data(string name)
     {
-        var data = Path.Combine(root, "data");
+        var data = root["data"];
         DataDirectory.Open(data, "paxos", new NodeId("a"), bootstrap: true).Dispose();
 
         var node = Compose("", (name, "other"));
@@ -120,7 +120,7 @@ public sealed class TypedSettingsTests : IDisposable
     [Trait("Tier", "ci")]
     public async Task The_name_of_the_data_directory_may_have_the_separators_of_a_connection_string(string journal)
     {
-        var data = Path.Combine(root, OperatingSystem.IsWindows() ? "a;Mode='b" : "a;Mode='b\"c");
+        var data = Path.Combine(root.Path, OperatingSystem.IsWindows() ? "a;Mode='b" : "a;Mode='b\"c");
 
         await using var cluster = await PaxosCluster.StartAsync(
             nodes: 1, settings: $"paxos.data-dir = {JournalSetup.Quoted(data)}\npaxos.journal-plugin = \"{journal}\"\npaxos.silent-after = 2sec");
@@ -162,7 +162,7 @@ public sealed class TypedSettingsTests : IDisposable
 
     private NodeConfiguration Compose(string line, params (string Name, string Value)[] variables)
     {
-        File.WriteAllText(NodeFile, $"paxos.node = a\n{Members}\npaxos.data-dir = {JournalSetup.Quoted(Path.Combine(root, "data"))}\n{line}");
+        File.WriteAllText(NodeFile, $"paxos.node = a\n{Members}\npaxos.data-dir = {JournalSetup.Quoted(root["data"])}\n{line}");
         return NodeConfiguration.Compose(new NodeOptions { ConfigFile = NodeFile, Environment = EnvironmentSettings.Read(variables.ToDictionary()) });
     }
 }

@@ -19,23 +19,16 @@ public sealed class ClusterTests
     [Fact]
     public void The_store_refuses_writes_with_an_old_token()
     {
-        var directory = Directory.CreateTempSubdirectory("store-");
-        try
-        {
-            var store = new FencedStore(directory.FullName);
-            store.Create();
-            Assert.True(store.Write("counter", 5, "a"));
-            Assert.True(store.Write("counter", 7, "b"));
-            Assert.False(store.Write("counter", 5, "a"));
-            Assert.True(store.Write("customers/1", 6, "a"));
-            Assert.Equal(new StoreCheck(Accepted: 3, Refused: 1, Holders: 3, SharedTokens: 0, LateWrites: 0), store.Check());
-            // A lease must never give one token to two holders.
-            Assert.True(store.Write("counter", 7, "a"));
-            Assert.False(store.Check().IsGood);
-        }
-        finally
-        {
-            directory.Delete(recursive: true);
-        }
+        using var directory = new TemporaryDirectory();
+        var store = new FencedStore(directory.Path);
+        store.Create();
+        Assert.True(store.Write("counter", 5, "a"));
+        Assert.True(store.Write("counter", 7, "b"));
+        Assert.False(store.Write("counter", 5, "a"));
+        Assert.True(store.Write("customers/1", 6, "a"));
+        Assert.Equal(new StoreCheck(Accepted: 3, Refused: 1, Holders: 3, SharedTokens: 0, LateWrites: 0), store.Check());
+        // A lease must never give one token to two holders.
+        Assert.True(store.Write("counter", 7, "a"));
+        Assert.False(store.Check().IsGood);
     }
 }

@@ -2,7 +2,6 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
-using Paxos.Actors.Tests.Storage;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;
 

@@ -11,9 +11,9 @@ namespace Paxos.Actors.Tests;
 
 /// <summary>Reads the directory of a node that was killed, intact and with damaged files.</summary>
 [Trait("Tier", "ci")]
-public sealed class OfflineNodeSpec : IAsyncLifetime
+public sealed class OfflineNodeSpec : IAsyncLifetime, IDisposable
 {
-    private readonly DirectoryInfo copies = Directory.CreateTempSubdirectory("paxos-spec-");
+    private readonly TemporaryDirectory copies = new();
     private string killed = "";
 
     // The files are copied while the node is up, so the last records are only in the write-ahead log, as after kill -9.
@@ -32,9 +32,10 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
 
     public Task DisposeAsync()
     {
-        copies.Delete(recursive: true);
         return Task.CompletedTask;
     }
+
+    public void Dispose() => copies.Dispose();
 
     [Fact]
     public void Nothing_in_the_directory_changes()
@@ -99,7 +100,7 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
     [Fact]
     public void A_directory_without_a_node_is_refused()
     {
-        var empty = copies.CreateSubdirectory("empty").FullName;
+        var empty = Directory.CreateDirectory(copies["empty"]).FullName;
         Assert.Contains("not the data directory of a node", Assert.Throws<PaxosConfigurationException>(() => Read(empty)).Message, StringComparison.Ordinal);
         File.Copy(Path.Combine(killed, "identity"), Path.Combine(empty, "identity"));
         File.WriteAllText(Path.Combine(empty, "identity"), File.ReadAllText(Path.Combine(empty, "identity")).Replace("format 2", "format 3", StringComparison.Ordinal));
@@ -137,17 +138,10 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
 
     private static (OfflineNode Node, Dictionary<ulong, Entry> Entries, Dictionary<string, string> Decisions) Read(string directory)
     {
-        var scratch = Directory.CreateTempSubdirectory("paxos-spec-");
-        try
-        {
-            using var node = OfflineNode.Open(directory, scratch.FullName);
-            var entries = node.Logs.SelectMany(log => log.Entries).ToDictionary(stored => stored.Slot, stored => stored.Entry);
-            return (node, entries, node.Decisions?.Read().ToDictionary() ?? []);
-        }
-        finally
-        {
-            scratch.Delete(recursive: true);
-        }
+        using var scratch = new TemporaryDirectory();
+        using var node = OfflineNode.Open(directory, scratch.Path);
+        var entries = node.Logs.SelectMany(log => log.Entries).ToDictionary(stored => stored.Slot, stored => stored.Entry);
+        return (node, entries, node.Decisions?.Read().ToDictionary() ?? []);
     }
 
     // The newest first.
@@ -156,7 +150,7 @@ public sealed class OfflineNodeSpec : IAsyncLifetime
 
     private string Copy(string source, string name)
     {
-        var target = Path.Combine(copies.FullName, name);
+        var target = copies[name];
         foreach (var path in Directory.EnumerateFiles(source, "*", SearchOption.AllDirectories).Where(path => !path.EndsWith("-shm", StringComparison.Ordinal)))
         {
             var copy = Path.Combine(target, Path.GetRelativePath(source, path));

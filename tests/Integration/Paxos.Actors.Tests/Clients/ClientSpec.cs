@@ -4,7 +4,6 @@ using Akka.Configuration;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
-using Paxos.Actors.Tests.Storage;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 

@@ -163,7 +163,7 @@ public sealed class HandOverSpec
     [Trait("Tier", "ci")]
     public Task A_backup_of_several_pages_is_restored_into_the_store() => VirtualTime.RunAsync(async () =>
     {
-        using var folder = new Storage.TemporaryDirectory();
+        using var folder = new TemporaryDirectory();
         await using var cluster = await Simulated.StartAsync(nodes: 1);
         var names = await cluster.DecideManyAsync(2003);
         using (var file = File.Create(folder["backup"]))

@@ -171,7 +171,7 @@ public sealed class MigrationSpec
     [Fact]
     public Task A_partial_recovery_uses_the_old_records_if_the_store_is_lost() => VirtualTime.RunAsync(async () =>
     {
-        using var scratch = new Storage.TemporaryDirectory();
+        using var scratch = new TemporaryDirectory();
         await using var cluster = await Simulated.StartAsync(Old, nodes: 1);
         var names = await cluster.DecideManyAsync(5);
         await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(50));

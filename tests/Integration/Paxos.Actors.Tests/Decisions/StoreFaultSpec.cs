@@ -2,7 +2,6 @@ using Microsoft.Data.Sqlite;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Offline;
-using Paxos.Actors.Tests.Storage;
 using Paxos.Protocol.SingleDecree;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;

@@ -7,16 +7,16 @@ public sealed class SetAsideTests : IDisposable
 {
     private static readonly string[] Data = ["journal.db", "journal.db-wal", "journal.db-end", "decisions.db", "durable-end", "segments/1"];
 
-    private readonly DirectoryInfo root = Directory.CreateTempSubdirectory("paxos-aside-");
+    private readonly TemporaryDirectory root = new();
 
-    public void Dispose() => root.Delete(recursive: true);
+    public void Dispose() => root.Dispose();
 
     [Fact]
     public void A_move_that_fails_at_any_sync_is_finished_by_the_next_start()
     {
         for (var failing = 1; ; failing++)
         {
-            var (path, syncs) = (Path.Combine(root.FullName, $"{failing}"), 0);
+            var (path, syncs) = (root[$"{failing}"], 0);
             var folder = Request(path);
             var failure = Record.Exception(() => Open(path, () => ++syncs == failing).Dispose());
 
@@ -34,10 +34,10 @@ public sealed class SetAsideTests : IDisposable
     [Fact]
     public void The_marker_of_another_incarnation_moves_nothing()
     {
-        using var before = Open(root.FullName);
+        using var before = Open(root.Path);
         before.Aside.Request(new(7));
         before.Dispose();
-        using var after = Open(root.FullName);
+        using var after = Open(root.Path);
         Assert.Equal((before.Identity, false), (after.Identity, after.Aside.IsPending));
     }
 

@@ -5,9 +5,9 @@ namespace Paxos.Actors.Tests.Healing;
 
 /// <summary>Empty nodes meet other processes, over real sockets.</summary>
 [Trait("Tier", "ci")]
-public sealed class StrangersSpec : IAsyncLifetime
+public sealed class StrangersSpec : IAsyncLifetime, IDisposable
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-strangers-");
+    private readonly TemporaryDirectory directory = new();
     private readonly List<Party> parties = [];
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -15,8 +15,9 @@ public sealed class StrangersSpec : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await Task.WhenAll(parties.Select(party => party.System.Terminate()));
-        directory.Delete(recursive: true);
     }
+
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task A_founder_waits_for_a_running_system_that_does_not_answer()
@@ -73,7 +74,7 @@ public sealed class StrangersSpec : IAsyncLifetime
             paxos { node = {{id}}, auto-join = on, found-after = 1ms, silent-after = 60s, founders = [a] }
             paxos.discovery { method = config, service-name = nodes }
             paxos.journal-plugin = "paxos.sqlite-journal"
-            paxos.data-dir = {{Paxos.Actors.Storage.JournalSetup.Quoted(Path.Combine(directory.FullName, $"{parties.Count}"))}}
+            paxos.data-dir = {{Paxos.Actors.Storage.JournalSetup.Quoted(directory[$"{parties.Count}"])}}
             {{more}}
             """));
         return PaxosExtension.For(parties[^1].System);

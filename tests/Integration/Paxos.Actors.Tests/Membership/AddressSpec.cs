@@ -8,9 +8,9 @@ namespace Paxos.Actors.Tests;
 
 /// <summary>Nodes are found by id and incarnation. Their addresses only say where to look.</summary>
 [Trait("Tier", "ci")]
-public sealed class AddressSpec : IAsyncLifetime
+public sealed class AddressSpec : IAsyncLifetime, IDisposable
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-address-");
+    private readonly TemporaryDirectory directory = new();
     private readonly ConcurrentBag<LogEvent> logged = [];
     private readonly Dictionary<string, ActorSystem> systems = [];
 
@@ -19,8 +19,9 @@ public sealed class AddressSpec : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await Task.WhenAll(systems.Values.Select(system => system.Terminate()));
-        directory.Delete(recursive: true);
     }
+
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task Nodes_and_apps_that_spell_an_address_in_another_way_find_each_other()
@@ -93,7 +94,7 @@ public sealed class AddressSpec : IAsyncLifetime
         var ports = FreePorts.Take(2);
         string Settings(int port, string more = "") => $$"""
             akka.remote.dot-netty.tcp { hostname = "0.0.0.0", public-hostname = "127.0.0.1", port = {{port}} }
-            paxos { node = a, bootstrap = on, data-dir = "{{HoconPath.Of(Path.Combine(directory.FullName, "a"))}}" }
+            paxos { node = a, bootstrap = on, data-dir = "{{HoconPath.Of(directory["a"])}}" }
             paxos.members.a.address = "127.0.0.1:{{port}}"
             {{more}}
             """;
@@ -129,7 +130,7 @@ public sealed class AddressSpec : IAsyncLifetime
             akka.remote.dot-netty.tcp { hostname = "{{address[..colon].Trim('[', ']')}}", port = {{address[(colon + 1)..]}} }
             paxos.node = {{id}}
             paxos.bootstrap = on
-            paxos.data-dir = "{{HoconPath.Of(Path.Combine(directory.FullName, id))}}"
+            paxos.data-dir = "{{HoconPath.Of(directory[id])}}"
             {{string.Join('\n', members.Select(member => $"paxos.members.{member.Replace("=", ".address = \"", StringComparison.Ordinal)}\""))}}
             """));
     }

@@ -9,7 +9,7 @@ namespace Paxos.Actors.Tests.Remoting;
 
 public sealed class CredentialsTests : IDisposable
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-credentials-");
+    private readonly TemporaryDirectory directory = new();
     private readonly X509Certificate2 root = Authority("root");
     private readonly X509Certificate2 issuing;
     private readonly X509Certificate2 leaf;
@@ -23,7 +23,7 @@ public sealed class CredentialsTests : IDisposable
         Write("a.pem", Pem(leaf, issuing) + Key(leaf));
     }
 
-    public void Dispose() => directory.Delete(recursive: true);
+    public void Dispose() => directory.Dispose();
 
     [Theory]
     [InlineData("utf-8")]
@@ -216,7 +216,7 @@ public sealed class CredentialsTests : IDisposable
         return credentials;
     }
 
-    private string PathOf(string name) => Path.GetFullPath(name, directory.FullName);
+    private string PathOf(string name) => Path.GetFullPath(name, directory.Path);
 
     private void Write(string name, string text)
     {

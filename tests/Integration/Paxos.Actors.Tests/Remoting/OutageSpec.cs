@@ -8,9 +8,9 @@ using Paxos.Actors.Exceptions;
 namespace Paxos.Actors.Tests.Remoting;
 
 [Trait("Tier", "ci")]
-public sealed class OutageSpec : IAsyncLifetime
+public sealed class OutageSpec : IAsyncLifetime, IDisposable
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-outage-");
+    private readonly TemporaryDirectory directory = new();
     private readonly int[] ports = FreePorts.Take(3);
     private readonly Dictionary<string, ActorSystem> systems = [];
     private readonly ConcurrentBag<LogEvent> logged = [];
@@ -20,8 +20,9 @@ public sealed class OutageSpec : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await Task.WhenAll(systems.Values.Select(system => system.Terminate()));
-        directory.Delete(recursive: true);
     }
+
+    public void Dispose() => directory.Dispose();
 
     [Theory]
     [InlineData("")]
@@ -112,7 +113,7 @@ public sealed class OutageSpec : IAsyncLifetime
             akka.remote.dot-netty.tcp.port = {{ports[id[0] - 'a']}}
             paxos.node = {{id}}
             paxos.bootstrap = on
-            paxos.data-dir = "{{HoconPath.Of(Path.Combine(directory.FullName, id))}}"
+            paxos.data-dir = "{{HoconPath.Of(directory[id])}}"
             {{string.Join('\n', ports.Select((port, i) => $"paxos.members.{(char)('a' + i)}.address = \"127.0.0.1:{port}\""))}}
             """).WithFallback(PaxosExtension.RemotingConfig()));
         PaxosExtension.For(systems[id]);

@@ -11,7 +11,7 @@ internal sealed class TlsFiles : IDisposable
 
     private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;
 
-    private readonly string directory = Directory.CreateTempSubdirectory("paxos-tls-").FullName;
+    private readonly TemporaryDirectory directory = new();
     private readonly CertificateAuthority authority = CertificateAuthority.Create(Now.AddDays(-10), Now.AddDays(100));
 
     public TlsFiles() => File.WriteAllText(AuthorityFile, authority.Certificate.ExportCertificatePem());
@@ -26,7 +26,7 @@ internal sealed class TlsFiles : IDisposable
         RevocationMode = X509RevocationMode.NoCheck,
     };
 
-    public string PathOf(string file) => Path.Combine(directory, file);
+    public string PathOf(string file) => directory[file];
 
     public X509Certificate2 Sign(string node, int untilDays = 50, string host = "127.0.0.1") =>
         authority.SignNode(new NodeId(node), [host], Now.AddDays(-5), Now.AddDays(untilDays));
@@ -65,5 +65,5 @@ internal sealed class TlsFiles : IDisposable
         File.WriteAllText(PathOf($"{node}.pem"), $"{certificate.ExportCertificatePem()}\n{key}");
     }
 
-    public void Dispose() => Directory.Delete(directory, recursive: true);
+    public void Dispose() => directory.Dispose();
 }

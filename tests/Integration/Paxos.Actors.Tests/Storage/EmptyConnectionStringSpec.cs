@@ -6,9 +6,9 @@ namespace Paxos.Actors.Tests.Storage;
 [Trait("Tier", "ci")]
 public sealed class EmptyConnectionStringSpec : IDisposable
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-defaults-");
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => directory.Delete(recursive: true);
+    public void Dispose() => directory.Dispose();
 
     // A Party has all defaults of Paxos in its own settings.
     [Theory]
@@ -23,7 +23,7 @@ public sealed class EmptyConnectionStringSpec : IDisposable
             await using var party = new Party($$"""
                 akka.remote.dot-netty.tcp.port = {{port}}
                 paxos { node = a, bootstrap = on, members.a.address = "127.0.0.1:{{port}}", operation-timeout = 60s }
-                paxos { journal-plugin = "{{plugin}}", data-dir = {{JournalSetup.Quoted(directory.FullName)}} }
+                paxos { journal-plugin = "{{plugin}}", data-dir = {{JournalSetup.Quoted(directory.Path)}} }
                 """);
             var paxos = PaxosExtension.For(party.System);
             await paxos.ReadyAsync().WaitAsync(Eventually.Bound);

@@ -8,12 +8,12 @@ namespace Paxos.Actors.Tests.Storage;
 
 public sealed class SnapshotFilesTests : IDisposable
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-snapshots-");
+    private readonly TemporaryDirectory directory = new();
     private readonly List<string> damaged = [];
     private readonly ClusterClock time = new();
     private byte[] restored = [];
 
-    public void Dispose() => directory.Delete(recursive: true);
+    public void Dispose() => directory.Dispose();
 
     [Theory]
     [InlineData(0)]
@@ -70,7 +70,7 @@ public sealed class SnapshotFilesTests : IDisposable
         var files = Files("g");
         files.Write(1, new View(Pattern(10)));
         files.Write(2, new View(Pattern(300)));
-        var path = Path.Combine(directory.FullName, "snapshots", "g-2.snapshot");
+        var path = Path.Combine(directory.Path, "snapshots", "g-2.snapshot");
         var whole = File.ReadAllBytes(path);
         for (var i = 0; i < whole.Length; i += 7)
         {
@@ -91,7 +91,7 @@ public sealed class SnapshotFilesTests : IDisposable
         var files = Files("g");
         files.Write(1, new View(Pattern(10)));
         files.Write(2, new View(Pattern(20)));
-        File.WriteAllText(Path.Combine(directory.FullName, "snapshots", "g-2.snapshot"), "damaged");
+        File.WriteAllText(Path.Combine(directory.Path, "snapshots", "g-2.snapshot"), "damaged");
         var slot = files.Load(Restore, (_, _) =>
         {
             files.Write(3, new View(Pattern(30)));
@@ -148,7 +148,7 @@ public sealed class SnapshotFilesTests : IDisposable
     {
         string[] others = ["g-1-2.snapshot", "g-1-3.snapshot.new", "g-1.incoming", "g-eu-2.snapshot.new", "h-2.snapshot.new", "h.incoming"];
         Files("g").Write(1, new View(Pattern(10)));
-        var snapshots = Path.Combine(directory.FullName, "snapshots");
+        var snapshots = directory["snapshots"];
         foreach (var name in (string[])["g-2.snapshot.new", "g.incoming", .. others])
             File.WriteAllText(Path.Combine(snapshots, name), "half");
         Assert.Equal(1UL, Load(Files("g")));
@@ -159,7 +159,7 @@ public sealed class SnapshotFilesTests : IDisposable
     public void The_files_that_an_operator_is_told_to_remove_are_those_of_one_group()
     {
         var names = Files("g").Names;
-        Assert.Contains(Path.Combine(directory.FullName, "snapshots", "g-N.snapshot"), names, StringComparison.Ordinal);
+        Assert.Contains(Path.Combine(directory.Path, "snapshots", "g-N.snapshot"), names, StringComparison.Ordinal);
         Assert.DoesNotContain("*", names, StringComparison.Ordinal);
     }
 
@@ -200,7 +200,7 @@ public sealed class SnapshotFilesTests : IDisposable
     {
         var files = Files("g");
         files.Write(3, new View(Pattern(200_000)));
-        var other = new SnapshotFiles(Path.Combine(directory.FullName, "other"), "c", new GroupId("g"), new NodeId("b"), time);
+        var other = new SnapshotFiles(directory["other"], "c", new GroupId("g"), new NodeId("b"), time);
         var offset = 0UL;
         while (files.Read(3, offset, 1000) is { } piece)
         {
@@ -217,7 +217,7 @@ public sealed class SnapshotFilesTests : IDisposable
     public void A_snapshot_is_synced_before_it_gets_its_name_and_the_directory_after()
     {
         var synced = new List<string>();
-        var files = new SnapshotFiles(Path.Combine(directory.FullName, "snapshots"), "c", new GroupId("g"), new NodeId("a"), time, Sync);
+        var files = new SnapshotFiles(directory["snapshots"], "c", new GroupId("g"), new NodeId("a"), time, Sync);
         synced.Clear();
         files.Write(1, new View(Pattern(200_000)));
         // Windows syncs a name with its file.
@@ -227,7 +227,7 @@ public sealed class SnapshotFilesTests : IDisposable
         // A snapshot from another node.
         var other = Files("h");
         other.Write(7, new View(Pattern(10)));
-        var received = new SnapshotFiles(Path.Combine(directory.FullName, "other"), "c", new GroupId("h"), new NodeId("b"), time, Sync);
+        var received = new SnapshotFiles(directory["other"], "c", new GroupId("h"), new NodeId("b"), time, Sync);
         synced.Clear();
         received.Receive(0, other.Read(other.Newest, 0, 1000)!.Value.Bytes);
         Assert.True(received.Accept(7, Restore, Damaged));
@@ -246,12 +246,12 @@ public sealed class SnapshotFilesTests : IDisposable
     {
         var files = Files("g");
         files.Write(3, new View(Pattern(5000)));
-        var other = new SnapshotFiles(Path.Combine(directory.FullName, "other"), "c", new GroupId("g"), new NodeId("b"), time);
+        var other = new SnapshotFiles(directory["other"], "c", new GroupId("g"), new NodeId("b"), time);
         other.Receive(0, files.Read(files.Newest, 0, 1000)!.Value.Bytes);
         Assert.False(other.Accept(3, Restore, Damaged));
         Assert.Empty(restored);
         // Otherwise it would count as one of the two snapshots that are kept.
-        Assert.Empty(Directory.EnumerateFiles(Path.Combine(directory.FullName, "other"), "*.snapshot"));
+        Assert.Empty(Directory.EnumerateFiles(directory["other"], "*.snapshot"));
         Assert.Equal(0UL, Load(other));
     }
 
@@ -260,13 +260,13 @@ public sealed class SnapshotFilesTests : IDisposable
     {
         var files = Files("g");
         files.Write(3, new View(Pattern(50)));
-        var other = new SnapshotFiles(Path.Combine(directory.FullName, "other"), "c", new GroupId("h"), new NodeId("b"), time);
+        var other = new SnapshotFiles(directory["other"], "c", new GroupId("h"), new NodeId("b"), time);
         other.Receive(0, files.Read(files.Newest, 0, 1000)!.Value.Bytes);
         Assert.False(other.Accept(3, Restore, Damaged));
     }
 
     private SnapshotFiles Files(string group, DiskSync? sync = null) =>
-        new(Path.Combine(directory.FullName, "snapshots"), "c", new GroupId(group), new NodeId("a"), time, sync);
+        new(directory["snapshots"], "c", new GroupId(group), new NodeId("a"), time, sync);
 
     private ulong Load(SnapshotFiles files) => files.Load(Restore, Damaged);
 
@@ -279,7 +279,7 @@ public sealed class SnapshotFilesTests : IDisposable
 
     private void Damaged(string file, Exception mistake) => damaged.Add(file);
 
-    private string[] Names() => [.. Directory.GetFiles(Path.Combine(directory.FullName, "snapshots")).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
+    private string[] Names() => [.. Directory.GetFiles(directory["snapshots"]).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
 
     private static byte[] Pattern(int size) => [.. Enumerable.Range(0, size).Select(i => (byte)(i * 31 + size))];
 

@@ -13,9 +13,9 @@ public sealed class StorageFuzzTests : IDisposable
 
     private static readonly SnapshotHeader Header = new("c", new GroupId("g"), new NodeId("a"), 70_000);
 
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-fuzz-");
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => directory.Delete(recursive: true);
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public void Bytes_are_an_identity_to_the_last_bit_or_none()
@@ -38,8 +38,8 @@ public sealed class StorageFuzzTests : IDisposable
     [Fact]
     public void Bytes_are_a_number_of_groups_to_the_last_bit_or_refused()
     {
-        var path = Path.Combine(directory.FullName, "register-groups");
-        var file = new RegisterGroupsFile(directory.FullName, new DurableFile((_, _) => { }));
+        var path = directory["register-groups"];
+        var file = new RegisterGroupsFile(directory.Path, new DurableFile((_, _) => { }));
         file.Write(16);
         var whole = File.ReadAllBytes(path);
 
@@ -58,9 +58,9 @@ public sealed class StorageFuzzTests : IDisposable
     [Fact]
     public void Bytes_are_the_protocols_of_the_groups_to_the_last_bit_or_refused()
     {
-        var path = Path.Combine(directory.FullName, "protocols");
+        var path = directory["protocols"];
         var protocols = new Dictionary<string, string> { ["default"] = "raft", ["checksum"] = "paxos" };
-        var file = new ProtocolsFile(directory.FullName, new DurableFile((_, _) => { }));
+        var file = new ProtocolsFile(directory.Path, new DurableFile((_, _) => { }));
         file.Write(protocols);
         var whole = File.ReadAllBytes(path);
 
@@ -113,7 +113,7 @@ public sealed class StorageFuzzTests : IDisposable
     [Fact]
     public void A_snapshot_that_came_damaged_is_told_and_not_restored()
     {
-        var snapshots = Path.Combine(directory.FullName, "snapshots");
+        var snapshots = directory["snapshots"];
         using var files = new SnapshotFiles(snapshots, Header.Cluster, Header.Group, new NodeId("b"), TimeProvider.System);
         var whole = Written([1, 2, 3]);
 
@@ -137,7 +137,7 @@ public sealed class StorageFuzzTests : IDisposable
     [Fact]
     public void A_snapshot_of_a_peer_that_is_whole_and_no_state_is_not_kept()
     {
-        var snapshots = Path.Combine(directory.FullName, "snapshots");
+        var snapshots = directory["snapshots"];
         using var files = new SnapshotFiles(snapshots, Header.Cluster, Header.Group, new NodeId("b"), TimeProvider.System);
         files.Receive(0, Written([1, 2, 3]));
 

@@ -11,9 +11,9 @@ namespace Paxos.Actors.Tests.Storage;
 
 public sealed class SyncTests : IDisposable
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("paxos-sync-");
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => directory.Delete(recursive: true);
+    public void Dispose() => directory.Dispose();
 
     // No system can sync a pipe. tests/External/Faults/failed-syncs.sh makes the syncs of real files fail.
     [Fact]
@@ -32,9 +32,9 @@ public sealed class SyncTests : IDisposable
     {
         if (OperatingSystem.IsWindows())
             return;
-        using var files = new SnapshotFiles(directory.FullName, "paxos", GroupId.Default, new NodeId("a"), TimeProvider.System, (_, path) =>
+        using var files = new SnapshotFiles(directory.Path, "paxos", GroupId.Default, new NodeId("a"), TimeProvider.System, (_, path) =>
         {
-            if (path == directory.FullName)
+            if (path == directory.Path)
                 throw new IOException("The disk has failed.");
         });
         var replica = new Replica(new RegisterMachine(), LogSettings.Default);
@@ -73,7 +73,7 @@ public sealed class SyncTests : IDisposable
 
     private long FullSyncOf(string file)
     {
-        using var connection = new SqliteConnection($"Data Source={Path.Combine(directory.FullName, file)};Pooling=False");
+        using var connection = new SqliteConnection($"Data Source={directory[file]};Pooling=False");
         connection.Open();
         return (long)SqliteFiles.Ask(connection, "PRAGMA fullfsync")!;
     }

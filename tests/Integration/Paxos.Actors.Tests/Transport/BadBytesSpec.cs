@@ -23,13 +23,13 @@ public sealed class BadBytesSpec
     [Trait("Protocol", "paxos")]
     public async Task Bytes_that_cannot_be_read_do_not_stop_a_node()
     {
-        var directory = Directory.CreateTempSubdirectory("paxos-bytes-");
+        using var directory = new TemporaryDirectory();
         var port = FreePorts.Take(1)[0];
         var node = ActorSystem.Create("paxos", ConfigurationFactory.ParseString($$"""
             paxos.node = a
             paxos.bootstrap = on
             paxos.operation-timeout = 20s
-            paxos.data-dir = "{{HoconPath.Of(directory.FullName)}}"
+            paxos.data-dir = "{{HoconPath.Of(directory.Path)}}"
             paxos.members.a.address = "127.0.0.1:{{port}}"
             """).WithFallback(Remote(port)));
         var peer = ActorSystem.Create("paxos", ConfigurationFactory.ParseString("""
@@ -67,7 +67,6 @@ public sealed class BadBytesSpec
         finally
         {
             await Task.WhenAll(node.Terminate(), peer.Terminate());
-            directory.Delete(recursive: true);
         }
     }
 

@@ -18,9 +18,9 @@ public sealed class RemoteSpec
     [InlineData("cluster")]
     public async Task Three_nodes_decide_over_remoting(string provider)
     {
-        var directory = Directory.CreateTempSubdirectory("paxos-remote-");
+        using var directory = new TemporaryDirectory();
         var ports = FreePorts.Take(3);
-        var systems = ((string[])["a", "b", "c"]).Select((id, i) => ActorSystem.Create("paxos", Settings(provider, id, ports[i], ports, directory.FullName))).ToArray();
+        var systems = ((string[])["a", "b", "c"]).Select((id, i) => ActorSystem.Create("paxos", Settings(provider, id, ports[i], ports, directory.Path))).ToArray();
         try
         {
             var nodes = systems.Select(PaxosExtension.For).ToArray();
@@ -37,19 +37,18 @@ public sealed class RemoteSpec
         finally
         {
             await Task.WhenAll(systems.Select(system => system.Terminate()));
-            directory.Delete(recursive: true);
         }
     }
 
     [Fact]
     public async Task A_leader_whose_process_ends_is_not_waited_for()
     {
-        var directory = Directory.CreateTempSubdirectory("paxos-remote-");
+        using var directory = new TemporaryDirectory();
         var ports = FreePorts.Take(3);
         // With this patience, a silent leader would be noticed only after ten minutes.
         var patience = ConfigurationFactory.ParseString("paxos.hearing.patience = 6000");
         var systems = ((string[])["a", "b", "c"])
-            .Select((id, i) => ActorSystem.Create("paxos", patience.WithFallback(Settings("remote", id, ports[i], ports, directory.FullName))))
+            .Select((id, i) => ActorSystem.Create("paxos", patience.WithFallback(Settings("remote", id, ports[i], ports, directory.Path))))
             .ToArray();
         try
         {
@@ -68,7 +67,6 @@ public sealed class RemoteSpec
         finally
         {
             await Task.WhenAll(systems.Select(system => system.Terminate()));
-            directory.Delete(recursive: true);
         }
     }
 
@@ -77,7 +75,7 @@ public sealed class RemoteSpec
     [InlineData("localhost")]
     public async Task A_node_that_the_others_have_quarantined_fails_and_takes_part_again_in_a_new_actor_system(string hostOfOthers)
     {
-        var directory = Directory.CreateTempSubdirectory("paxos-remote-");
+        using var directory = new TemporaryDirectory();
         var ports = FreePorts.Take(3);
         var systems = ((string[])["a", "b", "c"]).Select(Start).ToArray();
         try
@@ -112,19 +110,18 @@ public sealed class RemoteSpec
         finally
         {
             await Task.WhenAll(systems.Select(system => system.Terminate()));
-            directory.Delete(recursive: true);
         }
 
         ActorSystem Start(string id, int i) => ActorSystem.Create(
-            "paxos", Settings("remote", id, ports[i], ports, directory.FullName, hostOfOthers).WithFallback(PaxosExtension.RemotingConfig()));
+            "paxos", Settings("remote", id, ports[i], ports, directory.Path, hostOfOthers).WithFallback(PaxosExtension.RemotingConfig()));
     }
 
     [Fact]
     public async Task A_node_whose_actor_system_Akka_Cluster_has_ended_says_so()
     {
-        var directory = Directory.CreateTempSubdirectory("paxos-remote-");
+        using var directory = new TemporaryDirectory();
         var ports = FreePorts.Take(1);
-        var system = ActorSystem.Create("paxos", Settings("cluster", "a", ports[0], ports, directory.FullName));
+        var system = ActorSystem.Create("paxos", Settings("cluster", "a", ports[0], ports, directory.Path));
         try
         {
             var node = PaxosExtension.For(system);
@@ -142,16 +139,15 @@ public sealed class RemoteSpec
         finally
         {
             await system.Terminate();
-            directory.Delete(recursive: true);
         }
     }
 
     [Fact]
     public async Task A_node_that_waits_says_where_it_looks_for_each_other_one_and_what_happened_and_does_not_repeat_it()
     {
-        var directory = Directory.CreateTempSubdirectory("paxos-remote-");
+        using var directory = new TemporaryDirectory();
         var ports = FreePorts.Take(3);
-        var settings = ConfigurationFactory.ParseString("akka.loglevel = INFO").WithFallback(Settings("remote", "a", ports[0], ports, directory.FullName));
+        var settings = ConfigurationFactory.ParseString("akka.loglevel = INFO").WithFallback(Settings("remote", "a", ports[0], ports, directory.Path));
         var system = ActorSystem.Create("paxos", settings.WithFallback(PaxosExtension.RemotingConfig()));
         try
         {
@@ -174,14 +170,13 @@ public sealed class RemoteSpec
         finally
         {
             await system.Terminate();
-            directory.Delete(recursive: true);
         }
     }
 
     [Fact]
     public async Task An_app_is_warned_if_its_host_name_means_a_loopback_address()
     {
-        var directory = Directory.CreateTempSubdirectory("paxos-remote-");
+        using var directory = new TemporaryDirectory();
         var ports = FreePorts.Take(1);
         // LocalHost stands for a Debian machine's own name. It resolves to loopback, and the check exempts only the lower-case spelling.
         var host = ConfigurationFactory.ParseString("""
@@ -189,7 +184,7 @@ public sealed class RemoteSpec
             paxos.insecure = [nodes]
             """);
         var system = ActorSystem.Create(
-            "paxos", host.WithFallback(Settings("remote", "a", ports[0], ports, directory.FullName)).WithFallback(PaxosExtension.RemotingConfig()));
+            "paxos", host.WithFallback(Settings("remote", "a", ports[0], ports, directory.Path)).WithFallback(PaxosExtension.RemotingConfig()));
         try
         {
             var told = new ConcurrentBag<LogEvent>();
@@ -201,7 +196,6 @@ public sealed class RemoteSpec
         finally
         {
             await system.Terminate();
-            directory.Delete(recursive: true);
         }
     }
 
@@ -222,10 +216,10 @@ public sealed class RemoteSpec
     [InlineData("paxos.bootstrap = off", "paxos.bootstrap")]
     public async Task A_wrong_setting_is_named(string setting, string named)
     {
-        var directory = Directory.CreateTempSubdirectory("paxos-wrong-");
+        using var directory = new TemporaryDirectory();
         var ports = FreePorts.Take(2);
         var system = ActorSystem.Create(
-            "paxos", ConfigurationFactory.ParseString(setting).WithFallback(Settings("remote", "a", ports[0], ports, directory.FullName)));
+            "paxos", ConfigurationFactory.ParseString(setting).WithFallback(Settings("remote", "a", ports[0], ports, directory.Path)));
         try
         {
             var refused = Assert.Throws<PaxosConfigurationException>(() => PaxosExtension.For(system));
@@ -234,7 +228,6 @@ public sealed class RemoteSpec
         finally
         {
             await system.Terminate();
-            directory.Delete(recursive: true);
         }
     }
 

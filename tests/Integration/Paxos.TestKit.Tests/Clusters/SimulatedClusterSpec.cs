@@ -237,16 +237,10 @@ public sealed class SimulatedClusterSpec
 
     private static async Task RestoreAsync(SimulatedCluster cluster, byte[] backup)
     {
-        var file = Path.GetTempFileName();
-        try
-        {
-            Save(file, backup);
-            await cluster.RestoreAsync(file, "a");
-        }
-        finally
-        {
-            File.Delete(file);
-        }
+        using var directory = new TemporaryDirectory();
+        var file = directory["file"];
+        Save(file, backup);
+        await cluster.RestoreAsync(file, "a");
 
         // Asynchronous file I/O would run on a real thread.
         static void Save(string file, byte[] bytes) => File.WriteAllBytes(file, bytes);

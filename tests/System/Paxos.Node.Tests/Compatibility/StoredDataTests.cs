@@ -15,15 +15,15 @@ public sealed class StoredDataTests : IDisposable
 
     private static readonly string[] Stages = [SampleApp.InSnapshot, SampleApp.InJournal];
 
-    private readonly string scratch = Directory.CreateTempSubdirectory("paxos-stored-").FullName;
+    private readonly TemporaryDirectory scratch = new();
 
     public static TheoryData<string> Directories => Fixtures("*.tar.gz");
 
     public static TheoryData<string> Backups => Fixtures("*.backup");
 
-    private string Data => Path.Combine(scratch, "data");
+    private string Data => scratch["data"];
 
-    public void Dispose() => Directory.Delete(scratch, recursive: true);
+    public void Dispose() => scratch.Dispose();
 
     [Theory]
     [MemberData(nameof(Directories))]
@@ -188,7 +188,7 @@ public sealed class StoredDataTests : IDisposable
     private async Task ExtractAsync(string fixture)
     {
         await using var archive = new GZipStream(File.OpenRead(Path.Combine(Releases.Folder, fixture)), CompressionMode.Decompress);
-        await TarFile.ExtractToDirectoryAsync(archive, scratch, overwriteFiles: false);
+        await TarFile.ExtractToDirectoryAsync(archive, scratch.Path, overwriteFiles: false);
     }
 
     private static TheoryData<string> Fixtures(string pattern) =>

@@ -19,15 +19,15 @@ public sealed class SurfaceTests : IDisposable
         ["stage"] = "paxos_stage",
     };
 
-    private readonly string scratch = Directory.CreateTempSubdirectory("paxos-surface-").FullName;
+    private readonly TemporaryDirectory scratch = new();
 
-    public void Dispose() => Directory.Delete(scratch, recursive: true);
+    public void Dispose() => scratch.Dispose();
 
     [Fact]
     public async Task No_command_argument_or_flag_of_a_release_is_gone() => NothingIsGone("commands.txt", await ProgramSurface.CommandsAsync());
 
     [Fact]
-    public async Task No_setting_of_a_release_is_gone() => NothingIsGone("settings.txt", await ProgramSurface.SettingsAsync(scratch));
+    public async Task No_setting_of_a_release_is_gone() => NothingIsGone("settings.txt", await ProgramSurface.SettingsAsync(scratch.Path));
 
     [Fact]
     public async Task No_route_or_metric_of_a_release_s_node_is_gone()
@@ -36,11 +36,11 @@ public sealed class SurfaceTests : IDisposable
             .Where(entry => entry.Line.StartsWith("route ", StringComparison.Ordinal))
             .Select(entry => entry.Line.Split(' ')[2])
             .Distinct();
-        NothingIsGone("node.txt", await NodeSurface.ListAsync(scratch, paths));
+        NothingIsGone("node.txt", await NodeSurface.ListAsync(scratch.Path, paths));
     }
 
     [Fact]
-    public async Task No_metric_of_a_release_s_leases_is_gone() => NothingIsGone("app.txt", await AppSurface.ListAsync(scratch));
+    public async Task No_metric_of_a_release_s_leases_is_gone() => NothingIsGone("app.txt", await AppSurface.ListAsync(scratch.Path));
 
     private static void NothingIsGone(string list, List<string> present)
     {

@@ -14,7 +14,7 @@ using Paxos.ZooKeeper;
 namespace Paxos.Node.Tests.Http;
 
 /// <summary>Which user may send which request. All servers here use HTTPS, and know one user for each kind of permission.</summary>
-public sealed class AccessTests : IAsyncLifetime
+public sealed class AccessTests : IAsyncLifetime, IDisposable
 {
     private const string Nobody = "nobody";
 
@@ -72,7 +72,7 @@ public sealed class AccessTests : IAsyncLifetime
         (ZooKeeperRoutes.Import, "POST", "/v1/zookeeper/import", "root"),
     ];
 
-    private readonly string directory = Directory.CreateTempSubdirectory("paxos-access-").FullName;
+    private readonly TemporaryDirectory directory = new();
     private readonly Dictionary<string, string> tokens = [];
     private readonly UserDirectory directoryOfUsers = new(TimeSpan.FromHours(1), TimeProvider.System);
     private readonly StandInRegisters registers = new();
@@ -86,9 +86,9 @@ public sealed class AccessTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        Assert.Equal(0, (await CommandLineRun.Of("certificates", directory, "a=127.0.0.1", "admin=127.0.0.1", "reader")).ExitCode);
+        Assert.Equal(0, (await CommandLineRun.Of("certificates", directory.Path, "a=127.0.0.1", "admin=127.0.0.1", "reader")).ExitCode);
         File.Move(PathOf("admin"), PathOf("node-admin"));
-        Assert.Equal(0, (await CommandLineRun.Of("certificates", directory, "admin")).ExitCode);
+        Assert.Equal(0, (await CommandLineRun.Of("certificates", directory.Path, "admin")).ExitCode);
         log = new StandInUserLog(directoryOfUsers.NewMachine());
         directoryOfUsers.Open(log);
         foreach (var user in Users)
@@ -108,9 +108,10 @@ public sealed class AccessTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await server.DisposeAsync();
-        Directory.Delete(directory, recursive: true);
         Assert.Empty(mistakes);
     }
+
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public void Every_route_is_in_the_table()
@@ -160,7 +161,7 @@ public sealed class AccessTests : IAsyncLifetime
     {
         var added = await RunAsync("admin", "users", "add", "app", "--write", "app/", "--read", "");
         Assert.Equal(0, added.ExitCode);
-        var token = Path.Combine(directory, "token");
+        var token = directory["token"];
         await File.WriteAllTextAsync(token, added.Output);
         Assert.Equal(0, (await RunAsync(null, "set", "app/x", "1", "--token-file", token)).ExitCode);
 
@@ -283,7 +284,7 @@ public sealed class AccessTests : IAsyncLifetime
         .. certificate is null ? (string[])[] : ["--certificate", PathOf(certificate)],
     ]);
 
-    private string PathOf(string name) => Path.Combine(directory, $"{name}.pem");
+    private string PathOf(string name) => directory[$"{name}.pem"];
 
     private sealed class LateContent(Func<Task> before, string text) : HttpContent
     {

@@ -129,12 +129,12 @@ public sealed class BrowserGuardTests : IAsyncLifetime, IDisposable
     public async Task A_started_node_knows_the_names_in_its_addresses_the_machine_s_and_those_in_its_file()
     {
         var ports = FreePorts.Take(2);
-        var data = Directory.CreateTempSubdirectory("paxos-hosts-");
-        var file = Path.Combine(data.FullName, "node.conf");
+        using var data = new TemporaryDirectory();
+        var file = data["node.conf"];
         await File.WriteAllTextAsync(file, $$"""
             paxos {
               node = "a"
-              data-dir = "{{HoconPath.Of(data.FullName)}}/a"
+              data-dir = "{{HoconPath.Of(data.Path)}}/a"
               http-address = "http://announced:{{ports[1]}}"
               http-hosts = ["listed.example.com"]
               members.a.address = "localhost:{{ports[0]}}"
@@ -147,7 +147,6 @@ public sealed class BrowserGuardTests : IAsyncLifetime, IDisposable
                 Assert.Equal(HttpStatusCode.OK, await StatusAsync("GET", $"http://127.0.0.1:{ports[1]}/v1/status", ("Host", host)));
             Assert.Equal(HttpStatusCode.MisdirectedRequest, await StatusAsync("GET", $"http://127.0.0.1:{ports[1]}/v1/status", ("Host", "evil.example")));
         }
-        data.Delete(recursive: true);
     }
 
     private Task<HttpStatusCode> StatusAsync(string method, params (string Name, string Value)[] headers) =>

@@ -5,9 +5,9 @@ using Paxos.Remoting;
 
 namespace Paxos.Node.Tests.Http;
 
-public sealed class HttpsTests : IAsyncLifetime
+public sealed class HttpsTests : IAsyncLifetime, IDisposable
 {
-    private readonly string directory = Directory.CreateTempSubdirectory("paxos-https-").FullName;
+    private readonly TemporaryDirectory directory = new();
     private HttpServer server = null!;
 
     public async Task InitializeAsync()
@@ -23,8 +23,9 @@ public sealed class HttpsTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await server.DisposeAsync();
-        Directory.Delete(directory, recursive: true);
     }
+
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task A_command_needs_the_authority_of_the_node()
@@ -77,8 +78,8 @@ public sealed class HttpsTests : IAsyncLifetime
     private Task<CommandLineRun> RunAsync(params string[] options) =>
         CommandLineRun.Of(["decide", "color", "blue", "--endpoints", server.Url, .. options]);
 
-    private string PathOf(string authority, string name) => Path.Combine(directory, authority, $"{name}.pem");
+    private string PathOf(string authority, string name) => Path.Combine(directory.Path, authority, $"{name}.pem");
 
     private async Task CreateAsync(string authority, params string[] holders) =>
-        Assert.Equal(0, (await CommandLineRun.Of(["certificates", Path.Combine(directory, authority), .. holders])).ExitCode);
+        Assert.Equal(0, (await CommandLineRun.Of(["certificates", directory[authority], .. holders])).ExitCode);
 }

@@ -7,9 +7,9 @@ namespace Paxos.Node.Tests.Processes;
 [Trait("Tier", "ci")]
 public sealed class ColdStartTests : IDisposable
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory();
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => directory.Delete(recursive: true);
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task A_node_gets_ready_without_the_libraries_that_made_its_start_slow()
@@ -42,6 +42,6 @@ public sealed class ColdStartTests : IDisposable
     {
         var ports = FreePorts.Take(2);
         return new NodeProcess(
-            "node", "--id", "a", "--data", directory.FullName, "--members", $"a=127.0.0.1:{ports[0]}", "--bootstrap", "--http", $"127.0.0.1:{ports[1]}");
+            "node", "--id", "a", "--data", directory.Path, "--members", $"a=127.0.0.1:{ports[0]}", "--bootstrap", "--http", $"127.0.0.1:{ports[1]}");
     }
 }

@@ -12,10 +12,10 @@ public sealed class DeploymentTests : IDisposable
 {
     private static readonly string Folder = Path.Combine(Repository.Root, "docs", "operations", "deploy");
 
-    private readonly string data = Directory.CreateTempSubdirectory("paxos-deploy-").FullName;
+    private readonly TemporaryDirectory data = new();
     private readonly int[] ports = FreePorts.Take(2);
 
-    public void Dispose() => Directory.Delete(data, recursive: true);
+    public void Dispose() => data.Dispose();
 
     [Fact]
     public async Task Systemd_learns_from_the_service_when_it_has_started_and_when_it_stops()
@@ -23,18 +23,18 @@ public sealed class DeploymentTests : IDisposable
         var unit = await File.ReadAllLinesAsync(Path.Combine(Folder, "paxos.service"));
         var command = Assert.Single(unit, line => line.StartsWith("ExecStart=", StringComparison.Ordinal))["ExecStart=".Length..].Split(' ');
         Assert.Equal("/opt/paxos/paxos", command[0]);
-        var file = Path.Combine(data, "node.conf");
+        var file = data["node.conf"];
         await File.WriteAllTextAsync(file, $$"""
             paxos {
               node = "a"
               bootstrap = on
-              data-dir = "{{HoconPath.Of(data)}}/a"
+              data-dir = "{{HoconPath.Of(data.Path)}}/a"
               http-address = "http://127.0.0.1:{{ports[1]}}"
               members.a.address = "127.0.0.1:{{ports[0]}}"
             }
             """);
         using var systemd = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
-        var socket = Path.Combine(data, "notify");
+        var socket = data["notify"];
         systemd.Bind(new UnixDomainSocketEndPoint(socket));
 
         await using var node = new NodeProcess(
@@ -55,7 +55,7 @@ public sealed class DeploymentTests : IDisposable
             Console.WriteLine($"NOT TESTED: {Analyzer} is missing, so nothing has checked docs/operations/deploy/paxos.service.");
             return;
         }
-        var unit = Path.Combine(data, "paxos.service");
+        var unit = data["paxos.service"];
         // The program must exist.
         var text = await File.ReadAllTextAsync(Path.Combine(Folder, "paxos.service"));
         await File.WriteAllTextAsync(unit, text.Replace("/opt/paxos/paxos", "/bin/true", StringComparison.Ordinal));
@@ -76,7 +76,7 @@ public sealed class DeploymentTests : IDisposable
             .Select(word => word.Replace(":4053", $":{ports[0]}", StringComparison.Ordinal).Replace(":8080", $":{ports[1]}", StringComparison.Ordinal));
         string[] variables =
         [
-            .. Line("ENV").Replace("/data", data, StringComparison.Ordinal).Split(' '),
+            .. Line("ENV").Replace("/data", data.Path, StringComparison.Ordinal).Split(' '),
             "PAXOS__NODE=a", $"PAXOS__MEMBERS=a=127.0.0.1:{ports[0]}", "PAXOS__INSECURE=[nodes, http]",
         ];
 

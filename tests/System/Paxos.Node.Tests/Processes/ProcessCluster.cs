@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Json;
@@ -8,6 +9,7 @@ using System.Text.RegularExpressions;
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary>Three <c>paxos node</c> processes on this machine, each with its own directory. A fourth node, d, can join.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "DisposeAsync deletes the directory.")]
 public class ProcessCluster : IAsyncLifetime
 {
     private static readonly HttpClient Http = new(new HttpClientHandler
@@ -16,7 +18,7 @@ public class ProcessCluster : IAsyncLifetime
     })
     { Timeout = TimeSpan.FromSeconds(20) };
 
-    private readonly string data = Directory.CreateTempSubdirectory("paxos-").FullName;
+    private readonly TemporaryDirectory data = new();
     private readonly int[] ports = FreePorts.Take(8);
     private readonly Dictionary<string, NodeProcess> running = [];
     private readonly string? settings;
@@ -27,7 +29,7 @@ public class ProcessCluster : IAsyncLifetime
 
     internal ProcessCluster(string settings)
     {
-        this.settings = Path.Combine(data, "settings.conf");
+        this.settings = data["settings.conf"];
         File.WriteAllText(this.settings, settings);
     }
 
@@ -37,7 +39,7 @@ public class ProcessCluster : IAsyncLifetime
 
     public string Endpoint(string id) => $"{(IsHttps ? "https" : "http")}://127.0.0.1:{ports[Index(id)]}";
 
-    public string DataOf(string id) => Path.Combine(data, id);
+    public string DataOf(string id) => data[id];
 
     internal NodeProcess this[string id] => running[id];
 
@@ -182,7 +184,7 @@ public class ProcessCluster : IAsyncLifetime
     {
         foreach (var process in running.Values)
             await process.DisposeAsync();
-        Directory.Delete(data, recursive: true);
+        data.Dispose();
     }
 
     private static int Index(string id) => id[0] - 'a';

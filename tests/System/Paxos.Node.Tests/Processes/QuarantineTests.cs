@@ -11,16 +11,16 @@ public sealed class QuarantineTests : IDisposable
 {
     private const string Watcher = "/system/remote-watcher";
 
-    private readonly string data = Directory.CreateTempSubdirectory("paxos-quarantine-").FullName;
+    private readonly TemporaryDirectory data = new();
     private readonly int[] ports = FreePorts.Take(3);
 
-    public void Dispose() => Directory.Delete(data, recursive: true);
+    public void Dispose() => data.Dispose();
 
     [Fact]
     public async Task A_node_that_the_others_have_quarantined_says_so_and_ends_with_an_error()
     {
         // The app may ask this actor for the id of the node's actor system.
-        var file = Path.Combine(data, "a.conf");
+        var file = data["a.conf"];
         await File.WriteAllTextAsync(file, $"{Settings("a")}\nakka.remote.trusted-selection-paths = [\"/user/paxos\", \"{Watcher}\"]");
         await using var node = new NodeProcess("node", "--config", file, "--http", $"127.0.0.1:{ports[2]}");
         var app = ActorSystem.Create("paxos", ConfigurationFactory.ParseString($$"""
@@ -53,7 +53,7 @@ public sealed class QuarantineTests : IDisposable
         paxos {
           node = {{id}}
           bootstrap = on
-          data-dir = "{{HoconPath.Of(data)}}/{{id}}"
+          data-dir = "{{HoconPath.Of(data.Path)}}/{{id}}"
           members.a.address = "127.0.0.1:{{ports[0]}}"
           members.b.address = "127.0.0.1:{{ports[1]}}"
         }

@@ -25,18 +25,18 @@ public sealed class StandardOutputTests
     public async Task A_node_whose_standard_output_is_blocked_starts_serves_and_ends_in_order()
     {
         var ports = FreePorts.Take(2);
-        var data = Directory.CreateTempSubdirectory("paxos-blocked-");
-        var pipe = Path.Combine(data.FullName, "output");
+        using var data = new TemporaryDirectory();
+        var pipe = data["output"];
         // A write to a full pipe blocks, like a write to a terminal after Ctrl-S. The shell keeps the pipe open during the test.
         var fill = $"mkfifo {pipe} && exec 3<>{pipe} && ! dd if=/dev/zero of={pipe} oflag=nonblock 2>/dev/null && echo full && cat";
         using var holder = Process.Start(new ProcessStartInfo("sh", ["-c", fill]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
         Assert.Equal("full", await holder.StandardOutput.ReadLineAsync());
         // No timeout may end the node.
-        var settings = Path.Combine(data.FullName, "node.conf");
+        var settings = data["node.conf"];
         await File.WriteAllTextAsync(settings, "paxos.stop-within = 1h\nakka.coordinated-shutdown.phases.actor-system-terminate.timeout = 1h");
         string[] arguments =
         [
-            "node", "--id", "a", "--data", Path.Combine(data.FullName, "a"), "--members", $"a=127.0.0.1:{ports[0]}",
+            "node", "--id", "a", "--data", data["a"], "--members", $"a=127.0.0.1:{ports[0]}",
             "--http", $"127.0.0.1:{ports[1]}", "--bootstrap", "--config", settings,
         ];
 
@@ -46,7 +46,6 @@ public sealed class StandardOutputTests
             Assert.Equal(0, await node.SignalAsync("TERM"));
         }
         holder.StandardInput.Close();
-        data.Delete(recursive: true);
     }
 
     [Fact]
@@ -60,14 +59,13 @@ public sealed class StandardOutputTests
 
     private static async Task StartsServesAndEndsAsync(int httpPort, Func<string, string[]> arguments)
     {
-        var data = Directory.CreateTempSubdirectory("paxos-full-");
-        await using (var process = new NodeProcess(NodeProcess.Built, arguments(data.FullName), "/dev/full"))
+        using var data = new TemporaryDirectory();
+        await using (var process = new NodeProcess(NodeProcess.Built, arguments(data.Path), "/dev/full"))
         {
             await ProcessCluster.RunAsync($"http://127.0.0.1:{httpPort}", "set", "color", "blue");
 
             Assert.Equal(0, await process.SignalAsync("TERM"));
             Assert.Empty(process.Printed);
         }
-        data.Delete(recursive: true);
     }
 }

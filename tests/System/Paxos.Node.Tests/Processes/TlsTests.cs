@@ -10,14 +10,15 @@ public sealed class TlsTests : IDisposable
     private const string Off = "akka.remote.dot-netty.tcp.enable-ssl = off";
     private const string AcceptBoth = "paxos.tls.accept-both = on";
 
-    private readonly string directory = Directory.CreateTempSubdirectory("paxos-tls-").FullName;
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => Directory.Delete(directory, recursive: true);
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task A_cluster_switches_to_TLS_node_by_node_and_no_write_fails()
     {
-        Assert.Equal(0, (await CommandLineRun.Of("certificates", directory, "a=127.0.0.1", "b=127.0.0.1", "c=127.0.0.1", "app")).ExitCode);
+        var made = await CommandLineRun.Of("certificates", directory.Path, "a=127.0.0.1", "b=127.0.0.1", "c=127.0.0.1", "app");
+        Assert.Equal(0, made.ExitCode);
         await using var cluster = new ProcessCluster();
         await cluster.InitializeAsync();
         await using var plain = new Writers(cluster, "");
@@ -48,7 +49,7 @@ public sealed class TlsTests : IDisposable
     {
         cluster.SettingsOf = id =>
         {
-            var file = Path.Combine(directory, $"{id}.conf");
+            var file = directory[$"{id}.conf"];
             File.WriteAllText(file, $"{Settings(id)}\n{more}");
             return file;
         };
@@ -62,8 +63,8 @@ public sealed class TlsTests : IDisposable
 
     private string Settings(string name) => $"""
         akka.remote.dot-netty.tcp.enable-ssl = on
-        akka.remote.dot-netty.tcp.ssl.certificate.path = "{HoconPath.Of(Path.Combine(directory, $"{name}.pem"))}"
-        paxos.tls.authority = "{HoconPath.Of(Path.Combine(directory, "authority.pem"))}"
+        akka.remote.dot-netty.tcp.ssl.certificate.path = "{HoconPath.Of(directory[$"{name}.pem"])}"
+        paxos.tls.authority = "{HoconPath.Of(directory["authority.pem"])}"
         """;
 
     /// <summary>Writes registers without a pause, like an app that is not a member.</summary>

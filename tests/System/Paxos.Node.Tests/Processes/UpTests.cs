@@ -6,17 +6,17 @@ namespace Paxos.Node.Tests.Processes;
 [Trait("Tier", "ci")]
 public sealed class UpTests : IDisposable
 {
-    private readonly string data = Directory.CreateTempSubdirectory("paxos-up-").FullName;
+    private readonly TemporaryDirectory data = new();
     private readonly int httpPort = ConsecutivePorts();
 
-    public void Dispose() => Directory.Delete(data, recursive: true);
+    public void Dispose() => data.Dispose();
 
     private string Endpoints => $"http://127.0.0.1:{httpPort},http://127.0.0.1:{httpPort + 1},http://127.0.0.1:{httpPort + 2}";
 
     [Fact]
     public async Task Up_starts_three_nodes_that_serve_tells_of_a_death_and_leaves_none_behind()
     {
-        await using var up = new NodeProcess("up", "--data", data, "--http-port", $"{httpPort}");
+        await using var up = new NodeProcess("up", "--data", data.Path, "--http-port", $"{httpPort}");
         await up.WaitForLineAsync("3 nodes are ready:");
         var nodes = ChildrenOf(up.Id);
         Assert.Equal(3, nodes.Count);
@@ -31,9 +31,9 @@ public sealed class UpTests : IDisposable
         await up.WaitForLineAsync("ended with exit code 137. To start it again:");
         Assert.Equal(0, await up.SignalAsync("INT"));
         await AllEndAsync(nodes);
-        Assert.Equal(["a", "b", "c"], Directory.GetDirectories(data).Select(Path.GetFileName).Order());
+        Assert.Equal(["a", "b", "c"], Directory.GetDirectories(data.Path).Select(Path.GetFileName).Order());
 
-        await using var again = new NodeProcess("up", "--data", data, "--http-port", $"{httpPort}");
+        await using var again = new NodeProcess("up", "--data", data.Path, "--http-port", $"{httpPort}");
         await again.WaitForLineAsync("3 nodes are ready:");
         Assert.Equal("blue", await ProcessCluster.RunAsync(Endpoints, "decide", "color", "green"));
         var nodesAgain = ChildrenOf(again.Id);

@@ -4,14 +4,14 @@ namespace Paxos.Node.Tests.Processes;
 [Trait("Tier", "ci")]
 public sealed class UserTests : IDisposable
 {
-    private readonly string directory = Directory.CreateTempSubdirectory("paxos-users-").FullName;
+    private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => Directory.Delete(directory, recursive: true);
+    public void Dispose() => directory.Dispose();
 
     [Fact]
     public async Task A_running_cluster_gets_users_and_a_node_that_was_down_does_not_serve_a_removed_one()
     {
-        Assert.Equal(0, (await CommandLineRun.Of("certificates", directory, "a=127.0.0.1", "b=127.0.0.1", "c=127.0.0.1", "admin", "ann")).ExitCode);
+        Assert.Equal(0, (await CommandLineRun.Of("certificates", directory.Path, "a=127.0.0.1", "b=127.0.0.1", "c=127.0.0.1", "admin", "ann")).ExitCode);
         await using var cluster = new ProcessCluster { SettingsOf = id => Settings(id, "") };
         await cluster.InitializeAsync();
         cluster.IsHttps = true;
@@ -23,7 +23,7 @@ public sealed class UserTests : IDisposable
         }
         await cluster.ReadyAsync(cluster.Ids);
 
-        var token = Path.Combine(directory, "token");
+        var token = directory["token"];
         await AsAdminAsync(cluster, "users", "add", "ann", "--write", "a/", "--write", "lock/ann/", "--save", token);
         if (!OperatingSystem.IsWindows())
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(token));
@@ -60,11 +60,11 @@ public sealed class UserTests : IDisposable
     private Task<CommandLineRun> LockAsync(ProcessCluster cluster, string certificate, string name) => CommandLineRun.Of(
         "lock", name, "--endpoints", cluster.Endpoints, "--authority", PathOf("authority"), "--certificate", PathOf(certificate), "--", "true");
 
-    private string PathOf(string name) => Path.Combine(directory, $"{name}.pem");
+    private string PathOf(string name) => directory[$"{name}.pem"];
 
     private string Settings(string id, string more)
     {
-        var file = Path.Combine(directory, $"{id}.conf");
+        var file = directory[$"{id}.conf"];
         File.WriteAllText(file, $"""
             akka.remote.dot-netty.tcp.enable-ssl = on
             akka.remote.dot-netty.tcp.ssl.certificate.path = "{HoconPath.Of(PathOf(id))}"

@@ -7,10 +7,10 @@ public sealed class ZooKeeperTests : IDisposable
 {
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(20) };
 
-    private readonly string data = Directory.CreateTempSubdirectory("paxos-zookeeper-").FullName;
+    private readonly TemporaryDirectory data = new();
     private readonly int[] ports = FreePorts.Take(3);
 
-    public void Dispose() => Directory.Delete(data, recursive: true);
+    public void Dispose() => data.Dispose();
 
     [Fact]
     public async Task The_status_and_the_metrics_of_a_node_tell_of_ZooKeeper_s_clients()
@@ -53,10 +53,10 @@ public sealed class ZooKeeperTests : IDisposable
         Assert.Contains("--zookeeper", Refusal(0));
 
         string Refusal(int port) =>
-            Assert.Throws<UsageException>(() => Local.LocalPlan.Make(2, data, UpTests.ConsecutivePorts(), port).CheckPorts()).Message;
+            Assert.Throws<UsageException>(() => Local.LocalPlan.Make(2, data.Path, UpTests.ConsecutivePorts(), port).CheckPorts()).Message;
     }
 
     private NodeProcess Start(string zooKeeper) => new(
-        "node", "--id", "a", "--data", data, "--members", $"a=127.0.0.1:{ports[0]}", "--http", $"127.0.0.1:{ports[1]}",
+        "node", "--id", "a", "--data", data.Path, "--members", $"a=127.0.0.1:{ports[0]}", "--http", $"127.0.0.1:{ports[1]}",
         "--zookeeper", zooKeeper, "--bootstrap");
 }

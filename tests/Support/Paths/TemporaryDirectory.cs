@@ -1,6 +1,7 @@
-namespace Paxos.Actors.Tests.Storage;
+namespace Paxos.Paths;
 
-internal sealed class TemporaryDirectory : IDisposable
+/// <summary>A new, empty directory that is deleted with all its contents.</summary>
+public sealed class TemporaryDirectory : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("paxos-").FullName;
 
