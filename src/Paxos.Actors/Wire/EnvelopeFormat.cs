@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Google.Protobuf;
 using Paxos.Actors.Decisions;
 using Paxos.Protocol;
@@ -216,19 +215,4 @@ internal static class EnvelopeFormat
             Proto.Answer.OutcomeOneofCase.Failed => DecisionFormat.FromProto(proto.Failed),
             _ => throw new FormatException("the outcome is missing"),
         });
-}
-
-/// <summary>The wire format of one log protocol. Each protocol needs one in <see cref="All"/>.</summary>
-internal interface IProtocolFormat
-{
-    static ImmutableArray<IProtocolFormat> All { get; } = [new MultiPaxosFormat(), new RaftFormat()];
-
-    bool TryWrite(Message message, Proto.Envelope proto);
-
-    /// <summary>Returns null if the message belongs to another protocol.</summary>
-    Message? TryRead(Proto.Envelope proto);
-
-    (string Manifest, IMessage Payload)? TryWrite(Event @event);
-
-    Event? TryRead(string manifest, ReadOnlySpan<byte> bytes);
 }

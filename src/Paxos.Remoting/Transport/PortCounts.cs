@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
-using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
-using Akka.Configuration;
 
 namespace Paxos.Remoting;
 
@@ -39,32 +37,4 @@ internal sealed class PortCounts
 
         public void Add() => Interlocked.Increment(ref count);
     }
-}
-
-/// <summary>The limits of the port for other systems. The reference.conf of Paxos.Actors documents them in paxos.limits.nodes.</summary>
-internal sealed class PortLimits(Config all)
-{
-    public const string Path = "paxos.limits.nodes";
-
-    public int MaxConnections { get; } = new TransportReader(all).Number($"{Path}.max-connections", 1000);
-
-    public int MaxConnectionsPerAddress { get; } = new TransportReader(all).Number($"{Path}.max-connections-per-address", 200);
-
-    public int MaxHandshakes { get; } = new TransportReader(all).Number($"{Path}.max-handshakes", 100);
-}
-
-/// <summary>How a process tests connections. A simulation has its own.</summary>
-/// <param name="Time">Measures the pauses between tests.</param>
-/// <param name="TestAsync">Tests within a timeout whether an address accepts connections.</param>
-internal sealed record Connections(TimeProvider Time, Func<Address, TimeSpan, Task<SocketError>> TestAsync)
-{
-    public static readonly Connections Real = new(TimeProvider.System, ConnectionTest.RunAsync);
-
-    /// <summary>Returns how a system asks who has an address. Null: its transport cannot ask.</summary>
-    public Func<ActorSystem, Func<Address, TimeSpan, Task<AddressAnswer>>?> QueryOf { get; init; } =
-        system => AddressQuery.Of(system) is { } query ? query.AskAsync : null;
-
-    /// <summary>Closes the connections that a system has opened to an address. Returns false if there are none.</summary>
-    public Func<ActorSystem, Address, bool> TryClose { get; init; } =
-        (system, address) => AddressQuery.Of(system)?.TryClose(address) == true;
 }

@@ -173,18 +173,3 @@ internal interface IHasContext
 
     static Platform PlatformOf(IRegisterStore? store) => (store as IHasContext)?.Context?.Platform ?? Platform.Real;
 }
-
-internal interface IRegisterCalls : IRevocable
-{
-    SessionContext Context { get; }
-
-    Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default);
-
-    Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct);
-
-    /// <summary>Returns sessions in the order of their ids. Only a member can.</summary>
-    Task<IReadOnlyList<ListedSession>> ListSessionsAsync(ulong after, int limit, CancellationToken ct) => throw new NotSupportedException();
-
-    /// <summary>The caller has already checked the key or prefix.</summary>
-    IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct);
-}

@@ -1,0 +1,20 @@
+using Paxos.Actors.Log;
+using Paxos.Protocol;
+using Paxos.Protocol.Registers;
+
+namespace Paxos.Actors.Registers;
+
+internal interface IRegisterCalls : IRevocable
+{
+    SessionContext Context { get; }
+
+    Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default);
+
+    Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct);
+
+    /// <summary>Returns sessions in the order of their ids. Only a member can.</summary>
+    Task<IReadOnlyList<ListedSession>> ListSessionsAsync(ulong after, int limit, CancellationToken ct) => throw new NotSupportedException();
+
+    /// <summary>The caller has already checked the key or prefix.</summary>
+    IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct);
+}
