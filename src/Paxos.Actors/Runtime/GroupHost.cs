@@ -90,7 +90,7 @@ internal sealed class GroupHost(
         groups = null;
     }
 
-    /// <summary>Carries out what the other methods have decided.</summary>
+    /// <summary>Executes the pending effects. The endpoint calls this after each message.</summary>
     public void CarryOut()
     {
         if (effects.Count == 0)

@@ -78,7 +78,7 @@ internal sealed class Founding(Identity self, Configuration settings, Succession
         // The peer holds its genesis for ever.
         if (!theirs.Equals(genesis))
             return WhyNotNamed(theirs, from) ?? text.TwoGeneses(genesis, theirs, from);
-        Assertion.Holds(genesis.Names(from), Assertion.OneCluster, "Another incarnation counts as a holder of the genesis.");
+        Assertion.Holds(genesis.Names(from), Assertion.OneCluster, "A node holds a genesis that does not name its incarnation.");
         holders.Add(from.Id);
         isOpenElsewhere |= hello.IsOpen;
         return null;

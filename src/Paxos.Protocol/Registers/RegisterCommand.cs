@@ -80,7 +80,7 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
     /// <summary>Other calls must not crowd out such a command, because keys would end too early or stay too long.</summary>
     public bool IsUrgent => this is RenewSession or CloseSession;
 
-    /// <summary>Returns the idempotency key with which a member submits this command, and whether it passes waiting calls.</summary>
+    /// <summary>Returns the idempotency key with which a member submits this command. A command with a key is never urgent.</summary>
     internal (string? Key, bool IsUrgent) Submission(string? idempotencyKey) =>
         (OnlyReads ? null : idempotencyKey, IsUrgent && idempotencyKey is null);
 

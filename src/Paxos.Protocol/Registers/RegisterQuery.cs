@@ -18,7 +18,7 @@ internal abstract record RegisterQuery
     public sealed record Range(string Prefix, string? After, int Limit) : RegisterQuery
     {
         /// <summary>Returns as many of the first rows as <see cref="Limit"/> and <see cref="MaxPageBytes"/> allow.</summary>
-        /// <param name="extraBytes">What a row counts besides its value. Null: nothing.</param>
+        /// <param name="extraBytes">Returns a row's overhead in bytes. Null: only the values count.</param>
         public RegisterAnswer Cut(ulong revision, IEnumerable<RegisterRow> rows, Func<RegisterRow, int>? extraBytes = null)
         {
             var page = ImmutableArray.CreateBuilder<RegisterRow>();

@@ -139,7 +139,7 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
         }
     }
 
-    // The role only restarts, so the clients may never notice.
+    // A failed assertion only restarts the role, so the run could otherwise pass.
     private void FailOnAssertion(Machine machine, Exception? logged)
     {
         if (logged?.GetBaseException() is Protocol.InvariantException broken)

@@ -3,7 +3,7 @@ using Paxos.Actors.Settings;
 
 namespace Paxos.Actors.Roles;
 
-/// <summary>The actor of a role, which starts again after a failure. Its messages keep their order meanwhile.</summary>
+/// <summary>The actor of a role, which restarts after a failure. <see cref="Tell"/> buffers messages while it is down.</summary>
 internal sealed class SupervisedRole(string name, Props props, PaxosSettings settings) : INoSerializationVerificationNeeded
 {
     // Further messages are dropped, and the senders repeat them.

@@ -6,7 +6,7 @@ namespace Paxos.TestKit.Scenarios;
 /// <summary>Connects the <see cref="Epochs"/> of a node to its only acceptor, for the scenarios and the model checker.</summary>
 internal static class EpochEffects
 {
-    /// <summary>Reads and copies each page at once, and yields all other effects in order. The caller stops early to crash.</summary>
+    /// <summary>Reads and copies each page at once, and yields all other effects in order. A crash ends the enumeration.</summary>
     /// <param name="name">The name of the acceptor's decision.</param>
     public static IEnumerable<Effect> Drain(Effects effects, Epochs epochs, Acceptor acceptor, string name)
     {
