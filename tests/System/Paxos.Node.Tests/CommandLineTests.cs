@@ -185,6 +185,7 @@ public sealed class CommandLineTests
     {
         using var directory = new TemporaryDirectory();
         var svg = directory["svg"];
+        await File.WriteAllTextAsync(svg, "an older picture");
         var list = await CommandLineRun.Of("scenario");
         var played = await CommandLineRun.Of("scenario", "01-all-goes-well", "--svg", svg);
 
