@@ -16,6 +16,8 @@ SYSTEMS = {
     "ours": "ours",
     "ours-raft": "ours, Raft",
     "ours-sqlite": "ours, paxos.sqlite-journal",
+    "ours-dotnetty": "ours, DotNetty",
+    "ours-pool": "ours, thread pool",
     "ours-groups": "ours, 64 groups",
     "ours-sql": "ours, Akka.Persistence.Sql",
     "ours-zookeeper": "ours, ZooKeeper's client",
@@ -26,6 +28,7 @@ SYSTEMS = {
 RATIOS = [
     ("app", "ours"), ("app", "etcd"), ("app", "app-tuned"),
     ("ours-raft", "ours"), ("ours-groups", "ours"), ("ours", "ours-sqlite"), ("ours", "floor"),
+    ("ours", "ours-dotnetty"), ("ours", "ours-pool"),
     ("ours", "etcd"), ("ours-raft", "etcd"), ("ours-sql", "etcd"),
     ("ours", "zookeeper"), ("ours-sql", "zookeeper"), ("ours-zookeeper", "zookeeper"),
 ]

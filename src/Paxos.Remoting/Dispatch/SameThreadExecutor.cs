@@ -9,6 +9,7 @@ namespace Paxos.Remoting;
 /// (<see cref="SameThreadQueue"/>). Other messages use the thread pool. With last = on, it serves actors that wait for a disk
 /// (<see cref="BlockingWork"/>).
 /// </summary>
+/// <remarks>tests/Benchmarks/compare measures its gain against the system ours-pool.</remarks>
 [SuppressMessage("Performance", "CA1812", Justification = "Akka makes it, by the name in the configuration.")]
 internal sealed class SameThreadExecutor(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
 {

@@ -15,6 +15,7 @@ namespace Paxos.Remoting;
 /// A transport for Akka.Remote that replaces the one based on DotNetty. It has the same settings and sends the same bytes, so systems with
 /// either transport understand each other.
 /// </summary>
+/// <remarks>tests/Benchmarks/compare measures its gain against the system ours-dotnetty.</remarks>
 [SuppressMessage("Performance", "CA1812", Justification = "Akka makes it, by the name in remoting.conf.")]
 [SuppressMessage("Design", "CA1001", Justification = "Akka ends it by Shutdown.")]
 internal sealed class SocketTransport : Transport
