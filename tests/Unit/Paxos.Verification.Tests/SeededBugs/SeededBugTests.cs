@@ -7,7 +7,7 @@ namespace Paxos.Verification.Tests.SeededBugs;
 /// the bugs for the simulator.
 /// </summary>
 [TakesLong]
-[Trait("Tier", "ci")]
+[Trait("Tier", "nightly")]
 public sealed class SeededBugTests(ITestOutputHelper output)
 {
     private static readonly string[] Kinds = ["log", "epoch", "store"];

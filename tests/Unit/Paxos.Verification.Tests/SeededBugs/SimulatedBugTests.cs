@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 namespace Paxos.Verification.Tests.SeededBugs;
 
 [TakesLong]
-[Trait("Tier", "ci")]
+[Trait("Tier", "nightly")]
 public sealed class SimulatedBugTests(ITestOutputHelper output)
 {
     public static TheoryData<string> Bugs => [.. SeededBug.All.Where(bug => bug.Spec is null && bug.Seeds is not null).Select(bug => bug.Name).Order()];
