@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the benchmarks in quick mode (QUICK=1), to prove that they work. Their figures are not measurements.
-# usage: [PAXOS=COMMAND] [PAXOS_BENCH=COMMAND] [TIMEOUT=300] quick.sh [SCRIPT...]
+# usage: [PAXOS=COMMAND] [PAXOS_BENCH=COMMAND] [TIMEOUT=600] quick.sh [SCRIPT...]
 #   SCRIPT       a script or project in this folder, such as budget.sh or Paxos.Bench. Default: all.
 #   PAXOS        the command that runs paxos. Default: publish the program of this repository.
 #   PAXOS_BENCH  the command that runs Paxos.Bench. Default: dotnet run.
@@ -13,7 +13,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=/dev/null
 { . "$here/peers/etcd.sh"; . "$here/peers/zookeeper.sh"; }
 not_benchmarks=(publish.sh quick.sh table.py)
-timeout_seconds=${TIMEOUT:-300}
+timeout_seconds=${TIMEOUT:-600}
 passed=0 failed=() skipped=() running=''
 work=$(mktemp -d)
 

@@ -4,7 +4,7 @@
 #   APP    a directory for the build. If it has one, that build is used
 #   TUNED  the variables of the system app-tuned, such as DOTNET_gcServer=0. Default: it has SleepingScheduler
 sleeping='HOCON=akka.scheduler.implementation="Paxos.Remoting.SleepingScheduler,Paxos.Remoting"'
-app_folder=${APP:-$work/app}
+app_folder=${APP:-$work/app-build}
 
 build_app() {
   dotnet new web --no-restore --no-update-check --force -n app -o "$app_folder" || return
