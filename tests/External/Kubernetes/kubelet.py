@@ -23,6 +23,7 @@ class Kubelet:
         self.detours: dict[str, tuple[str, int]] = {}
         self.statuses: dict[str, dict[str, Any]] = {}
         self.ready: set[str] = set()
+        self.failed_probes: dict[str, int] = {}
 
     def items(self) -> list[dict[str, Any]]:
         return json.loads(self.api.kubectl('get', 'pods', '-o', 'json'))['items']
@@ -55,8 +56,16 @@ class Kubelet:
     def is_ready(self, name: str) -> bool:
         if name in self.forced_readiness:
             return self.forced_readiness[name]
+        if name not in self.pods.processes:
+            return False
+        self.failed_probes[name] = 0 if self.passes_probe(name) else self.failed_probes.get(name, 0) + 1
+        # As in Kubernetes, one failed probe does not count. A leader fails it while it repeats phase 1 after a change of the members.
+        threshold = self.pods.container['readinessProbe']['failureThreshold'] if name in self.ready else 1
+        return self.failed_probes[name] < threshold
+
+    def passes_probe(self, name: str) -> bool:
         try:
-            return name in self.pods.processes and self.pods.probe(name, 'readinessProbe')
+            return self.pods.probe(name, 'readinessProbe')
         except OSError:
             return False
 
