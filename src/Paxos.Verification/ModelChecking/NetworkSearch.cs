@@ -34,9 +34,11 @@ internal abstract class NetworkSearch<TMove>(int nodes, int maxStates, IProgress
     /// <summary>Returns false if the message is in the network already.</summary>
     protected bool AddMessage(int to, int message)
     {
-        var before = Next[nodes + to];
-        Next[nodes + to] = sets.Add(before, message);
-        return Next[nodes + to] != before;
+        // Add would keep a cache entry for each message that is sent again.
+        if (sets.Contains(Next[nodes + to], message))
+            return false;
+        Next[nodes + to] = sets.Add(Next[nodes + to], message);
+        return true;
     }
 
     protected void RemoveDeadMessages(int place)
