@@ -54,7 +54,7 @@ internal static class NodeSetup
         }
     }
 
-    // The protocol of each group that this node hosts. All groups of the registers have the same.
+    // The protocol of each group that this node hosts. All register groups use one protocol.
     private static Dictionary<string, string> Protocols(PaxosSettings settings, PaxosSetup setup)
     {
         List<string> groups = [GroupId.Default.ToString(), .. setup.Machines.Select(machine => machine.Name)];
