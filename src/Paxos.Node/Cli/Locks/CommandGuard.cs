@@ -8,26 +8,33 @@ namespace Paxos.Node.Locks;
 /// <summary>A shell that kills a command and its descendants if this process is killed. Only for Linux.</summary>
 internal sealed class CommandGuard : IDisposable
 {
-    // The script reads two lines: the command's process id, and an empty line when the command has ended. If its input closes between them,
-    // 'paxos lock' has died. The script stops each process before it lists the children, so that no new child can appear.
+    private const string MarkVariable = "_PAXOS_GUARD";
+
+    // The script reads two lines: the command's process id, and an empty line when the command has ended. If its input closes earlier,
+    // 'paxos lock' has died. The command is already running when its id is sent, so without an id the script looks for the mark in $1.
+    // It stops each process before it lists the children, so that no new child can appear.
     private const string Script = """
         # This process kills the command of 'paxos lock' if 'paxos lock' is killed.
         trap '' HUP INT QUIT TERM
         echo ready
         exec >/dev/null 2>&1
-        read -r command && ! read -r ended || exit
         end() {
           kill -STOP "$1"
           for child in $(cat /proc/"$1"/task/*/children); do end "$child"; done
           kill -KILL "$1"
         }
-        end "$command"
+        if read -r command; then
+          read -r ended || end "$command"
+        else
+          for command in $(grep -lF "$1" /proc/[0-9]*/environ | cut -d/ -f3); do end "$command"; done
+        fi
         """;
 
     private readonly Process shell;
     private readonly Stream input;
+    private readonly string mark;
 
-    private CommandGuard(Process shell) => (this.shell, input) = (shell, shell.StandardInput.BaseStream);
+    private CommandGuard(Process shell, string mark) => (this.shell, input, this.mark) = (shell, shell.StandardInput.BaseStream, mark);
 
     public int Id => shell.Id;
 
@@ -36,16 +43,24 @@ internal sealed class CommandGuard : IDisposable
     {
         try
         {
-            var shell = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", Script]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+            var mark = Guid.NewGuid().ToString("N");
+            var shell = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", Script, "sh", mark])
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+            })!;
             using (var output = shell.StandardOutput)
                 output.ReadLine();
-            return new CommandGuard(shell);
+            return new CommandGuard(shell, mark);
         }
         catch (Win32Exception)
         {
             return null;
         }
     }
+
+    /// <summary>Marks the environment of a command, so that the guard covers the time between its start and <see cref="Watch"/>.</summary>
+    public void Mark(ProcessStartInfo command) => command.Environment[MarkVariable] = mark;
 
     public void Watch(int command) => Tell(command.ToString(CultureInfo.InvariantCulture));
 

@@ -38,6 +38,7 @@ internal sealed class LockedCommand : IDisposable
         {
             ProcessTree.KeepOrphans();
             guard = CommandGuard.TryStart();
+            guard?.Mark(start);
         }
         // After the start of the guard, which takes time. The terminal does not repeat a Ctrl-C for a command that starts later.
         if (ct.IsCancellationRequested)
