@@ -2,13 +2,16 @@
 # Runs the steps of a tier and adds up their results. Source this file in the root of the repository.
 
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en PYTHONDONTWRITEBYTECODE=1
+# The steps start hundreds of short .NET processes, including the compilers. tests/tests.runsettings explains these two settings.
+export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 steps=$(mktemp -d) || exit 1
-background=''
+# The process ids of the functions that run in the background, by name.
+declare -A background=()
 
 # timeout gives each step a process group of its own, so Ctrl-C does not reach it.
 clean_up() {
   local running
-  [[ -z $background ]] || kill "$background" 2>/dev/null
+  for running in "${background[@]}"; do kill "$running" 2>/dev/null; done
   for running in "$steps"/running-*; do [[ ! -e $running ]] || kill "${running##*-}" 2>/dev/null; done
   rm -rf "$steps"
 }
@@ -59,19 +62,18 @@ step() { # NAME MINUTES COMMAND...
   [[ -z $why ]]
 }
 
-# Runs a function with steps at the lowest priority, so that they get the CPU time in which the other steps wait.
-# Only for steps whose verdict does not depend on time.
-in_background() { # FUNCTION
-  rm -f "$steps/background-ended"
-  { renice -n 19 -p "$BASHPID" >/dev/null; "$1"; : >"$steps/background-ended"; } >"$steps/background" 2>&1 &
-  background=$!
+# Runs a function with steps beside the following ones. Only for steps whose verdict does not depend on time.
+# By default it has the lowest priority, and gets the CPU time in which the other steps wait. Steps that start nodes need the niceness 0.
+in_background() { # FUNCTION [NICENESS=19]
+  { renice -n "${2:-19}" -p "$BASHPID" >/dev/null; "$1"; : >"$steps/ended-$1"; } >"$steps/background-$1" 2>&1 &
+  background[$1]=$!
 }
 
-await_background() {
-  wait "$background"
-  background=''
-  cat "$steps/background"
-  [[ -e $steps/background-ended ]] || step "the steps in the background ran to their end" 1 false
+await_background() { # FUNCTION
+  wait "${background[$1]}"
+  unset "background[$1]"
+  cat "$steps/background-$1"
+  [[ -e $steps/ended-$1 ]] || step "the steps of $1 ran to their end" 1 false
 }
 
 # Prints a table of the steps and the line "N passed, N failed", and exits.
