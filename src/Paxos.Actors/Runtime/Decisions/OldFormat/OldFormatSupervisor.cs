@@ -3,7 +3,6 @@ using Akka.Event;
 using Paxos.Actors.Members;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
-using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
@@ -19,15 +18,13 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
     private const int MaxHeld = 64;
 
     private readonly ILoggingAdapter log = Context.GetLogger();
-    private readonly Dictionary<(string Role, string Name), Entry> entries = [];
-    private readonly Dictionary<IActorRef, Entry> children = [];
+    private readonly Dictionary<(string Role, string Name), CachedRole> entries = [];
+    private readonly Dictionary<IActorRef, CachedRole> children = [];
     private readonly HashSet<IActorRef> collectors = [];
-
-    // The least recently used instance comes first.
-    private readonly LinkedList<Entry> loaded = [];
+    private readonly InstanceCache cache = new(group.Node.Settings);
 
     // Acceptors that ran when the node sealed its epoch. Until they stop, they may send a vote from before the seal.
-    private readonly HashSet<Entry> atWork = [];
+    private readonly HashSet<CachedRole> atWork = [];
     private readonly List<PageWanted> whenStill = [];
 
     // The pages that are being read or taken over. A repeated request starts no second actor.
@@ -36,7 +33,6 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
     private IActorRef? nameIndex;
     private uint votingEpoch;
     private ulong started;
-    private long loadedBytes;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -123,12 +119,12 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
             case Terminated terminated when children.Remove(terminated.ActorRef, out var entry):
                 OnStopped(entry);
                 break;
-            case Revive revive when revive.Entry.State == State.Down:
+            case Revive revive when revive.Entry.State == ChildState.Down:
                 Start(revive.Entry);
                 AnswerWhenStill();
                 break;
             case Sweep:
-                LetGoOfIdle();
+                UnloadIdle();
                 break;
             case Damaged or TakeInstances or OldFormatProgress or ChangeCall:
                 Context.Parent.Forward(message);
@@ -155,7 +151,7 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
 
     private void OnConfiguration(ConfigurationInForce next)
     {
-        foreach (var entry in entries.Values.Where(entry => entry.State == State.Up && entry.Key.Role == RoleNames.Learner))
+        foreach (var entry in entries.Values.Where(entry => entry.State == ChildState.Up && entry.Key.Role == RoleNames.Learner))
             entry.Child.Tell(next);
     }
 
@@ -165,11 +161,12 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
         votingEpoch = epoch;
         if (epoch != 0)
             return;
-        foreach (var entry in entries.Values.Where(entry => entry.Key.Role == RoleNames.Acceptor && entry.State != State.Down).ToArray())
+        var running = entries.Values.Where(entry => entry.Key.Role == RoleNames.Acceptor && entry.State != ChildState.Down).ToArray();
+        foreach (var entry in running)
         {
             atWork.Add(entry);
-            if (entry.State == State.Up)
-                LetGo(entry);
+            if (entry.State == ChildState.Up)
+                Unload(entry);
         }
     }
 
@@ -190,7 +187,7 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
 
     private void Load((string Role, string Name) key)
     {
-        var entry = new Entry(key, group.Node.Settings);
+        var entry = new CachedRole(key, group.Node.Settings);
         entries.Add(key, entry);
         Start(entry);
     }
@@ -205,29 +202,24 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
     {
         if (!entries.TryGetValue(key, out var entry))
         {
-            entries.Add(key, entry = new Entry(key, group.Node.Settings));
+            entries.Add(key, entry = new CachedRole(key, group.Node.Settings));
             Start(entry);
-            if (loaded.Count > group.Node.Settings.MaxLoaded)
-                LetGo(loaded.First!.Value);
+            if (cache.OverCountLimit is { } oldest)
+                Unload(oldest);
         }
         Tell(entry, message);
     }
 
-    private void Tell(Entry entry, object message)
+    private void Tell(CachedRole entry, object message)
     {
-        if (entry.Place.List is not null)
-        {
-            loaded.Remove(entry.Place);
-            loaded.AddLast(entry.Place);
-        }
-        entry.LastUsed = Now;
-        if (entry.State == State.Up)
+        cache.Touch(entry, Now);
+        if (entry.State == ChildState.Up)
             entry.Child.Tell(Admitted(message), Sender);
         else if (entry.Held.Count < MaxHeld)
             entry.Held.Enqueue((message, Sender));
     }
 
-    private void Start(Entry entry)
+    private void Start(CachedRole entry)
     {
         var props = entry.Key.Role switch
         {
@@ -237,19 +229,19 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
             _ => ImportActor.Props(group, known),
         };
         entry.Child = Context.Watch(Context.ActorOf(props, $"{entry.Key.Role}-{++started}"));
-        entry.State = State.Up;
+        entry.State = ChildState.Up;
         children.Add(entry.Child, entry);
-        if (entry.Key.Role is RoleNames.Acceptor or RoleNames.Learner && entry.Place.List is null)
-            loaded.AddLast(entry.Place);
+        if (entry.Key.Role is RoleNames.Acceptor or RoleNames.Learner)
+            cache.Add(entry);
         while (entry.Held.TryDequeue(out var held))
             entry.Child.Tell(Admitted(held.Message), held.Sender);
     }
 
-    private void OnStopped(Entry entry)
+    private void OnStopped(CachedRole entry)
     {
         if (atWork.Remove(entry))
             AnswerWhenStill();
-        if (entry.State == State.LettingGo)
+        if (entry.State == ChildState.Unloading)
         {
             if (entry.Held.Count > 0)
                 Start(entry);
@@ -259,42 +251,39 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
         }
         var delay = entry.Restarts.Next(Now);
         log.Warning("The {0} of {1} stopped; it starts again in {2:F1} s.", entry.Key.Role, entry.Key.Name is "" ? "this node" : entry.Key.Name, delay.TotalSeconds);
-        entry.State = State.Down;
+        entry.State = ChildState.Down;
         Timers.StartSingleTimer(entry, new Revive(entry), delay);
     }
 
-    private void OnSize(Entry entry, int bytes)
+    private void OnSize(CachedRole entry, int bytes)
     {
         // The instance is already stopping.
-        if (entry.Place.List is null)
+        if (!InstanceCache.Contains(entry))
             return;
-        loadedBytes += bytes - entry.Bytes;
-        entry.Bytes = bytes;
-        while (loadedBytes > group.Node.Settings.Buffers.DecisionsLoaded && loaded.Count > 1)
-            LetGo(loaded.First!.Value);
+        cache.Resize(entry, bytes);
+        while (cache.OverByteLimit is { } oldest)
+            Unload(oldest);
     }
 
-    private void LetGoOfIdle()
+    private void UnloadIdle()
     {
-        while (loaded.First is { Value: var oldest } && Now - oldest.LastUsed >= group.Node.Settings.IdleAfter)
-            LetGo(oldest);
+        while (cache.IdleAt(Now) is { } oldest)
+            Unload(oldest);
     }
 
-    private void LetGo(Entry entry)
+    private void Unload(CachedRole entry)
     {
-        loaded.Remove(entry.Place);
-        loadedBytes -= entry.Bytes;
-        entry.Bytes = 0;
-        if (entry.State == State.Down)
+        cache.Remove(entry);
+        if (entry.State == ChildState.Down)
         {
             Forget(entry);
             return;
         }
-        entry.State = State.LettingGo;
+        entry.State = ChildState.Unloading;
         entry.Child.Tell(Roles.LetGo.Instance);
     }
 
-    private void Forget(Entry entry)
+    private void Forget(CachedRole entry)
     {
         Timers.Cancel(entry);
         entries.Remove(entry.Key);
@@ -302,41 +291,7 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    private enum State
-    {
-        Up,
-        LettingGo,
-        Down,
-    }
-
-    private sealed class Entry
-    {
-        public Entry((string Role, string Name) key, PaxosSettings settings)
-        {
-            Key = key;
-            Restarts = new RestartDelay(settings);
-            Place = new LinkedListNode<Entry>(this);
-        }
-
-        public (string Role, string Name) Key { get; }
-
-        public LinkedListNode<Entry> Place { get; }
-
-        public IActorRef Child { get; set; } = ActorRefs.Nobody;
-
-        public State State { get; set; }
-
-        public Queue<(object Message, IActorRef Sender)> Held { get; } = new();
-
-        public TimeSpan LastUsed { get; set; }
-
-        /// <summary>The size of the instance's value.</summary>
-        public int Bytes { get; set; }
-
-        public RestartDelay Restarts { get; }
-    }
-
-    private sealed record Revive(Entry Entry) : INoSerializationVerificationNeeded;
+    private sealed record Revive(CachedRole Entry) : INoSerializationVerificationNeeded;
 
     public static Props Props(GroupContext group, KnownValues known) =>
         Akka.Actor.Props.Create(() => new OldFormatSupervisor(group, known));
