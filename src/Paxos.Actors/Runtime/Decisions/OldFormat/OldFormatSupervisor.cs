@@ -22,16 +22,11 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
     private readonly Dictionary<IActorRef, CachedRole> children = [];
     private readonly HashSet<IActorRef> collectors = [];
     private readonly InstanceCache cache = new(group.Node.Settings);
-
-    // Acceptors that ran when the node sealed its epoch. Until they stop, they may send a vote from before the seal.
-    private readonly HashSet<CachedRole> atWork = [];
-    private readonly List<PageWanted> whenStill = [];
+    private readonly SealBarrier seal = new();
 
     // The pages that are being read or taken over. A repeated request starts no second actor.
     private readonly HashSet<Effect.Told> pages = [];
-    private bool isFinishWanted;
     private IActorRef? nameIndex;
-    private uint votingEpoch;
     private ulong started;
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -72,8 +67,8 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
                 OnVotesIn(votes.Epoch);
                 break;
             case Relayed { Told: PageWanted page } when pages.Add(page):
-                whenStill.Add(page);
-                AnswerWhenStill();
+                seal.Hold(page);
+                ReportIfBarrierIsOpen();
                 break;
             case PageFailed failed:
                 pages.Remove(failed.Page);
@@ -90,8 +85,8 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
                 Context.Parent.Tell(new Relayed(new RowsTaken(taken.Page)));
                 break;
             case FinishImport:
-                isFinishWanted = true;
-                AnswerWhenStill();
+                seal.IsFinishWanted = true;
+                ReportIfBarrierIsOpen();
                 break;
             case NameInstance or ReadNames:
                 ToRole((RoleNames.Names, ""), message);
@@ -121,7 +116,7 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
                 break;
             case Revive revive when revive.Entry.State == ChildState.Down:
                 Start(revive.Entry);
-                AnswerWhenStill();
+                ReportIfBarrierIsOpen();
                 break;
             case Sweep:
                 UnloadIdle();
@@ -158,32 +153,27 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
     // All running acceptors must stop before the node tells others about the seal.
     private void OnVotesIn(uint epoch)
     {
-        votingEpoch = epoch;
+        seal.VotingEpoch = epoch;
         if (epoch != 0)
             return;
         var running = entries.Values.Where(entry => entry.Key.Role == RoleNames.Acceptor && entry.State != ChildState.Down).ToArray();
         foreach (var entry in running)
         {
-            atWork.Add(entry);
+            seal.AwaitStopOf(entry);
             if (entry.State == ChildState.Up)
                 Unload(entry);
         }
     }
 
-    private void AnswerWhenStill()
+    private void ReportIfBarrierIsOpen()
     {
-        if (atWork.Count > 0)
+        if (!seal.IsOpen)
             return;
-        foreach (var page in whenStill)
+        foreach (var page in seal.TakeHeldPages())
             Context.ActorOf(PageReader.Props(group, Self, page));
-        whenStill.Clear();
-        if (isFinishWanted)
+        if (seal.IsFinishWanted)
             ToRole((RoleNames.Import, ""), FinishImport.Instance);
     }
-
-    // The epoch may have changed while the message waited.
-    private object Admitted(object message) =>
-        message is Delivery delivery ? delivery with { Message = Epochs.Admit(delivery.Message, votingEpoch) } : message;
 
     private void Load((string Role, string Name) key)
     {
@@ -214,7 +204,7 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
     {
         cache.Touch(entry, Now);
         if (entry.State == ChildState.Up)
-            entry.Child.Tell(Admitted(message), Sender);
+            entry.Child.Tell(seal.Admit(message), Sender);
         else if (entry.Held.Count < MaxHeld)
             entry.Held.Enqueue((message, Sender));
     }
@@ -234,13 +224,13 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
         if (entry.Key.Role is RoleNames.Acceptor or RoleNames.Learner)
             cache.Add(entry);
         while (entry.Held.TryDequeue(out var held))
-            entry.Child.Tell(Admitted(held.Message), held.Sender);
+            entry.Child.Tell(seal.Admit(held.Message), held.Sender);
     }
 
     private void OnStopped(CachedRole entry)
     {
-        if (atWork.Remove(entry))
-            AnswerWhenStill();
+        if (seal.OnStopped(entry))
+            ReportIfBarrierIsOpen();
         if (entry.State == ChildState.Unloading)
         {
             if (entry.Held.Count > 0)
