@@ -16,6 +16,7 @@ internal sealed class CommandGuard : IDisposable
     private const string Script = """
         # This process kills the command of 'paxos lock' if 'paxos lock' is killed.
         trap '' HUP INT QUIT TERM
+        PATH=/usr/bin:/bin:$PATH
         echo ready
         exec >/dev/null 2>&1
         end() {
@@ -26,7 +27,10 @@ internal sealed class CommandGuard : IDisposable
         if read -r command; then
           read -r ended || end "$command"
         else
-          for command in $(grep -lF "$1" /proc/[0-9]*/environ | cut -d/ -f3); do end "$command"; done
+          # Several scans, because the environment of a process reads as empty during an exec.
+          for scan in 1 2 3 4 5 6 7 8; do
+            for command in $(grep -lF "$1" /proc/[0-9]*/environ | cut -d/ -f3); do end "$command"; done
+          done
         fi
         """;
 

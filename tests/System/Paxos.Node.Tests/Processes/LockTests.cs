@@ -88,6 +88,16 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
         await Eventually.HoldsAsync(() => Task.FromResult(!Numbers(holder, "processes").Any(IsRunning)), () => "the command goes on");
     }
 
+    // The output of the shell ends only when sleep has ended.
+    [Fact]
+    public async Task A_command_is_killed_with_its_holder_even_if_PATH_has_no_tools() => Assert.Equal(
+        "137\n",
+        await ShellAsync("""
+            dotnet=$(command -v dotnet); dotnet() { PATH=/nowhere "$dotnet" "$@"; }
+            paxos lock pathless --timeout 60 -- /bin/sh -c '/bin/sleep 1000 & kill -KILL $PPID; wait'
+            echo $?
+            """));
+
     [Theory]
     [InlineData("grep -E '^Sig(Ign|Blk)' /proc/self/status")]
     [InlineData("while :; do echo line; done | head -n 1")]
