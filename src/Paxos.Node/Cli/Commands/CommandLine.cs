@@ -48,7 +48,7 @@ internal static class CommandLine
                 Print(terminal, $"See '{name} --help'.");
                 return ExitCode.Usage;
             }
-            ParseProblems.Warnings(parsed, terminal.Warn);
+            ParseProblems.Warnings(parsed, runsCommand: parsed.CommandResult.Command.Name == LockCommand.Name, terminal.Warn);
             if (!WithoutProgress.Contains(command.Name))
                 progress.Show($"{name} is working");
             return await parsed.InvokeAsync(terminal);

@@ -55,10 +55,10 @@ internal static class ParseProblems
     }
 
     /// <summary>Warns of words that the command takes, although the user may have meant something else.</summary>
-    public static void Warnings(ParseResult parsed, Action<string> warn)
+    /// <param name="runsCommand">True: the arguments are those of another program, so any option is in order.</param>
+    public static void Warnings(ParseResult parsed, bool runsCommand, Action<string> warn)
     {
-        // The arguments of the command that 'lock' runs are its own.
-        foreach (var (argument, word) in OptionsTakenAsArguments(parsed).Where(_ => parsed.CommandResult.Command.Name != LockCommand.Name))
+        foreach (var (argument, word) in OptionsTakenAsArguments(parsed).Where(_ => !runsCommand))
             warn($"{NoOption(parsed, word)} It is taken as {argument.Name}. Put -- before it if you mean that.");
         foreach (var result in parsed.CommandResult.Children.Where(child => child is OptionResult { Option: PathOption } or ArgumentResult { Argument: PathArgument }))
         {
