@@ -243,7 +243,7 @@ internal sealed record JsonRequest<T>(HttpMethod Method, string Target, JsonType
     {
         var request = new HttpRequestMessage(Method, endpoint.At(Target)) { Content = Body is null ? null : new ByteArrayContent(Body) };
         if (IdempotencyKey is not null)
-            request.Headers.Add(RegisterRoutes.IdempotencyKey, IdempotencyKey);
+            request.Headers.Add(RepeatHeaders.IdempotencyKey, IdempotencyKey);
         return request;
     }
 }

@@ -112,7 +112,7 @@ internal sealed class RegisterClient(NodeClient node)
         else if (condition.Version is { } version)
             request.Headers.TryAddWithoutValidation("If-Match", VersionTag.Of(version));
         if (idempotencyKey is not null)
-            request.Headers.TryAddWithoutValidation(RegisterRoutes.IdempotencyKey, idempotencyKey);
+            request.Headers.TryAddWithoutValidation(RepeatHeaders.IdempotencyKey, idempotencyKey);
         return request;
     }
 

@@ -23,7 +23,7 @@ internal sealed class RepeatGuard
     /// <summary>Returns the request's idempotency key, or null.</summary>
     public string? Prepare(HttpRequestMessage request)
     {
-        if (!request.Headers.TryGetValues(RegisterRoutes.IdempotencyKey, out var keys))
+        if (!request.Headers.TryGetValues(RepeatHeaders.IdempotencyKey, out var keys))
             return null;
         var key = keys.First();
         if (clocks.TryGetValue(request.RequestUri!.Authority, out var reading))

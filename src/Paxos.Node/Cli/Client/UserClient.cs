@@ -38,7 +38,7 @@ internal sealed class UserClient(NodeClient node)
         () =>
         {
             var request = make();
-            request.Headers.Add(RegisterRoutes.IdempotencyKey, idempotencyKey);
+            request.Headers.Add(RepeatHeaders.IdempotencyKey, idempotencyKey);
             return request;
         },
         async (response, token) => response.StatusCode switch

@@ -52,7 +52,7 @@ internal static class ListCommand
                 var filter = kind == Sessions ? "" : $"prefix={Uri.EscapeDataString(parsed.GetValue(prefix) ?? "")}&";
                 while (true)
                 {
-                    var target = $"/v1/{kind}?{filter}limit={Math.Min(left, RegisterRoutes.MaxLimit)}{after}";
+                    var target = $"/v1/{kind}?{filter}limit={Math.Min(left, RegisterInputs.MaxLimit)}{after}";
                     var (code, page) = await run.AskAsync(new JsonRequest<TPage>(HttpMethod.Get, target, type), lines, ct);
                     if (page is null || next(page) is not { } last || (left -= lines(page).Count()) == 0)
                         return code;

@@ -6,6 +6,9 @@ namespace Paxos.Node.Http;
 /// <summary>Reads the inputs that several routes share. An invalid one causes an <see cref="ArgumentException"/>.</summary>
 internal static class RegisterInputs
 {
+    public const int MaxIdempotencyKeyBytes = 128;
+    public const int MaxLimit = 1000;
+
     private const int DefaultLimit = 100;
 
     // A hundred years. Longer times could cause an overflow.
@@ -35,18 +38,18 @@ internal static class RegisterInputs
     {
         if (RequestTarget.Parameter(context, "limit") is not { } text)
             return DefaultLimit;
-        return int.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is >= 1 and <= RegisterRoutes.MaxLimit
+        return int.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is >= 1 and <= MaxLimit
             ? limit
-            : throw new ArgumentException($"limit: '{text}' is no whole number from 1 to {RegisterRoutes.MaxLimit}.");
+            : throw new ArgumentException($"limit: '{text}' is no whole number from 1 to {MaxLimit}.");
     }
 
     public static string? IdempotencyKey(HttpContext context)
     {
-        var given = context.Request.Headers[RegisterRoutes.IdempotencyKey];
+        var given = context.Request.Headers[RepeatHeaders.IdempotencyKey];
         if (given.Count == 0)
             return null;
-        return given is [{ Length: > 0 } key] && Encoding.UTF8.GetByteCount(key) <= RegisterRoutes.MaxIdempotencyKeyBytes
+        return given is [{ Length: > 0 } key] && Encoding.UTF8.GetByteCount(key) <= MaxIdempotencyKeyBytes
             ? Caller.Of(context)?.User.OwnKey(key) ?? key
-            : throw new ArgumentException($"{RegisterRoutes.IdempotencyKey}: give it once, with 1 to {RegisterRoutes.MaxIdempotencyKeyBytes} bytes.");
+            : throw new ArgumentException($"{RepeatHeaders.IdempotencyKey}: give it once, with 1 to {MaxIdempotencyKeyBytes} bytes.");
     }
 }

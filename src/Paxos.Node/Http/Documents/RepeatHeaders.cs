@@ -10,6 +10,8 @@ namespace Paxos.Node.Http;
 /// <remarks>Their names have no part that makes the <see cref="RequestInputs"/> of earlier versions warn.</remarks>
 internal static class RepeatHeaders
 {
+    public const string IdempotencyKey = "Idempotency-Key";
+
     /// <summary>The milliseconds since the client sent the first copy.</summary>
     public const string RepeatedWithin = "Paxos-Repeated-Within";
 
@@ -23,7 +25,7 @@ internal static class RepeatHeaders
     private static readonly string Process = $"{Guid.NewGuid():N}.";
 
     /// <summary>The headers of a write that a client may repeat.</summary>
-    public static IReadOnlyList<string> WithKey { get; } = [RegisterRoutes.IdempotencyKey, RepeatedWithin, Clock];
+    public static IReadOnlyList<string> WithKey { get; } = [IdempotencyKey, RepeatedWithin, Clock];
 
     public static string ReadClock() => Process + Environment.TickCount64.ToString(CultureInfo.InvariantCulture);
 

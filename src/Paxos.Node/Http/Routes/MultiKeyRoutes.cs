@@ -1,21 +1,8 @@
-using System.Text.Json.Serialization;
 using Paxos.Actors.Clients;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
 
 namespace Paxos.Node.Http;
-
-/// <param name="Deleted">The number of registers or fencing tokens.</param>
-internal sealed record DeletedDocument(long Deleted);
-
-internal sealed record SessionDocument(ulong Id);
-
-/// <param name="Warnings">Also in the headers, which curl does not show.</param>
-internal sealed record TransactionAnswer(
-    bool Succeeded,
-    ulong Revision,
-    IReadOnlyList<RegisterStepResult> Results,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Warnings);
 
 /// <summary>Serves transactions, prefix deletes and sessions.</summary>
 internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)

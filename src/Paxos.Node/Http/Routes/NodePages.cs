@@ -33,7 +33,7 @@ internal sealed class NodePages(Func<NodeStatus> status)
         if (!HttpMethods.IsOptions(context.Request.Method) || StringValues.IsNullOrEmpty(context.Request.Headers.AccessControlRequestMethod))
             return false;
         headers.AccessControlAllowMethods = "GET, PUT, POST, DELETE";
-        headers.AccessControlAllowHeaders = $"Authorization, Content-Type, If-Match, If-None-Match, {RegisterRoutes.IdempotencyKey}, "
+        headers.AccessControlAllowHeaders = $"Authorization, Content-Type, If-Match, If-None-Match, {RepeatHeaders.IdempotencyKey}, "
             + $"{RegisterWatch.LastEventId}, {RepeatHeaders.RepeatedWithin}";
         headers.AccessControlMaxAge = MaxAge;
         context.Response.StatusCode = StatusCodes.Status204NoContent;

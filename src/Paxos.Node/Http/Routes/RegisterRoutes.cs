@@ -10,11 +10,8 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
 {
     public const string All = "/v1/registers";
     public const string Prefix = RequestTarget.Registers;
-    public const string IdempotencyKey = "Idempotency-Key";
     public const string TtlHeader = "Paxos-TTL";
     public const string SessionHeader = "Paxos-Session";
-    public const int MaxIdempotencyKeyBytes = 128;
-    public const int MaxLimit = 1000;
 
     private static readonly string[] Conditions = [HeaderNames.IfMatch, HeaderNames.IfNoneMatch];
     private static readonly string[] Consistencies = ["linearizable", "local"];

@@ -5,13 +5,6 @@ using Paxos.TestKit.Scenarios;
 
 namespace Paxos.Node.Http;
 
-/// <param name="Protocol"><c>paxos</c> or <c>raft</c>. Null: the scenario is about one decision.</param>
-/// <param name="Protocols">All protocols that can play the scenario.</param>
-/// <param name="HasWhatIf">There is also a recorded run of a protocol with a mistake.</param>
-internal sealed record ScenarioDocument(string Name, string Title, string? Protocol, IReadOnlyList<string> Protocols, bool HasWhatIf);
-
-internal sealed record ScenariosDocument(IReadOnlyList<ScenarioDocument> Items);
-
 /// <summary>
 /// Plays scenarios for the page, on the real protocol but without the data or the network of this node. Nothing is kept between requests:
 /// a visitor who takes part sends the whole scenario again, with one more line.

@@ -2,8 +2,6 @@ using Paxos.Actors.Users;
 
 namespace Paxos.Node.Http;
 
-internal sealed record UsersDocument(IReadOnlyList<User> Users);
-
 /// <summary>
 /// Serves <c>/v1/users</c> and <c>/v1/users/{name}</c>. A user who may administer some keys also manages the users whose permissions are
 /// only for these keys.

@@ -4,11 +4,6 @@ using Paxos.ZooKeeper.Tree;
 
 namespace Paxos.Node.Http;
 
-/// <param name="Data">In base64. Null: it was created without data.</param>
-/// <param name="Children">The names of the first children after the one in the request.</param>
-/// <param name="Next">The value of <c>after</c> for the next children. Null: these are the last ones.</param>
-internal sealed record ZNodeDocument(string Path, ReadOnlyMemory<byte>? Data, int Version, bool IsEphemeral, IReadOnlyList<string> Children, string? Next);
-
 /// <summary>
 /// Serves <c>/commands</c> and <c>/commands/{name}</c>, as ZooKeeper's admin server does, shows the tree, and takes the parts of an import.
 /// </summary>

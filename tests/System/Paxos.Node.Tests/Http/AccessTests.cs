@@ -223,7 +223,7 @@ public sealed class AccessTests : IAsyncLifetime, IDisposable
         foreach (var user in (string[])["writer", "lead", "writer"])
         {
             using var client = Client(tokens[user]);
-            client.DefaultRequestHeaders.Add(RegisterRoutes.IdempotencyKey, "order-1");
+            client.DefaultRequestHeaders.Add(RepeatHeaders.IdempotencyKey, "order-1");
             using var response = await client.PutAsync($"{server.Url}/v1/registers/a/{user}", new StringContent(user));
             Assert.Equal(HttpStatusCode.Created, response.StatusCode);
         }
