@@ -4,17 +4,23 @@ using Paxos.Verification.Tests.SeededBugs;
 
 namespace Paxos.Verification.Tests.Conventions;
 
-/// <summary>The top folders of each project depend on each other in one direction only. Its loose files count as one folder.</summary>
+/// <summary>
+/// At every depth of a project, sibling folders depend on each other in one direction. The loose files of a project count as one folder.
+/// Those of a folder may both use its subfolders and serve them.
+/// </summary>
 [Trait("Tier", "ci")]
 public sealed class LayerTests
 {
+    // The nodes, faults, workloads and checkers of the simulator share one run, and call each other.
+    private const string Simulator = "Simulation";
+
     // In the other projects, public types of several layers share a namespace.
     private static readonly string[] WithLayeredNamespaces = ["Paxos.Protocol", "Paxos.Actors", "Paxos.Verification", "Paxos.Node"];
 
     public static TheoryData<string> Projects =>
     [
         .. SourceFile.All
-            .Where(file => !file.Project.StartsWith("Paxos.Samples", StringComparison.Ordinal) && FolderOf(file.Tree) != ".")
+            .Where(file => !file.Project.StartsWith("Paxos.Samples", StringComparison.Ordinal) && FoldersOf(file.Tree).Length > 0)
             .Select(file => file.Project)
             .Distinct(),
     ];
@@ -31,24 +37,34 @@ public sealed class LayerTests
         Assert.True(cycles.Count == 0, $"These depend on each other:\n{string.Join('\n', cycles)}");
     }
 
-    [Fact]
-    public void A_cycle_of_three_folders_in_one_namespace_is_found()
+    [Theory]
+    [InlineData("")]
+    [InlineData("Top/")]
+    public void A_cycle_of_three_folders_in_one_namespace_is_found(string parent)
     {
         SyntaxTree[] files = [Planted("A", uses: "B"), Planted("B", uses: "C"), Planted("C", uses: "A"), Planted("D", uses: "A")];
 
-        Assert.Equal(["A -> B: B", "B -> C: C", "C -> A: A"], FolderCycles(Uses(PatchedSources.Compilation("Planted", files, []), files)));
+        Assert.Equal(
+            [$"{parent}A -> {parent}B: B", $"{parent}B -> {parent}C: C", $"{parent}C -> {parent}A: A"],
+            FolderCycles(Uses(PatchedSources.Compilation("Planted", files, []), files)));
 
-        static SyntaxTree Planted(string name, string uses) =>
-            SourceFile.Parse($"class {name} {{ {uses} other; }}", Path.Combine(Repository.Root, "src", "Planted", name, $"{name}.cs"));
+        SyntaxTree Planted(string name, string uses) => SourceFile.Parse(
+            $"class {name} {{ {uses} other; }}", Path.Combine(Repository.Root, "src", "Planted", parent + name, $"{name}.cs"));
     }
 
-    private static string FolderOf(SyntaxTree file) =>
-        Path.GetRelativePath(Repository.Root, file.FilePath).Split(Path.DirectorySeparatorChar) is [_, _, var top, _, ..] ? top : ".";
+    // The folders below src/PROJECT.
+    private static string[] FoldersOf(SyntaxTree file) =>
+        Path.GetRelativePath(Repository.Root, file.FilePath).Split(Path.DirectorySeparatorChar)[2..^1];
 
+    // A use counts at the depth at which the paths of its two files part.
     private static IEnumerable<string> FolderCycles(IEnumerable<(SyntaxTree File, INamedTypeSymbol Type)> uses) => Cycles(
         from use in uses
         from declaration in use.Type.DeclaringSyntaxReferences
-        select (FolderOf(use.File), FolderOf(declaration.SyntaxTree), use.Type.Name));
+        let user = FoldersOf(use.File).DefaultIfEmpty(".").ToArray()
+        let owner = FoldersOf(declaration.SyntaxTree).DefaultIfEmpty(".").ToArray()
+        let depth = user.Zip(owner, string.Equals).TakeWhile(isSame => isSame).Count() + 1
+        where depth <= Math.Min(user.Length, owner.Length) && (depth == 1 || user[0] != Simulator)
+        select (string.Join('/', user.Take(depth)), string.Join('/', owner.Take(depth)), use.Type.Name));
 
     private static IEnumerable<string> NamespaceCycles(IEnumerable<(SyntaxTree File, INamedTypeSymbol Type)> uses) => Cycles(
         from use in uses
