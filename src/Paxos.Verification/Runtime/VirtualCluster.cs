@@ -59,14 +59,12 @@ internal sealed class VirtualCluster : IRunPart
             aside.Finish();
             machine.Disk.SyncAll();
         }
-        // The default limits depend on the memory of the real machine.
         var own = ConfigurationFactory.ParseString($"""
             paxos.node = {JournalSetup.Quoted(machine.Name)}
             paxos.data-dir = {JournalSetup.Quoted(machine.Disk!.DataDirectory)}
             paxos.journal-plugin = "paxos.sqlite-journal"
-            paxos.memory-bytes = 8589934592
             akka.persistence.snapshot-store.local.dir = {JournalSetup.Quoted(PathOf($"snapshots-{machine.Name}"))}
-            """);
+            """).WithFallback(VirtualSystem.FixedMemory);
         machine.Node = Start(machine, "paxos", settings.WithFallback(own), setup, PaxosExtension.For);
         if (UsesAddresses)
             machine.Running!.Endpoint = machine.Node.Decisions;

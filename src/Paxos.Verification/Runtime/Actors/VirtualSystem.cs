@@ -35,9 +35,13 @@ internal sealed class VirtualSystem
                 TryClose = (_, address) => network.Associations.TryClose(this, address),
             },
             WriteInBackground = WriteInBackgroundAsync,
-            CreateSystem = Start,
+            // For the node that a restore or a recovery runs.
+            CreateSystem = (name, settings, setup) => Start(name, settings.WithFallback(FixedMemory), setup),
         };
     }
+
+    /// <summary>The default limits depend on the memory, and a run must not depend on the real machine.</summary>
+    public static Config FixedMemory => ConfigurationFactory.ParseString("paxos.memory-bytes = 8589934592");
 
     /// <summary>The owner of the actor system that this thread is creating.</summary>
     public static VirtualSystem Starting =>
