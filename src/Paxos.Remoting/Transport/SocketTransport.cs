@@ -110,6 +110,7 @@ internal sealed class SocketTransport : Transport
             named => new Thread(() => Accept(named.Result)) { IsBackground = true, Name = "paxos-remoting-accept" }.UnsafeStart(),
             CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
         ((ExtendedActorSystem)System).SystemActorOf(Props.Create(() => new HandoffWatch(this)));
+        ((ExtendedActorSystem)System).SystemActorOf(Props.Create(() => new AbandonedConnections()));
         return (local, listener);
     }
 
