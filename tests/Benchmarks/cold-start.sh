@@ -14,7 +14,12 @@ export DOTNET_GCgen0size=0x4000000 # as in docs/operations/deploy
 launch_ours() { local id; for id in "${ids[@]}"; do start "$id"; done; }
 wait_ours() { local id; for id in "${ids[@]}"; do until_ready "$id"; done; }
 fill_ours() { bench --clients 16 --total "$writes" >&2; }
-launch_ours-sql() { local options=(--config "$root/tests/External/Faults/sql-journal.conf"); launch_ours; }
+launch_ours-sql() { # in its own directory, because the setting does not move existing logs
+  local options=(--config "$root/tests/External/Faults/sql-journal.conf") work=$work/sql
+  mkdir -p "$work"
+  launch_ours
+}
+fill_ours-sql() { fill_ours; }
 wait_ours-sql() { wait_ours; }
 first_ours-sql() { first_ours; }
 launch_other() {
@@ -50,7 +55,6 @@ systems=(ours ours-sql)
 [[ -z ${OTHER:-} ]] || systems+=(other)
 ! have_etcd || systems+=(etcd)
 for system in "${systems[@]}"; do
-  [[ $system != ours-sql ]] || continue # it uses the data of `ours`
   "launch_$system"
   "wait_$system"
   "fill_$system"
