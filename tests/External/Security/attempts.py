@@ -490,7 +490,8 @@ def logs():
     attempt('what the attempts have changed', absent)
     def alive():
         for node in NODES:
-            expect(cluster.processes[node].poll() is None and cluster.is_ready(node), f'{node} is not ready')
+            # Node c has restarted, so the balancer may be handing it a group, which has no leader for a moment.
+            cluster.await_ready(node)
             expect('bug' not in cluster.log(node).lower(), f'{node} reports a bug')
             serves(node)
         return 'all nodes are ready, and report no bug'
