@@ -48,6 +48,10 @@ internal sealed record OpenPort(string Name, string Address, string Danger, stri
     public static bool IsLocal(string host) =>
         host == "localhost" || (IPAddress.TryParse(host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address));
 
+    /// <summary>True if the host is the name of this machine, in any domain.</summary>
+    public static bool IsMachineName(string host) =>
+        host.Split('.')[0].Equals(Environment.MachineName.Split('.')[0], StringComparison.OrdinalIgnoreCase);
+
     /// <exception cref="PaxosConfigurationException">The settings do not permit one of the ports.</exception>
     public static void Check(PaxosSettings settings, params IEnumerable<OpenPort?> ports)
     {

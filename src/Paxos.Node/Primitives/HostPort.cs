@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Paxos.Actors.Settings;
 
 namespace Paxos.Node;
 
@@ -44,8 +45,7 @@ internal readonly record struct HostPort(string Host, int Port)
     /// </summary>
     public HostPort ToListen(Func<string, IPAddress[]>? lookUp = null)
     {
-        var name = Host.Split('.')[0];
-        if (name == "localhost" || !name.Equals(Environment.MachineName.Split('.')[0], StringComparison.OrdinalIgnoreCase))
+        if (Host.Split('.')[0] == "localhost" || !OpenPort.IsMachineName(Host))
             return this;
         try
         {

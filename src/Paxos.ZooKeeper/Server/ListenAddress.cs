@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Settings;
 
 namespace Paxos.ZooKeeper.Server;
 
@@ -28,8 +29,7 @@ internal static class ListenAddress
         {
             var addresses = await Dns.GetHostAddressesAsync(host, ct).ConfigureAwait(false);
             // Debian maps a machine's own name to 127.0.1.1, which others cannot reach.
-            var isOwnName = host.Split('.')[0].Equals(Environment.MachineName.Split('.')[0], StringComparison.OrdinalIgnoreCase);
-            var listensOnAll = isOwnName && host != "localhost" && IPAddress.IsLoopback(addresses[0]);
+            var listensOnAll = OpenPort.IsMachineName(host) && host != "localhost" && IPAddress.IsLoopback(addresses[0]);
             return new IPEndPoint(listensOnAll ? IPAddress.Any : addresses[0], port);
         }
         catch (SocketException e)
