@@ -101,32 +101,23 @@ internal sealed class DataDirectory : IDisposable
         var directory = new DataDirectory(full, new DurableFile(sync), protocols ?? ImmutableDictionary<string, string>.Empty, platform ?? Platform.Real);
         try
         {
-            directory.Open(cluster, node, bootstrap, registerGroups ?? 1, isBeingFilled);
+            directory.TranslateDiskErrors(() => directory.Open(cluster, node, bootstrap, registerGroups ?? 1, isBeingFilled));
             return directory;
         }
-        catch (Exception e)
+        catch
         {
             directory.Dispose();
-            if (e is IOException or UnauthorizedAccessException)
-                throw directory.Unusable(e);
             throw;
         }
     }
 
     /// <summary>Makes the folder of the snapshots durable, once for all groups.</summary>
     /// <exception cref="PaxosConfigurationException">The disk has failed.</exception>
-    public void PrepareSnapshots()
+    public void PrepareSnapshots() => TranslateDiskErrors(() =>
     {
-        try
-        {
-            PrivateFiles.CreateDirectory(SnapshotDirectory);
-            files.SyncDirectory(path);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw Unusable(e);
-        }
-    }
+        PrivateFiles.CreateDirectory(SnapshotDirectory);
+        files.SyncDirectory(path);
+    });
 
     /// <summary>Called when <see cref="Born"/> is durable in the journal, before the node takes part.</summary>
     public void MarkFormed() => Mark(isFormed: true, hasStore: false);
@@ -151,14 +142,7 @@ internal sealed class DataDirectory : IDisposable
             var next = (IsFormed: IsFormed || isFormed, HasStore: HasStore || hasStore);
             if (next == (IsFormed, HasStore))
                 return;
-            try
-            {
-                files.Replace(identityFile, IdentityFile.Encode(Identity, next.IsFormed, next.HasStore));
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                throw Unusable(e);
-            }
+            TranslateDiskErrors(() => files.Replace(identityFile, IdentityFile.Encode(Identity, next.IsFormed, next.HasStore)));
             (IsFormed, HasStore) = next;
         }
     }
@@ -233,6 +217,18 @@ internal sealed class DataDirectory : IDisposable
 
     private PaxosConfigurationException OfAnother(string whose) => new(
         $"The data directory {path} belongs to {whose} (file {identityFile}). Use this node's own directory.");
+
+    private void TranslateDiskErrors(Action access)
+    {
+        try
+        {
+            access();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw Unusable(e);
+        }
+    }
 
     private PaxosConfigurationException Unusable(Exception e) => StorageFault.IsDiskFull(e)
         ? new($"The data directory {path} cannot be written, because the disk is full. Free some space and start the node again.", e)
