@@ -128,10 +128,13 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
             server.IsClaimed = false;
     }
 
+    /// <summary>Returns the messages that all nodes have logged so far.</summary>
+    public IEnumerable<string> LogLines() => Nodes.SelectMany(node => node.Machine.Log).Select(entry => $"{entry.Message}");
+
     /// <summary>Counts the rare events that an operator would find in the logs.</summary>
     public void ReadLogs()
     {
-        foreach (var line in Nodes.SelectMany(node => node.Machine.Log).Select(entry => $"{entry.Message}"))
+        foreach (var line in LogLines())
         {
             world.Count(Rare.SnapshotInstalled, line.Contains("restored from another node's snapshot", StringComparison.Ordinal));
             world.Count(Rare.Migrated, line.Contains("the migration has ended", StringComparison.Ordinal));

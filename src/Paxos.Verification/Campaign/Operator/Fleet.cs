@@ -41,7 +41,7 @@ internal sealed class Fleet(World world, Site site)
             await HealAsync(() => world.Random.Pick<Func<Server, Task>>([WipeAsync, ExchangeAsync, SuspendAsync])(world.Random.Pick(site.Members)));
         }
 
-        var reasons = string.Join('\n', site.Nodes.SelectMany(node => node.Machine.Log).Select(entry => entry.Message));
+        var reasons = string.Join('\n', site.LogLines());
         world.Count(Rare.HealedWiped, reasons.Contains("replaces its predecessor, which", StringComparison.Ordinal));
         world.Count(Rare.HealedGone, reasons.Contains("takes the place of", StringComparison.Ordinal));
         world.Count(Rare.EvictedReturned, reasons.Contains("because it has come back", StringComparison.Ordinal));
