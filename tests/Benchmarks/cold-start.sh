@@ -14,19 +14,17 @@ export DOTNET_GCgen0size=0x4000000 # as in docs/operations/deploy
 launch_ours() { local id; for id in "${ids[@]}"; do start "$id"; done; }
 wait_ours() { local id; for id in "${ids[@]}"; do until_ready "$id"; done; }
 fill_ours() { bench --clients 16 --total "$writes" >&2; }
-launch_ours-sql() { # in its own directory, because the setting does not move existing logs
-  local options=(--config "$root/tests/External/Faults/sql-journal.conf") work=$work/sql
+launch_in() { # SUBDIRECTORY
+  local work=$work/$1
   mkdir -p "$work"
   launch_ours
 }
+# In its own directory, because the setting does not move existing logs.
+launch_ours-sql() { local options=(--config "$root/tests/External/Faults/sql-journal.conf"); launch_in sql; }
 fill_ours-sql() { fill_ours; }
 wait_ours-sql() { wait_ours; }
 first_ours-sql() { first_ours; }
-launch_other() {
-  local paxos=("$OTHER") work=$work/other
-  mkdir -p "$work"
-  launch_ours
-}
+launch_other() { local paxos=("$OTHER"); launch_in other; }
 wait_other() { wait_ours; }
 fill_other() { local paxos=("$OTHER"); fill_ours; }
 first_other() { first_ours; }
