@@ -55,7 +55,7 @@ internal static class ParseProblems
     }
 
     /// <summary>Warns of words that the command takes, although the user may have meant something else.</summary>
-    /// <param name="runsCommand">True: the arguments are those of another program, so any option is in order.</param>
+    /// <param name="runsCommand">True: the arguments are those of another program, so unknown options are allowed.</param>
     public static void Warnings(ParseResult parsed, bool runsCommand, Action<string> warn)
     {
         foreach (var (argument, word) in OptionsTakenAsArguments(parsed).Where(_ => !runsCommand))

@@ -9,7 +9,7 @@ public sealed class AbandonedConnectionSpec
     [Fact]
     public async Task A_peer_that_restarts_and_calls_while_it_is_being_called_gets_later_messages()
     {
-        // Both lives of the peer have the address of this port. The spec decides when a connection reaches them.
+        // The peer announces this port before and after its restart, so the spec decides when a connection reaches the peer.
         using var front = new TcpListener(IPAddress.Loopback, 0);
         front.Start();
         var ports = FreePorts.Take(2);
