@@ -9,8 +9,8 @@ using Paxos.ZooKeeper.Tree;
 namespace Paxos.ZooKeeper.Server;
 
 /// <summary>
-/// The figures that both the four-letter words and the admin commands report. Its members need <see cref="TreeObserver.Gate"/>, except those
-/// that say otherwise.
+/// The figures that both the four-letter words and the admin commands report. Its members need <see cref="TreeObserver.Gate"/>, except
+/// those that say otherwise.
 /// </summary>
 internal sealed class ServerReport(ZooKeeperServer server, LocalTree local)
 {

@@ -97,7 +97,8 @@ public sealed class NewDirectoryTests : IAsyncLifetime, IDisposable
 
         Assert.Equal(Shared, File.GetUnixFileMode(Target));
         Assert.All(
-            new DirectoryInfo(parent.Path).EnumerateFileSystemInfos("*", SearchOption.AllDirectories).Where(entry => entry.FullName != Target),
+            new DirectoryInfo(parent.Path).EnumerateFileSystemInfos("*", SearchOption.AllDirectories)
+                .Where(entry => entry.FullName != Target),
             entry => Assert.Equal(entry is DirectoryInfo ? Owner | UnixFileMode.UserExecute : Owner, entry.UnixFileMode));
     }
 

@@ -86,7 +86,9 @@ internal static class GetCommand
         run.Terminal.Progress.Show(() => $"{seen:N0} registers read");
         do
         {
-            var (begin, size) = (after, listing.IsCount ? RegisterInputs.MaxLimit : listing.Limit is { } most ? Math.Min(most - seen, RegisterInputs.MaxLimit) : (int?)null);
+            var (begin, size) = (after, listing.IsCount
+                ? RegisterInputs.MaxLimit
+                : listing.Limit is { } most ? Math.Min(most - seen, RegisterInputs.MaxLimit) : (int?)null);
             var outcome = await EndpointRound.RunAsync(
                 node, run.Endpoints, (endpoint, token) => client.RangeAsync(endpoint, prefix, begin, size, consistency, token), ct);
             if (outcome.Answer is not Answer.Page { Range: var page })

@@ -175,7 +175,8 @@ internal sealed class NodeConfiguration
         var all = Derive(given, settings, self, listen, serve, isHttps).WithFallback(given).WithFallback(Defaults);
         CheckPorts(all, settings, serve);
         var announcedHost = Uri.TryCreate(settings.HttpAddress, UriKind.Absolute, out var uri) ? uri.Host : serve.Host;
-        string[] hosts = [serve.Host, announcedHost, self.Host, listen.Host, Environment.MachineName, Dns.GetHostName(), .. settings.HttpHosts];
+        string[] hosts =
+            [serve.Host, announcedHost, self.Host, listen.Host, Environment.MachineName, Dns.GetHostName(), .. settings.HttpHosts];
         return new NodeConfiguration(all, settings, listen, serve, isHttps, hosts) { InputWarnings = warnings };
     }
 

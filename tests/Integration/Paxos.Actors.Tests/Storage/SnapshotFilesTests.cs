@@ -279,7 +279,8 @@ public sealed class SnapshotFilesTests : IDisposable
 
     private void Damaged(string file, Exception mistake) => damaged.Add(file);
 
-    private string[] Names() => [.. Directory.GetFiles(directory["snapshots"]).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
+    private string[] Names() =>
+        [.. Directory.GetFiles(directory["snapshots"]).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
 
     private static byte[] Pattern(int size) => [.. Enumerable.Range(0, size).Select(i => (byte)(i * 31 + size))];
 

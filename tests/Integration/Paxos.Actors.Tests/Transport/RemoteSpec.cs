@@ -20,7 +20,9 @@ public sealed class RemoteSpec
     {
         using var directory = new TemporaryDirectory();
         var ports = FreePorts.Take(3);
-        var systems = ((string[])["a", "b", "c"]).Select((id, i) => ActorSystem.Create("paxos", Settings(provider, id, ports[i], ports, directory.Path))).ToArray();
+        var systems = ((string[])["a", "b", "c"])
+            .Select((id, i) => ActorSystem.Create("paxos", Settings(provider, id, ports[i], ports, directory.Path)))
+            .ToArray();
         try
         {
             var nodes = systems.Select(PaxosExtension.For).ToArray();
@@ -147,7 +149,8 @@ public sealed class RemoteSpec
     {
         using var directory = new TemporaryDirectory();
         var ports = FreePorts.Take(3);
-        var settings = ConfigurationFactory.ParseString("akka.loglevel = INFO").WithFallback(Settings("remote", "a", ports[0], ports, directory.Path));
+        var settings = ConfigurationFactory.ParseString("akka.loglevel = INFO")
+            .WithFallback(Settings("remote", "a", ports[0], ports, directory.Path));
         var system = ActorSystem.Create("paxos", settings.WithFallback(PaxosExtension.RemotingConfig()));
         try
         {
@@ -184,7 +187,8 @@ public sealed class RemoteSpec
             paxos.insecure = [nodes]
             """);
         var system = ActorSystem.Create(
-            "paxos", host.WithFallback(Settings("remote", "a", ports[0], ports, directory.Path)).WithFallback(PaxosExtension.RemotingConfig()));
+            "paxos",
+            host.WithFallback(Settings("remote", "a", ports[0], ports, directory.Path)).WithFallback(PaxosExtension.RemotingConfig()));
         try
         {
             var told = new ConcurrentBag<LogEvent>();

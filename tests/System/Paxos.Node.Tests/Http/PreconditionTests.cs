@@ -93,7 +93,8 @@ public sealed class PreconditionTests : RegisterServer
     private async Task<int> SendAsync(string method, string key, string? match, string? noneMatch, string? idempotencyKey = null)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), $"/v1/registers/{key}");
-        foreach (var (name, value) in new[] { ("If-Match", match), ("If-None-Match", noneMatch), (RepeatHeaders.IdempotencyKey, idempotencyKey) })
+        foreach (var (name, value) in
+            new[] { ("If-Match", match), ("If-None-Match", noneMatch), (RepeatHeaders.IdempotencyKey, idempotencyKey) })
         {
             if (value is not null)
                 request.Headers.TryAddWithoutValidation(name, value);

@@ -42,6 +42,7 @@ public sealed class ColdStartTests : IDisposable
     {
         var ports = FreePorts.Take(2);
         return new NodeProcess(
-            "node", "--id", "a", "--data", directory.Path, "--members", $"a=127.0.0.1:{ports[0]}", "--bootstrap", "--http", $"127.0.0.1:{ports[1]}");
+            "node", "--id", "a", "--data", directory.Path, "--members", $"a=127.0.0.1:{ports[0]}", "--bootstrap",
+            "--http", $"127.0.0.1:{ports[1]}");
     }
 }

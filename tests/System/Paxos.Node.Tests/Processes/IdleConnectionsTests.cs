@@ -21,7 +21,11 @@ public sealed class IdleConnectionsTests : IDisposable
     [InlineData("ZooKeeper's clients", 2)]
     public async Task A_node_closes_those_beyond_its_limit_and_serves_when_the_clients_have_left(string refused, int port)
     {
-        string[] arguments = ["node", "--id", "a", "--data", data.Path, "--members", $"a=127.0.0.1:{ports[0]}", "--http", $"127.0.0.1:{ports[1]}", "--bootstrap"];
+        string[] arguments =
+        [
+            "node", "--id", "a", "--data", data.Path, "--members", $"a=127.0.0.1:{ports[0]}",
+            "--http", $"127.0.0.1:{ports[1]}", "--bootstrap",
+        ];
         string[] zooKeeper = [$"PAXOS__ZOOKEEPER__ADDRESS=127.0.0.1:{ports[2]}", "PAXOS__ZOOKEEPER__MAX_CONNECTIONS_PER_ADDRESS=0"];
         await using var node = new NodeProcess(NodeProcess.Built, arguments, maxOpenFiles: MaxOpenFiles, environment: port == 2 ? zooKeeper : null);
         await node.WaitForLineAsync("ready:");

@@ -11,7 +11,8 @@ public sealed class UserTests : IDisposable
     [Fact]
     public async Task A_running_cluster_gets_users_and_a_node_that_was_down_does_not_serve_a_removed_one()
     {
-        Assert.Equal(0, (await CommandLineRun.Of("certificates", directory.Path, "a=127.0.0.1", "b=127.0.0.1", "c=127.0.0.1", "admin", "ann")).ExitCode);
+        Assert.Equal(0, (await CommandLineRun.Of(
+            "certificates", directory.Path, "a=127.0.0.1", "b=127.0.0.1", "c=127.0.0.1", "admin", "ann")).ExitCode);
         await using var cluster = new ProcessCluster { SettingsOf = id => Settings(id, "") };
         await cluster.InitializeAsync();
         cluster.IsHttps = true;
