@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Measures Multi-Paxos and Raft in turns, with the scripts that measure one cluster.
-# usage: [ROUNDS=2] [SYSTEMS="ours ours-raft etcd"] paxos-and-raft.sh [PART...]    ROUNDS and SYSTEMS: of the part speed
+# usage: [CONFIG=FILE] [ROUNDS=2] [SYSTEMS="ours ours-raft etcd"] paxos-and-raft.sh [PART...]    ROUNDS and SYSTEMS: of the part speed
 #   cost      messages, bytes and disk syncs of a write
 #   speed     throughput and latency, beside etcd if it can be installed
 #   failover  the time from the death of the leader to the next write
@@ -12,12 +12,15 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../.." && pwd)
 PAXOS=${PAXOS:-$("$root/tests/Benchmarks/publish.sh")}
 export PAXOS
+raft_config=$(mktemp)
+trap 'rm -f "$raft_config"' EXIT
+cat "$root/tests/External/Faults/raft.conf" "${CONFIG:-/dev/null}" >"$raft_config"
 
 in_turns() { # COMMAND...
   local protocol config
   for protocol in paxos raft; do
-    config=
-    [[ $protocol == paxos ]] || config=$root/tests/External/Faults/raft.conf
+    config=${CONFIG:-}
+    [[ $protocol == paxos ]] || config=$raft_config
     printf '\n== %s: %s\n' "$protocol" "$(basename "$1") ${*:2}"
     CONFIG=$config "$@"
   done
