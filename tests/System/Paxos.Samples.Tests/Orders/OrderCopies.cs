@@ -16,8 +16,9 @@ internal sealed class OrderCopies : IAsyncDisposable
     private readonly int[] ports = FreePorts.Take(6);
     private readonly Dictionary<string, Process> running = [];
     private readonly ConcurrentQueue<string> log = [];
+    private readonly TemporaryDirectory directory = new();
 
-    public string Folder { get; } = Directory.CreateTempSubdirectory("paxos-orders-").FullName;
+    public string Folder => directory.Path;
 
     public HttpClient Http { get; } = new();
 
@@ -105,7 +106,7 @@ internal sealed class OrderCopies : IAsyncDisposable
         foreach (var node in running.Keys.ToList())
             await KillAsync(node);
         Http.Dispose();
-        Directory.Delete(Folder, recursive: true);
+        directory.Dispose();
     }
 
     private ProcessStartInfo Command(string program, string[] arguments) =>
