@@ -3,15 +3,22 @@ using Paxos.TestKit.Campaign;
 namespace Paxos.Verification.Tests.Campaign;
 
 [TakesLong]
-[Trait("Tier", "ci")]
 public sealed class RareEventsTests
 {
     [Fact]
-    public async Task A_campaign_of_whole_nodes_breaks_no_invariant_and_everything_rare_has_happened()
+    [Trait("Tier", "ci")]
+    public Task A_short_campaign_of_whole_nodes_breaks_no_invariant() => CheckInvariantsAsync(runs: 20);
+
+    [Fact]
+    [Trait("Tier", "nightly")]
+    public async Task A_campaign_of_whole_nodes_breaks_no_invariant_and_everything_rare_has_happened() =>
+        Assert.Empty((await CheckInvariantsAsync(runs: 80)).Never);
+
+    private static async Task<NodeCampaignResult> CheckInvariantsAsync(int runs)
     {
-        var result = await NodeCampaign.RunAsync(firstSeed: 1, runs: 80, cores: 1, seed => CampaignRun.RunAsync(seed));
+        var result = await NodeCampaign.RunAsync(firstSeed: 1, runs, cores: 1, seed => CampaignRun.RunAsync(seed));
 
         Assert.True(result.Failed is null, $"Seed {result.Failed?.Run.Seed}: {result.Failed?.Run.Failure}\n{result.Failed?.Run.Report}");
-        Assert.Empty(result.Never);
+        return result;
     }
 }
