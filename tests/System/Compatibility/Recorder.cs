@@ -1,5 +1,5 @@
 // record.sh compiles this program with an earlier release. SERVICES is defined if the release has backups, leases, users and ZooKeeper,
-// and TRANSACTIONS if it has log rules 6.
+// TRANSACTIONS if it has log rules 6, and RULES9 if it has log rules 9.
 using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
@@ -15,6 +15,9 @@ ISampleData[] kinds =
 #endif
 #if TRANSACTIONS
     new SampleTransactions(),
+#endif
+#if RULES9
+    new SampleRules9(),
 #endif
 ];
 

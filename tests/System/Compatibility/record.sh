@@ -22,6 +22,9 @@ fi
 if grep -q segment-journal "$release/src/Paxos.Actors/reference.conf"; then
   shared+=(SampleTransactions) journals+=(segment-journal) symbols+=';TRANSACTIONS'
 fi
+if grep -q TransactionsMayBeLong "$release/src/Paxos.Protocol/Log/LogRules.cs" 2>/dev/null; then
+  shared+=(SampleRules9) symbols+=';RULES9'
+fi
 for name in "${shared[@]}"; do sources+=";$tests/Compatibility/$name.cs"; done
 
 mkdir -p "$release/recorder"

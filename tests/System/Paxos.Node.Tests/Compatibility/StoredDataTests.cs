@@ -40,6 +40,7 @@ public sealed class StoredDataTests : IDisposable
     [InlineData("16777b7/raft.sqlite-journal.tar.gz", "segments")]
     [InlineData("16777b7/paxos.journal.tar.gz", "segments sqlite")]
     [InlineData("aab5db6/raft.segment-journal.tar.gz", "sqlite segments")]
+    [InlineData("1b2f68b/paxos.segment-journal.tar.gz", "sqlite segments")]
     public async Task A_data_directory_of_a_release_is_whole_after_its_logs_have_moved(string fixture, string targets)
     {
         await ExtractAsync(fixture);
@@ -90,6 +91,7 @@ public sealed class StoredDataTests : IDisposable
         var expected = await File.ReadAllLinesAsync(Path.Combine(Releases.Folder, Path.GetDirectoryName(fixture)!, $"{name[0]}.{name[1]}.txt"));
         var hasLeases = expected.Any(line => line.StartsWith("lease ", StringComparison.Ordinal));
         var hasTransactions = expected.Any(line => line.StartsWith("transaction ", StringComparison.Ordinal));
+        var hasRules9 = expected.Any(line => line.StartsWith("long transaction ", StringComparison.Ordinal));
 
         List<string> later;
         await using (var app = await SampleApp.StartAsync(Data, settings, AllKinds()))
@@ -120,6 +122,7 @@ public sealed class StoredDataTests : IDisposable
             new SampleRegisters(), new SampleDecisions(), new SampleMachine(),
             .. hasLeases ? (ISampleData[])[new SampleLeases(), new SampleUsers(), new SampleTree()] : [],
             .. hasTransactions ? (ISampleData[])[new SampleTransactions()] : [],
+            .. hasRules9 ? (ISampleData[])[new SampleRules9()] : [],
         ];
     }
 

@@ -10,7 +10,7 @@ public sealed class DecisionUpgradeTests
     [Fact]
     public async Task Old_and_new_nodes_decide_and_change_members_and_can_go_back_until_all_are_upgraded()
     {
-        var earlier = await EarlierVersion.Release.BuildAsync();
+        var earlier = await EarlierVersion.WithLogRules6.BuildAsync();
         await using var cluster = new ProcessCluster("paxos.decisions.page-names = 4") { Program = earlier };
         await cluster.InitializeAsync();
         var names = new List<string>();

@@ -9,9 +9,12 @@ internal sealed record EarlierVersion(string Commit, int LogRules)
     private static readonly string Gate = Path.Combine(Repository.Root, "tests", "System", "Compatibility");
 
     /// <summary>The release that this build must stay compatible with.</summary>
-    public static EarlierVersion Release => new(File.ReadAllText(Path.Combine(Gate, "release")).Trim(), LogRules: 6);
+    public static EarlierVersion Release => new(File.ReadAllText(Path.Combine(Gate, "release")).Trim(), LogRules: 9);
 
-    /// <summary>The release before <see cref="Release"/>.</summary>
+    /// <summary>The release before <see cref="Release"/>. It has no store of decisions.</summary>
+    public static EarlierVersion WithLogRules6 => new("aab5db67b86597aebfa461b47bf85e0a5c143dd2", LogRules: 6);
+
+    /// <summary>The release before <see cref="WithLogRules6"/>.</summary>
     public static EarlierVersion WithLogRules4 => new("16777b726d647912f17e450322dbd9f29f13eb5d", LogRules: 4);
 
     /// <summary>The last commit before the log rules 4.</summary>
