@@ -12,7 +12,7 @@ public sealed class LateAnswersSpec
     [Fact]
     public Task A_lock_whose_answer_comes_after_its_timeout_is_not_returned() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync();
+        await using var cluster = await Simulated.StartAsync();
         var (leader, slow) = await RolesAsync(cluster);
         var deaf = Deafen(cluster, slow);
         await using var holders = LeaseKeeper.Of(cluster[leader]).WatchAsync("lock/job", default).GetAsyncEnumerator();
@@ -31,7 +31,7 @@ public sealed class LateAnswersSpec
     [InlineData(true)]
     public Task An_observer_never_goes_back_to_an_earlier_leader(bool endsWithoutLeader) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync();
+        await using var cluster = await Simulated.StartAsync();
         var (leader, slow) = await RolesAsync(cluster);
         var election = cluster[leader].Election("boss");
         var first = await election.CampaignAsync("first");
@@ -59,7 +59,7 @@ public sealed class LateAnswersSpec
     [Fact]
     public Task A_call_that_was_cancelled_before_it_began_has_no_effect() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1);
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
         var cancelled = new CancellationToken(canceled: true);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cluster["a"].Register<int>("n").WriteAsync(1, cancelled));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cluster["a"].DecideAsync("color", "red", cancelled));
@@ -70,7 +70,7 @@ public sealed class LateAnswersSpec
     [Fact]
     public Task At_the_quota_a_new_lock_is_refused_and_a_held_one_is_renewed() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, settings: "paxos.quota-bytes = 20000");
+        await using var cluster = await Simulated.StartAsync(nodes: 1, settings: "paxos.quota-bytes = 20000");
         var keeper = LeaseKeeper.Of(cluster["a"]);
         var held = await keeper.AcquireAsync("held", "me", new LockOptions().Times, waits: false, "", onWithdrawal: null, default);
         var refused = await Assert.ThrowsAsync<NotAppliedException>(async () =>

@@ -7,7 +7,7 @@ public sealed class LeaseListSpec
     [Fact]
     public Task Each_kind_is_listed_page_by_page_with_holders_and_waiters() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync();
+        await using var cluster = await Simulated.StartAsync();
         var app = cluster.StartApp();
         var held = await Task.WhenAll(((string[])["y", "", "x"]).Select(name => cluster["a"].Lock(name).AcquireAsync()));
         await cluster["c"].Election("x").CampaignAsync("mine");

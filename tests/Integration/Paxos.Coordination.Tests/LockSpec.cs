@@ -7,7 +7,7 @@ public sealed class LockSpec
     [Fact]
     public Task Who_asks_first_gets_the_lock_first() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync();
+        await using var cluster = await Simulated.StartAsync();
         var held = await Lock(cluster, "a").AcquireAsync();
         Assert.Null(await Lock(cluster, "b").TryAcquireAsync());
         var waiting = new List<Task<IHeldLock>>();
@@ -32,7 +32,7 @@ public sealed class LockSpec
     [Fact]
     public Task Who_stops_waiting_loses_its_place() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync();
+        await using var cluster = await Simulated.StartAsync();
         var held = await Lock(cluster, "a").AcquireAsync();
         using var impatient = new CancellationTokenSource();
         var cancelled = Lock(cluster, "b").AcquireAsync(impatient.Token);
@@ -51,7 +51,7 @@ public sealed class LockSpec
     [InlineData(false)]
     public Task A_call_that_is_cancelled_before_its_answer_does_not_keep_the_lock(bool waits) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync();
+        await using var cluster = await Simulated.StartAsync();
         var leader = await cluster.LeaderAsync(group: "paxos-leases");
         var caller = cluster.Names.First(node => node != leader);
         // The caller's node can send commands, but learns no results.
@@ -75,7 +75,7 @@ public sealed class LockSpec
     [InlineData(true)]
     public Task If_the_holder_dies_the_next_one_gets_the_lock_after_the_timeout(bool holderLeads) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync();
+        await using var cluster = await Simulated.StartAsync();
         var (holder, second, third) = await Holders.ChooseAsync(cluster, holderLeads);
         var asked = VirtualTime.Elapsed;
         await Lock(cluster, holder).AcquireAsync();
@@ -92,7 +92,7 @@ public sealed class LockSpec
     [InlineData(true)]
     public Task A_holder_that_is_cut_off_is_told(bool holderLeads) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync();
+        await using var cluster = await Simulated.StartAsync();
         var (holder, second, _) = await Holders.ChooseAsync(cluster, holderLeads);
         var asked = VirtualTime.Elapsed;
         var held = await Lock(cluster, holder).AcquireAsync();
@@ -110,7 +110,7 @@ public sealed class LockSpec
     [Fact]
     public Task A_lock_survives_a_change_of_the_leader() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync();
+        await using var cluster = await Simulated.StartAsync();
         var leader = await cluster.LeaderAsync(group: "paxos-leases");
         var other = cluster.Names.First(node => node != leader);
         await using var held = await Lock(cluster, other).AcquireAsync();
@@ -124,7 +124,7 @@ public sealed class LockSpec
     [Fact]
     public Task The_leader_is_known_to_all_and_the_next_candidate_follows() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync();
+        await using var cluster = await Simulated.StartAsync();
         var (a, b) = (cluster["a"].Election("boss"), cluster["b"].Election("boss"));
         Assert.Null(await b.GetLeaderAsync());
         await using var seen = b.ObserveAsync().GetAsyncEnumerator();
@@ -148,7 +148,7 @@ public sealed class LockSpec
     [Fact]
     public Task An_observer_waits_while_its_node_starts() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = SimulatedCluster.Create();
+        await using var cluster = Simulated.Create();
         await using var seen = cluster.Start("a").Election("boss").ObserveAsync().GetAsyncEnumerator();
         var first = seen.MoveNextAsync();
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(20));

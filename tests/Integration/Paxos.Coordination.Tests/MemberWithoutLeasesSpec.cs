@@ -13,7 +13,7 @@ public sealed class MemberWithoutLeasesSpec
     [InlineData(true)]
     public Task A_lock_is_given_back_although_that_member_refuses_it(bool isCancelled) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = SimulatedCluster.Create();
+        await using var cluster = Simulated.Create();
         var app = await StartAsync(cluster);
         var held = await app.Lock("job", Lasting).AcquireAsync();
         if (isCancelled)
@@ -39,7 +39,7 @@ public sealed class MemberWithoutLeasesSpec
     [Fact]
     public Task A_request_that_one_member_has_applied_and_that_member_refuses_is_withdrawn() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = SimulatedCluster.Create();
+        await using var cluster = Simulated.Create();
         var app = await StartAsync(cluster);
         await (await app.Lock("job", Lasting).AcquireAsync()).DisposeAsync();
         ForceFailoverToC(cluster);

@@ -13,7 +13,7 @@ public sealed class OtherClusterSpec
     [Fact]
     public Task A_client_ends_what_it_holds_and_touches_nothing_of_the_other_cluster() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(1, "paxos.leases = on");
+        await using var cluster = await Simulated.StartAsync(1, "paxos.leases = on");
         var app = cluster.StartApp();
         var held = await app.Lock("door", new() { Timeout = Long }).AcquireAsync();
         var session = await app.Registers.OpenSessionAsync(Long);
@@ -35,7 +35,7 @@ public sealed class OtherClusterSpec
     [Fact]
     public Task With_the_setting_a_client_follows_a_recovery_but_refuses_another_cluster() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(1);
+        await using var cluster = await Simulated.StartAsync(1);
         var app = cluster.StartApp(more: "paxos.client.refuse-other-clusters = on");
         await app.DecideAsync("color", "blue");
         await cluster.StopAsync("a");

@@ -22,7 +22,7 @@ public sealed class PaxosLeaseSpec
     [Fact]
     public Task One_owner_gets_the_lease_and_the_next_one_after_its_release() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(settings: Settings);
+        await using var cluster = await Simulated.StartAsync(settings: Settings);
         var (a, b) = (Lease(cluster, "a"), Lease(cluster, "b"));
         Assert.False(a.CheckLease());
         Assert.Null(a.FencingToken);
@@ -46,7 +46,7 @@ public sealed class PaxosLeaseSpec
     [Fact]
     public Task The_same_owner_gets_the_lease_at_once_after_a_crash_with_a_higher_token() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(settings: Settings);
+        await using var cluster = await Simulated.StartAsync(settings: Settings);
         var before = Lease(cluster, "a", owner: "app:1");
         Assert.True(await before.Acquire());
         var token = before.FencingToken;
@@ -61,7 +61,7 @@ public sealed class PaxosLeaseSpec
     [Fact]
     public Task An_owner_releases_what_its_earlier_process_held() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(settings: Settings);
+        await using var cluster = await Simulated.StartAsync(settings: Settings);
         Assert.True(await Lease(cluster, "a", owner: "app:1").Acquire());
         await cluster.CrashAsync("a");
         Assert.True(await Lease(cluster, "b", owner: "app:1").Release());
@@ -74,7 +74,7 @@ public sealed class PaxosLeaseSpec
     [Trait("Tier", "ci")]
     public Task The_lease_of_a_dead_owner_ends_after_its_timeout_and_not_before(bool holderLeads) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(settings: Settings);
+        await using var cluster = await Simulated.StartAsync(settings: Settings);
         var (holder, second, _) = await Holders.ChooseAsync(cluster, holderLeads);
         var (a, b) = (Lease(cluster, holder), Lease(cluster, second));
         var asked = VirtualTime.Elapsed;
@@ -90,7 +90,7 @@ public sealed class PaxosLeaseSpec
     [InlineData(true)]
     public Task An_owner_that_is_cut_off_gives_up_before_another_one_can_get_the_lease(bool holderLeads) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(settings: Settings);
+        await using var cluster = await Simulated.StartAsync(settings: Settings);
         var (holder, second, _) = await Holders.ChooseAsync(cluster, holderLeads);
         var (a, b) = (Lease(cluster, holder), Lease(cluster, second));
         List<(Exception? Reason, TimeSpan At, bool IsHeld)> losses = [];
@@ -128,7 +128,7 @@ public sealed class PaxosLeaseSpec
     [Fact]
     public Task A_loss_is_told_once_and_not_after_a_release() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(settings: Settings);
+        await using var cluster = await Simulated.StartAsync(settings: Settings);
         var (first, second) = (Lease(cluster, "a", owner: "app"), Lease(cluster, "b", owner: "app"));
         var (told, toldAfterRelease) = (0, 0);
         Assert.True(await first.Acquire(_ => toldAfterRelease++));
@@ -146,7 +146,7 @@ public sealed class PaxosLeaseSpec
     [Fact]
     public Task Without_a_quorum_calls_end_with_a_timeout_and_not_with_false() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(settings: Settings);
+        await using var cluster = await Simulated.StartAsync(settings: Settings);
         var lease = Lease(cluster, "a");
         cluster.Network.Isolate("a");
         const string Missing = "Node a does not hear a quorum";
@@ -165,7 +165,7 @@ public sealed class PaxosLeaseSpec
     public Task An_owner_whose_answer_comes_late_gets_its_whole_time() => VirtualTime.RunAsync(async () =>
     {
         // An answer can be older than the lease only if a call may take longer than the lease lasts.
-        await using var cluster = await SimulatedCluster.StartAsync(settings: $"{Settings}\n{PaxosLease.ConfigPath}.lease-operation-timeout = 30s");
+        await using var cluster = await Simulated.StartAsync(settings: $"{Settings}\n{PaxosLease.ConfigPath}.lease-operation-timeout = 30s");
         var leader = await cluster.LeaderAsync(group: "paxos-leases");
         var follower = cluster.Names.First(node => node != leader);
         var lease = Lease(cluster, follower, owner: "late owner");
@@ -186,7 +186,7 @@ public sealed class PaxosLeaseSpec
     [Fact]
     public Task Calls_that_overlap_take_effect_in_their_order() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(settings: Settings);
+        await using var cluster = await Simulated.StartAsync(settings: Settings);
         var lease = Lease(cluster, "a");
         for (var round = 0; round < 20; round++)
         {
@@ -202,7 +202,7 @@ public sealed class PaxosLeaseSpec
     [Fact]
     public Task Two_names_are_never_the_same_lease() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, settings: Settings);
+        await using var cluster = await Simulated.StartAsync(nodes: 1, settings: Settings);
         var longName = new string('x', 10_000);
         string[] names =
         [
@@ -216,7 +216,7 @@ public sealed class PaxosLeaseSpec
     [Fact]
     public Task Without_leases_the_error_names_the_setting() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1, settings: Settings + "\npaxos.leases = off");
+        await using var cluster = await Simulated.StartAsync(nodes: 1, settings: Settings + "\npaxos.leases = off");
         var failed = await Assert.ThrowsAsync<LeaseException>(() => Lease(cluster, "a").Acquire());
         Assert.Contains("paxos.leases", failed.Message, StringComparison.Ordinal);
     });

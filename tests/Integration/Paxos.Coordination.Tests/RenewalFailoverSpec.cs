@@ -12,7 +12,7 @@ public sealed class RenewalFailoverSpec
     [InlineData(true)]
     public Task Sessions_and_locks_outlive_a_member_that_hangs_or_is_cut_off(bool hangs) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await SimulatedCluster.StartAsync();
+        await using var cluster = await Simulated.StartAsync();
         var app = cluster.StartApp();
         await using var held = await app.Lock("l", new LockOptions { Timeout = Timeout }).AcquireAsync();
         // The fault meets each session at another moment between two renewals.

@@ -34,7 +34,7 @@ public sealed class FailedCommandSpec
     [InlineData(false, Fault.ProcessDies)]
     public Task A_move_leaves_a_working_node_and_gives_its_space_back(bool toSegments, Fault fault) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await StartAsync(toSegments ? "" : OnSegments);
+        await using var cluster = await StartAsync(toSegments ? SpecJournal.Sqlite : OnSegments);
         var disk = VirtualDisk.Of(cluster.DirectoryOf("a"))!;
         var failures = 0;
         for (var (step, hasStruck) = (0, true); hasStruck; step++)
@@ -98,7 +98,7 @@ public sealed class FailedCommandSpec
     [Fact]
     public Task Segments_that_a_move_has_left_damaged_do_not_stop_the_node() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await StartAsync("");
+        await using var cluster = await StartAsync(SpecJournal.Sqlite);
         await cluster.StopAsync("a");
         var disk = VirtualDisk.Of(cluster.DirectoryOf("a"))!;
         var segment = Path.Combine(Folder(cluster), "0000000001.journal");
@@ -128,7 +128,7 @@ public sealed class FailedCommandSpec
     [UnixFact]
     public Task A_move_that_fails_keeps_the_link_to_the_other_disk() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await StartAsync("");
+        await using var cluster = await StartAsync(SpecJournal.Sqlite);
         await cluster.StopAsync("a");
         var target = Directory.CreateDirectory($"{cluster.DirectoryOf("a")}-fast").FullName;
         Directory.CreateSymbolicLink(Folder(cluster), target);

@@ -32,7 +32,7 @@ public sealed class JournalChangeSpec
 
     [Theory]
     [Trait("Protocol", "paxos")]
-    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    [MemberData(nameof(Simulated.SqlJournals), MemberType = typeof(Simulated))]
     public Task A_node_whose_file_refuses_what_it_writes_accepts_nothing_and_comes_back(string journal) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(journal);

@@ -64,7 +64,7 @@ public sealed class HandOverSpec
     });
 
     [Theory]
-    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    [MemberData(nameof(Simulated.SqlJournals), MemberType = typeof(Simulated))]
     public Task Compaction_keeps_the_open_instances(string journal) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(
@@ -90,7 +90,7 @@ public sealed class HandOverSpec
     [Trait("Tier", "ci")]
     public Task The_journal_is_compacted_while_a_write_is_always_in_progress() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync();
+        await using var cluster = await Simulated.StartAsync(SpecJournal.Sqlite);
         cluster.DiskOf("c").Slow(TimeSpan.FromMilliseconds(300));
         // Five values fill a record, so c begins each write before the previous one has ended.
         for (var i = 0; i < 500; i++)

@@ -115,9 +115,12 @@ public sealed class QuorumSpec
         await using var cluster = await Simulated.StartAsync();
         await cluster.CrashAsync("c");
         var (data, older) = (cluster.DirectoryOf("c"), cluster.DirectoryOf("c") + "-older");
-        Directory.CreateDirectory(older);
-        foreach (var file in Directory.GetFiles(data))
-            File.Copy(file, Path.Combine(older, Path.GetFileName(file)));
+        foreach (var file in Directory.GetFiles(data, "*", SearchOption.AllDirectories))
+        {
+            var copy = Path.Combine(older, Path.GetRelativePath(data, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
         var votes = cluster.Network.Watch<Accepted>(from: "c");
         cluster.Start("c");
         await cluster.ReadyAsync();

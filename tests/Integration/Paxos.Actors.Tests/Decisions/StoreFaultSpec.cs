@@ -63,7 +63,7 @@ public sealed class StoreFaultSpec
     [InlineData("DELETE FROM journal")]
     public Task A_damaged_record_of_the_acceptor_stops_the_node(string damage) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        await using var cluster = await Simulated.StartAsync(SpecJournal.Sqlite, nodes: 1);
         await cluster.DecideManyAsync(1);
         await cluster.CrashAsync("a");
         cluster.Alter("a", $"{damage} WHERE persistence_id LIKE '%/acceptor' AND sequence_number = 1");

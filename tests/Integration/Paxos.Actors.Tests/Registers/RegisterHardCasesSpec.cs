@@ -323,7 +323,7 @@ public sealed class RegisterHardCasesSpec
 
     [Theory]
     [Trait("Protocol", "paxos")]
-    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    [MemberData(nameof(Simulated.SqlJournals), MemberType = typeof(Simulated))]
     public Task A_record_that_names_another_writer_in_the_middle_of_a_journal_fails_the_node(string journal) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(journal);
@@ -340,7 +340,7 @@ public sealed class RegisterHardCasesSpec
 
     [Theory]
     [Trait("Protocol", "paxos")]
-    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    [MemberData(nameof(Simulated.SqlJournals), MemberType = typeof(Simulated))]
     public Task A_journal_that_begins_later_than_it_says_fails_the_node(string journal) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await TrimmedAsync(journal);

@@ -81,6 +81,8 @@ public sealed class RegistersSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [InlineData($"paxos.protocol = paxos\n{SpecJournal.Sqlite}")]
+    [InlineData($"paxos.protocol = raft\n{SpecJournal.Sqlite}")]
     [InlineData($"paxos.protocol = paxos\n{Simulated.OnSqlJournal}")]
     [InlineData($"paxos.protocol = raft\n{Simulated.OnSqlJournal}")]
     public Task After_a_restart_of_all_everything_is_there_though_the_journals_have_shrunk(string settings) => VirtualTime.RunAsync(async () =>

@@ -33,7 +33,7 @@ public sealed class SegmentJournalSpec
 
     [Theory]
     [InlineData(OnSegments, Simulated.OnSqlJournal, true)]
-    [InlineData("", OnSegments, false)]
+    [InlineData(SpecJournal.Sqlite, OnSegments, false)]
     [InlineData(OnSegments + "paxos.log.newest-rules = 4", "", false)]
     public Task A_setting_does_not_move_the_logs(string first, string second, bool hasSegments) => VirtualTime.RunAsync(async () =>
     {
@@ -65,7 +65,7 @@ public sealed class SegmentJournalSpec
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
     public Task The_logs_move_to_segments_and_back_node_by_node(string protocol) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(Trimming + protocol);
+        await using var cluster = await Simulated.StartAsync($"{Trimming}{SpecJournal.Sqlite}\n{protocol}");
         var count = 0;
         foreach (var toSegments in (bool[])[true, false, true])
         {
@@ -89,7 +89,7 @@ public sealed class SegmentJournalSpec
     [InlineData(false)]
     public Task A_move_that_fails_at_any_sync_loses_nothing(bool toSegments) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(Trimming + (toSegments ? "" : OnSegments), nodes: 1);
+        await using var cluster = await Simulated.StartAsync(Trimming + (toSegments ? SpecJournal.Sqlite : OnSegments), nodes: 1);
         await FillAsync(cluster, 23);
         var disk = VirtualDisk.Of(cluster.DirectoryOf("a"))!;
         var failing = 0;
@@ -132,7 +132,7 @@ public sealed class SegmentJournalSpec
     [Fact]
     public Task A_SQLite_file_from_before_a_move_does_not_cost_the_segments() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        await using var cluster = await Simulated.StartAsync(SpecJournal.Sqlite, nodes: 1);
         await FillAsync(cluster, 3);
         await cluster.CrashAsync("a");
         string[] SqliteFiles() => Directory.GetFiles(cluster.DirectoryOf("a"), $"{DataDirectory.JournalName}*");

@@ -14,7 +14,7 @@ public sealed class SqliteEndSpec
     private const string Rows = "SELECT MAX(ordering) FROM journal";
 
     [Theory]
-    [InlineData("")]
+    [InlineData(SpecJournal.Sqlite)]
     [InlineData(OnSegments)]
     [InlineData(Simulated.OnSqlJournal)]
     public Task A_node_that_has_lost_the_end_of_its_write_ahead_log_does_not_start(string journal) => VirtualTime.RunAsync(async () =>
@@ -40,7 +40,7 @@ public sealed class SqliteEndSpec
     [Fact]
     public Task Evidence_that_is_stale_damaged_or_missing_stops_no_node() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        await using var cluster = await Simulated.StartAsync(SpecJournal.Sqlite, nodes: 1);
         for (var i = 1; i <= 5; i++)
             await cluster["a"].Register<int>("count").WriteAsync(i);
         await cluster.StopAsync("a");
@@ -66,7 +66,7 @@ public sealed class SqliteEndSpec
     [Fact]
     public Task A_changed_key_in_the_index_does_not_hide_a_record() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        await using var cluster = await Simulated.StartAsync(SpecJournal.Sqlite, nodes: 1);
         await cluster["a"].DecideAsync("color", "blue");
         await cluster.StopAsync("a");
         var id = (string)cluster.RunSql("a", "SELECT persistence_id FROM journal WHERE persistence_id LIKE '%/acceptor'")!;

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Microsoft.Data.Sqlite;
+using Paxos.Actors.Storage;
 using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
@@ -22,7 +23,17 @@ internal static class NodeJournals
     public static object? RunSql(this SimulatedCluster cluster, string node, string sql) => Run(Connect(cluster, node), sql, Scalar);
 
     /// <summary>The first record that the journal still has of a node's log.</summary>
-    public static long FirstRecord(this SimulatedCluster cluster, string node) => FirstRecord(Connect(cluster, node));
+    public static long FirstRecord(this SimulatedCluster cluster, string node)
+    {
+        var folder = Path.Combine(cluster.DirectoryOf(node), DataDirectory.Segments);
+        if (!Directory.Exists(folder))
+            return FirstRecord(Connect(cluster, node));
+        using var segments = new SegmentReader(folder);
+        return segments.PersistenceIds()
+            .Where(id => id.EndsWith("/log-acceptor", StringComparison.Ordinal) || id.EndsWith("/log-server", StringComparison.Ordinal))
+            .SelectMany(id => segments.Read(id, from: 1, to: long.MaxValue, limit: 1))
+            .Min(row => row.SequenceNumber);
+    }
 
     /// <inheritdoc cref="FirstRecord(SimulatedCluster, string)"/>
     public static long FirstRecord(DbConnection journal) => (long)Run(

@@ -6,24 +6,26 @@ namespace Paxos.Actors.Tests;
 public static class Simulated
 {
     /// <summary>Akka.Persistence.Sql, the default in apps.</summary>
-    public const string OnSqlJournal = "paxos.journal-plugin = \"paxos.journal\"";
+    public const string OnSqlJournal = SpecJournal.Sql;
 
     public const string Joins = "paxos.bootstrap = off\npaxos.join = on\n";
 
     /// <summary>Decisions have an acceptor and a journal for each name.</summary>
     public const string OldFormat = "paxos.log.newest-rules = 6";
 
-    // The environment variable PAXOS_SQL_JOURNAL runs the specs on Akka.Persistence.Sql.
     private static readonly string Common = $$"""
-        {{(Environment.GetEnvironmentVariable("PAXOS_SQL_JOURNAL") is null ? "" : OnSqlJournal)}}
+        {{SpecJournal.Default}}
         akka.actor.serialize-messages = on
         akka.actor.serialization-bindings { "System.Object" = refuse }
         akka.actor.serializers { refuse = "Paxos.Actors.Tests.RefusingSerializer, Paxos.Actors.Tests" }
         paxos.leases = off
         """;
 
-    // Specs with this data must pass on both journals.
-    public static readonly TheoryData<string> Journals = ["", OnSqlJournal];
+    // Specs with this data must pass on all journals.
+    public static readonly TheoryData<string> Journals = [SpecJournal.Segments, SpecJournal.Sqlite, SpecJournal.Sql];
+
+    // For specs that read or damage the log with SQL.
+    public static readonly TheoryData<string> SqlJournals = [SpecJournal.Sqlite, SpecJournal.Sql];
 
     // Specs with this data must pass with both formats of the decisions.
     public static readonly TheoryData<string> Formats = ["", OldFormat];
