@@ -1,25 +1,24 @@
 #!/usr/bin/env bash
 # Checks that a random campaign of whole nodes finds each seeded bug with the line "Campaign: whole nodes", and that it names the invariant
 # of the bug's file. The campaign is the same for all bugs. Budgets are in runs, so the verdict does not depend on the machine's speed.
-# usage: [SEED=1] [MEASURE=N] [NO_BUILD=1] tests/Mutation/SeededBugs/campaign.sh [NAME...]
+# usage: [SEED=1] [NO_BUILD=1] tests/Mutation/SeededBugs/campaign.sh [NAME...]
 #   NAME      the name of a bug or the start of it, such as 303. Default: all bugs for the campaign.
-#   SEED      the first seed of the search that follows if the seed in a bug's line "Seed" does not find it
-#   MEASURE   search until each bug is found N times. Then rewrite its lines "Seed" and "Found", and the table in README.md
+#   SEED      the first seed of each search
 #   NO_BUILD  the solution is built already
 # The last line is "N passed, N failed". A bug has passed if the campaign has found it.
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_GCgen0size=0x4000000
-# A search of 20 times the mean fails with a probability of e^-20. The minimum covers a mean that is outdated, or was measured by luck.
-means=20 min_budget=1000
+# No bug needs more than 50 runs on average. A search that is 20 times as long fails with a probability of e^-20.
+# A rarer bug needs a spec.
+budget=1000
 # A run takes about a second. Only a process that hangs reaches this timeout.
 runs_per_process=200 hang=2h
 
 fail() { echo "$1"; echo "0 passed, 1 failed"; exit 1; }
 
-first=${SEED:-1} measure=${MEASURE:-0}
+first=${SEED:-1}
 [[ $first =~ ^(0|[1-9][0-9]{0,8})$ ]] || fail "SEED must be a number of up to nine digits, not '$first'."
-[[ $measure =~ ^(0|[1-9][0-9]{0,3})$ ]] || fail "MEASURE must be the number of findings for each bug, not '$measure'."
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/paxos-campaign-bugs-XXXXXX")
 trap 'rm -rf "$work"' EXIT
@@ -62,32 +61,13 @@ search() { # BUG INVARIANT SEED RUNS
 
 # Succeeds if the campaign finds the bug, and says how.
 check() { # FILE BUG
-  local invariant recorded mean budget next=$first findings=0
-  invariant=$(sed -n 's/^Breaks: //p' "$1") recorded=$(sed -n 's/^Seed: \([0-9]*\)$/\1/p' "$1")
-  mean=$(sed -n 's/^Found: \([0-9]*\) run.*/\1/p' "$1")
-  budget=$((means * ${mean:-0} > min_budget ? means * ${mean:-0} : min_budget)) problem=''
-  if [ "$measure" -eq 0 ] && [ -n "$recorded" ] && search "$2" "$invariant" "$recorded" 1; then
-    echo "found: $2, with its recorded seed: ${finding:0:300}"
-    return
+  local invariant
+  invariant=$(sed -n 's/^Breaks: //p' "$1") problem=''
+  if ! search "$2" "$invariant" "$first" "$budget"; then
+    echo "NOT FOUND: $2: ${problem:-$budget runs from seed $first did not break $invariant.}"
+    return 1
   fi
-
-  while [ "$findings" -lt $((measure > 0 ? measure : 1)) ]; do
-    if [ -n "$problem" ] || ! search "$2" "$invariant" "$next" "$budget"; then
-      echo "NOT FOUND: $2: ${problem:-$budget runs from seed $next did not break $invariant.}"
-      return 1
-    fi
-    echo "found: $2, in $((seed - next + 1)) of $budget runs: ${finding:0:300}"
-    next=$((seed + 1)) findings=$((findings + 1))
-  done
-  [ "$measure" -eq 0 ] || record "$1" "$seed" $(((next - first + findings - 1) / findings))
-}
-
-# The lines follow the other headers, which end at the first empty line.
-record() { # FILE SEED MEAN
-  awk -v seed="$2" -v mean="$3" '
-    !done && /^(Seed|Found): / { next }
-    !done && $0 == "" { printf "Found: %d run%s\nSeed: %d\n", mean, (mean == 1 ? "" : "s"), seed; done = 1 }
-    { print }' "$1" >"$work/bug" && cp "$work/bug" "$1"
+  echo "found: $2, in $((seed - first + 1)) of $budget runs: ${finding:0:300}"
 }
 
 passed=0 failed=0
@@ -101,7 +81,5 @@ for file in tests/Mutation/SeededBugs/*.bug; do
   done
 done
 [ $((passed + failed)) -gt 0 ] || fail "No bug with this name is for the campaign."
-[ "$measure" -eq 0 ] || PAXOS_REWRITE=1 dotnet test tests/Unit/Paxos.Verification.Tests --no-build --filter SeededBugTable >"$work/log" 2>&1 \
-  || { cat "$work/log"; fail "The table in README.md was not rewritten."; }
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

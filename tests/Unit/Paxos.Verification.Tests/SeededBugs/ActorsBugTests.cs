@@ -6,7 +6,7 @@ using Paxos.TestKit.Protocols;
 namespace Paxos.Verification.Tests.SeededBugs;
 
 /// <summary>
-/// Each seeded bug of the actors and the program applies, compiles, and names an existing spec and invariant. tests/Mutation/SeededBugs/run.sh
+/// Each seeded bug of the actors and the program applies, compiles, and names an existing spec and invariant. tests/Mutation/SeededBugs/specs.sh
 /// checks that the specs find the bugs, and campaign.sh that the campaign does. For these scripts,
 /// <c>PAXOS_ACTORS_BUGS=DIRECTORY</c> writes a folder for each bug, with its assembly
 /// and a file "spec" that names the test project and the spec. The folder "right" gets the assemblies without a bug.

@@ -48,6 +48,9 @@ internal sealed class Core : IDisposable
         verification = context.LoadFromAssemblyName(typeof(ExhaustiveCheck).Assembly.GetName());
     }
 
+    /// <summary>The core as it is, compiled once for all tests.</summary>
+    public static Core WithoutBug => field ??= new Core(bug: null);
+
     /// <returns>A <see cref="CheckResult"/> from the patched assemblies.</returns>
     public dynamic Check(IReadOnlyDictionary<string, int> options) => Check(typeof(CheckOptions), typeof(ExhaustiveCheck), options);
 
@@ -55,24 +58,18 @@ internal sealed class Core : IDisposable
     public dynamic CheckLog(IReadOnlyDictionary<string, int> options, string protocol = "paxos") =>
         Check(typeof(LogCheckOptions), typeof(LogCheck), options, (nameof(LogCheckOptions.Protocol), protocol));
 
-    /// <returns>The first <see cref="SimulationResult"/> that breaks an invariant, from the patched assemblies.</returns>
-    public dynamic? Simulate(int first, int last, string? storms)
+    /// <param name="runs">The line "Simulator" of a seeded bug.</param>
+    /// <returns>A <see cref="SimulationResult"/> from the patched assemblies.</returns>
+    public dynamic Simulate(int seed, string runs)
     {
-        var draw = storms switch
+        var draw = runs switch
         {
-            null => nameof(SimulationOptions.Draw),
-            "leases" => nameof(SimulationOptions.DrawWithLeases),
-            "a store" => nameof(SimulationOptions.DrawWithStore),
-            _ => throw new InvalidDataException($"The simulator has no runs with '{storms}'."),
+            "plain" => nameof(SimulationOptions.Draw),
+            "with leases" => nameof(SimulationOptions.DrawWithLeases),
+            "with a store" => nameof(SimulationOptions.DrawWithStore),
+            _ => throw new InvalidDataException($"The simulator has no runs '{runs}'."),
         };
-        for (var seed = first; seed <= last; seed++)
-        {
-            var options = Call(typeof(SimulationOptions), draw, seed);
-            dynamic result = Call(typeof(LogSimulation), nameof(LogSimulation.Run), seed, options);
-            if (result.Broken is not null)
-                return result;
-        }
-        return null;
+        return Call(typeof(LogSimulation), nameof(LogSimulation.Run), seed, Call(typeof(SimulationOptions), draw, seed));
     }
 
     /// <returns>A <see cref="MoveCheckResult"/> from the patched assemblies.</returns>

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 namespace Paxos.Verification.Tests.SeededBugs;
 
 /// <summary>With a mistake in the core, a scenario breaks the invariant that it is about.</summary>
-[Trait("Tier", "ci")]
+[Trait("Tier", "mutation")]
 public sealed class LogScenarioBugTests(ITestOutputHelper output)
 {
     [Theory]

@@ -7,7 +7,7 @@ namespace Paxos.Verification.Tests.SeededBugs;
 /// <c>PAXOS_REWRITE=1</c> records them again.
 /// </summary>
 [TakesLong]
-[Trait("Tier", "ci")]
+[Trait("Tier", "mutation")]
 public sealed class RecordedBugTests
 {
     private static readonly string Folder = Path.Combine(Repository.Root, "src", "Paxos.Verification", "Scenarios", "Library", "Mistakes");

@@ -6,20 +6,18 @@ namespace Paxos.Verification.Tests.SeededBugs;
 /// <summary>A mistake that was made on purpose. Each one is a file in tests/Mutation/SeededBugs, with a description and edits.</summary>
 /// <param name="Breaks">The invariant that the mistake breaks first.</param>
 /// <param name="Options">The bounds within which the exhaustive check finds the mistake.</param>
-/// <param name="Seeds">The seeds with which the simulator finds it.</param>
-/// <param name="Storms">What the simulated clusters need: "leases", "a store", or null.</param>
+/// <param name="Simulator">The runs of the simulator that find it: "plain", "with leases" or "with a store".</param>
 /// <param name="Spec">The spec that finds it, as CLASS.METHOD.</param>
 /// <param name="Scenario">The built-in scenario that finds it.</param>
 /// <param name="Source">Who has made this mistake before, or the rule that it violates.</param>
-/// <param name="Found">How many states or storms were needed at the last search.</param>
+/// <param name="Found">How many states the model checker needs.</param>
 internal sealed record SeededBug(
     string Name,
     IReadOnlyList<Edit> Edits,
     string Mistake,
     string Breaks,
     IReadOnlyDictionary<string, int> Options,
-    (int First, int Last)? Seeds,
-    string? Storms,
+    string? Simulator,
     string? Spec,
     string? Scenario,
     string Source,
@@ -58,22 +56,20 @@ internal sealed record SeededBug(
 
     private static SeededBug Parse(string name, string[] lines)
     {
-        var storms = Find(lines, "Seeds")?.Split(" with ");
-        var seeds = storms?[0].Split("..") is [var first, var last]
-            ? (int.Parse(first, CultureInfo.InvariantCulture), int.Parse(last, CultureInfo.InvariantCulture))
-            : ((int First, int Last)?)null;
+        if ((Find(lines, "Seed") ?? Find(lines, "Seeds")) is not null)
+            throw new InvalidDataException("A bug records no seed. Write 'Simulator: plain' or 'Campaign: whole nodes' for a search.");
+        var simulator = Find(lines, "Simulator");
         var spec = Find(lines, "Spec");
         var scenario = Find(lines, "Scenario");
         var campaign = Find(lines, "Campaign");
-        var options = (seeds, spec, scenario, campaign) is (null, null, null, null) ? Header(lines, "Options") : "";
+        var options = (simulator, spec, scenario, campaign) is (null, null, null, null) ? Header(lines, "Options") : "";
         return new SeededBug(
             name,
             Edit.ParseAll(lines),
             Header(lines, "Mistake"),
             Header(lines, "Breaks"),
             ParseOptions(options),
-            seeds,
-            storms?.ElementAtOrDefault(1),
+            simulator,
             spec,
             scenario,
             Find(lines, "Source") ?? "",

@@ -28,18 +28,18 @@ public sealed class SeededBugTableTests
             .Select(bug => $"| {Number(bug)} | {bug.Mistake} | {bug.Source} | {bug.Breaks} | {FoundBy(bug)} | {bug.Found} |\n");
         var actors = bugs.Where(bug => bug.Spec is not null)
             .Select(bug => $"| {Number(bug)} | {bug.Mistake} | {bug.Source} | {bug.Breaks} | {bug.Spec!.Replace(".", ": ", StringComparison.Ordinal).Replace('_', ' ')}{(bug.Found.Length > 0 ? $" ({bug.Found})" : "")} |\n");
-        var whole = bugs.Where(bug => bug.IsForCampaign).Select(bug => $"| {Number(bug)} | {bug.Mistake} | {bug.Source} | {bug.Breaks} | {bug.Found} |\n");
+        var whole = bugs.Where(bug => bug.IsForCampaign).Select(bug => $"| {Number(bug)} | {bug.Mistake} | {bug.Source} | {bug.Breaks} |\n");
         var recorded = bugs.Where(bug => bug.Scenario is not null)
             .Select(bug => $"| {Number(bug)} | `{bug.Title}` | {bug.Mistake} | {bug.Source} | {bug.Breaks} | {bug.Scenario!.Split('-')[0]} |\n");
         return $"| | Bug in the core | Made before by | Breaks | Found by | After |\n|---|---|---|---|---|---|\n{string.Concat(core)}\n"
             + $"| | `--mistake` | Bug in Raft | Made before by | Breaks | Found by scenario |\n|---|---|---|---|---|---|\n{string.Concat(recorded)}\n"
             + $"| | Bug that a spec finds | Made before by | Breaks | Found by the spec |\n|---|---|---|---|---|\n{string.Concat(actors)}\n"
-            + $"| | Bug that a campaign of whole nodes finds | Made before by | Breaks | After |\n|---|---|---|---|---|\n{string.Concat(whole)}";
+            + $"| | Bug that a campaign of whole nodes finds | Made before by | Breaks |\n|---|---|---|---|\n{string.Concat(whole)}";
     }
 
     private static string Number(SeededBug bug) => bug.Name[..bug.Name.IndexOf('-', StringComparison.Ordinal)];
 
-    private static string FoundBy(SeededBug bug) => bug.Seeds is var (first, last)
-        ? $"simulator, seed{(first == last ? $" {first}" : $"s {first} to {last}")}{(bug.Storms is null ? "" : $" with {bug.Storms}")}"
+    private static string FoundBy(SeededBug bug) => bug.Simulator is { } runs
+        ? $"simulator{(runs == "plain" ? "" : $", {runs}")}"
         : $"model checker, {string.Join(", ", bug.Options.Select(option => $"{option.Key.ToLowerInvariant()} {option.Value}"))}";
 }

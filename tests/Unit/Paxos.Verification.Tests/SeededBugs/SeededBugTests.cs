@@ -7,7 +7,7 @@ namespace Paxos.Verification.Tests.SeededBugs;
 /// the bugs for the simulator.
 /// </summary>
 [TakesLong]
-[Trait("Tier", "nightly")]
+[Trait("Tier", "mutation")]
 public sealed class SeededBugTests(ITestOutputHelper output)
 {
     private static readonly string[] Kinds = ["log", "epoch", "store"];
@@ -23,7 +23,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     private static IEnumerable<SeededBug> All => SeededBug.All.Where(bug => bug is { Spec: null, Scenario: null, IsForCampaign: false });
 
     private static IEnumerable<string> Names(string? kind) => All
-        .Where(bug => bug.Seeds is null)
+        .Where(bug => bug.Simulator is null)
         .Select(bug => bug.Name)
         .Where(name => Array.Find(Kinds, one => name.Contains($"-{one}-", StringComparison.Ordinal)) == kind)
         .Order();
@@ -83,7 +83,7 @@ public sealed class SeededBugTests(ITestOutputHelper output)
     [Fact]
     public void Every_invariant_is_broken_by_a_mistake()
     {
-        var broken = All.Where(bug => bug.Seeds is null).Select(bug => bug.Breaks);
+        var broken = All.Where(bug => bug.Simulator is null).Select(bug => bug.Breaks);
         Assert.Equal(Enum.GetNames<Invariant>().Order(), broken.Distinct().Order());
     }
 
