@@ -6,7 +6,7 @@ using Markdig.Renderers.Html;
 using Markdig.Syntax;
 using Markdig.Syntax.Inlines;
 
-namespace Paxos.Verification.Tests.Conventions;
+namespace Paxos.Conventions.Tests;
 
 /// <summary>Checks the links within the repository as GitHub follows them. Links to other sites are not checked.</summary>
 public sealed partial class LinkTests

@@ -1,4 +1,4 @@
-namespace Paxos.Verification.Tests.Conventions;
+namespace Paxos.Conventions.Tests;
 
 /// <summary>C# files keep the limit of .editorconfig, except those in long-lines.txt. A listed file that moves keeps its place.</summary>
 public sealed class LineLengthTests
@@ -6,10 +6,10 @@ public sealed class LineLengthTests
     private const int MaxColumns = 140;
 
     // This number may only go down.
-    private const int ExemptFiles = 726;
+    private const int ExemptFiles = 724;
 
     private static readonly string[] Exempt =
-        File.ReadAllLines(Path.Combine(Repository.Root, "tests/Unit/Paxos.Verification.Tests/Conventions/long-lines.txt"));
+        File.ReadAllLines(Path.Combine(Repository.Root, "tests/Unit/Paxos.Conventions.Tests/long-lines.txt"));
 
     private static readonly string[] WithLongLines =
     [

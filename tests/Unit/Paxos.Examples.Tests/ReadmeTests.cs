@@ -1,14 +1,10 @@
 using Microsoft.CodeAnalysis;
-using Paxos.Verification.Tests.SeededBugs;
 
-namespace Paxos.Verification.Tests.Conventions;
+namespace Paxos.Examples.Tests;
 
 /// <summary>Readers begin with the code in the documentation, so it must compile.</summary>
 public sealed class ReadmeTests
 {
-    private static readonly MetadataReference[] References =
-        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(path => MetadataReference.CreateFromFile(path))];
-
     // Projects with the SDK for web apps have these.
     private const string WebUsings = """
         global using Microsoft.AspNetCore.Builder;
@@ -108,10 +104,6 @@ public sealed class ReadmeTests
 
     private static bool IsUsing(string line) => line.StartsWith("using ", StringComparison.Ordinal);
 
-    private static void Compile(params string[] sources)
-    {
-        var compilation = PatchedSources.Compilation("readme", sources.Append(PatchedSources.ImplicitUsings).Select(text => SourceFile.Parse(text)), References);
-        var program = compilation.WithOptions(compilation.Options.WithOutputKind(OutputKind.ConsoleApplication));
-        Assert.Empty(PatchedSources.Errors(program.GetDiagnostics()));
-    }
+    private static void Compile(params string[] sources) =>
+        Assert.DoesNotContain(Compiler.Compile(sources).GetDiagnostics(), found => found.Severity == DiagnosticSeverity.Error);
 }

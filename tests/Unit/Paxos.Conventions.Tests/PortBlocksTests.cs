@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Paxos.Verification.Tests.Conventions;
+namespace Paxos.Conventions.Tests;
 
 /// <summary>Each instance stands for a test process. All begin at the same block, which is the worst case.</summary>
 public sealed class PortBlocksTests

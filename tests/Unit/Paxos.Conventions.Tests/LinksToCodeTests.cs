@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Paxos.Verification.Tests.Conventions;
+namespace Paxos.Conventions.Tests;
 
 /// <summary>Links from the docs to the code name a file and no line, so that they stay right when lines move.</summary>
 public sealed partial class LinksToCodeTests

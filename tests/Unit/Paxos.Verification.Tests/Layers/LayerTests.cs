@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Paxos.Verification.Tests.SeededBugs;
 
-namespace Paxos.Verification.Tests.Conventions;
+namespace Paxos.Verification.Tests.Layers;
 
 /// <summary>
 /// At every depth of a project, sibling folders depend on each other in one direction. The loose files of a project count as one folder.

@@ -1,7 +1,7 @@
 using System.IO.Enumeration;
 using System.Text.RegularExpressions;
 
-namespace Paxos.Verification.Tests.Conventions.Tiers;
+namespace Paxos.Conventions.Tests.Tiers;
 
 /// <summary>Finds out which scripts are run by others. A script counts as run if a script that is run names it outside a comment.</summary>
 /// <param name="texts">The text of each script, by its path from the root of the repository, with slashes.</param>
@@ -34,7 +34,10 @@ internal sealed partial class Scripts(IReadOnlyDictionary<string, string> texts)
 
     public static Scripts OfRepository() => new(FilesIn(".ci").Concat(FilesIn("tests"))
         .Where(file => Extensions.Contains(Path.GetExtension(file)) || (Path.GetExtension(file) == "" && Read(file).StartsWith("#!", StringComparison.Ordinal)))
-        .ToDictionary(file => file, Read));
+        .Select(file => (file, Read(file)))
+        // Only the commands, because an input of a step is not run.
+        .Append((Steps.File, string.Join('\n', Steps.Commands)))
+        .ToDictionary());
 
     public static string Read(string file) => File.ReadAllText(Path.Combine(Repository.Root, file));
 

@@ -1,7 +1,6 @@
 using Microsoft.CodeAnalysis;
-using Paxos.Verification.Tests.SeededBugs;
 
-namespace Paxos.Verification.Tests.Conventions;
+namespace Paxos.Examples.Tests;
 
 /// <summary>The analyzer ignores a line that names no symbol, so a misspelled line would ban nothing.</summary>
 public sealed class BannedSymbolsTests
@@ -11,9 +10,7 @@ public sealed class BannedSymbolsTests
     [InlineData("src/Paxos.Protocol/BannedSymbols.txt")]
     public void Each_line_names_a_symbol(string file)
     {
-        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Select(path => MetadataReference.CreateFromFile(path));
-        var compilation = PatchedSources.Compilation("Empty", [], references);
+        var compilation = Compiler.Compile();
 
         Assert.All(
             File.ReadAllLines(Path.Combine(Repository.Root, file)).Select(line => line.Split(';')[0]),
