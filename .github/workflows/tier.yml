@@ -1,4 +1,4 @@
-# Runs the script of the second or third tier. Both need Debian 12 and root.
+# Runs the script of a tier. These scripts need Debian 12 and root.
 name: tier
 
 on:
@@ -23,7 +23,7 @@ jobs:
       # The fault tests create network namespaces and mount small disks. --init reaps the processes that the tests kill.
       options: --privileged --init
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git libicu72
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git libicu72 python3
       - uses: actions/checkout@v4
         with:
           # The compatibility gate and the upgrade tests build earlier releases.
