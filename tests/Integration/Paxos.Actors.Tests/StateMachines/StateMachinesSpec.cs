@@ -150,9 +150,11 @@ public sealed class StateMachinesSpec
         begun = 0;
         foreach (var node in Nodes)
             cluster.DiskOf(node).DelaySnapshots(TimeSpan.FromSeconds(10));
+        // Counted from here, because the writes take another time on each journal.
+        var almostWritten = VirtualTime.DelayAsync(TimeSpan.FromSeconds(9.9));
         for (var i = 1; i <= 20; i++)
             Assert.Equal(i, await cluster["a"].StateMachine<int, int>("count").ApplyAsync(1));
-        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(9));
+        await almostWritten;
         Assert.Equal(3, begun);
         Assert.All(Nodes, node => Assert.Equal(0UL, Count(node).Trimmed));
         await Eventually.HoldsAsync(() => Nodes.All(node => Count(node).Trimmed > 0), () => "nothing was trimmed");

@@ -38,7 +38,7 @@ public sealed class JournalSetupSpec
     public Task A_setting_of_the_journal_of_our_own_that_makes_no_sense_must_stop_the_node_at_its_start(string setting) =>
         VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = Simulated.Create();
+        await using var cluster = Simulated.Create(SpecJournal.Sqlite);
         var refused = Assert.Throws<PaxosConfigurationException>(() => cluster.Start("a", $"paxos.sqlite-journal.{setting} = 0"));
         Assert.Contains($"paxos.sqlite-journal.{setting}", refused.Message, StringComparison.Ordinal);
     });
