@@ -52,7 +52,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} voters of group {{ $labels.paxos_group }} of cluster {{ $labels.paxos_cluster }} are down"
-          description: "The cluster survives fewer further failures. Start the nodes, or replace them."
+          description: "The cluster survives fewer further failures. Start the nodes. Replace a lost one while a majority serves."
 
       # The node is refused, has failed, or is still forming or recovering.
       - alert: PaxosNodeNotRunning
@@ -159,7 +159,9 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The replicas of group {{ $labels.paxos_group }} of cluster {{ $labels.paxos_cluster }} differ"
-          description: "A disk has lost acknowledged writes, or a state machine is not deterministic. `paxos status` says what to do."
+          description: >-
+            A state machine is not deterministic, its code differs between nodes, or a disk has lost acknowledged writes. Delete nothing.
+            Fix the cause, and restart the stopped nodes by hand, one at a time. `paxos status` says what to do if they still differ.
 
       - alert: PaxosDiskAlmostFull
         expr: |
@@ -194,7 +196,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The state of cluster {{ $labels.paxos_cluster }} uses {{ $value | humanizePercentage }} of its quota"
-          description: "At the quota, writes that grow the state fail. Delete data, or give all voters more memory or a higher quota."
+          description: "At the quota, writes that grow the state fail. Give all voters more memory or a higher quota, or delete data."
 
       - alert: PaxosIdempotencyKeysForgotten
         expr: max by (paxos_cluster, paxos_group) (increase(paxos_log_idempotency_evictions_total[15m])) > 0

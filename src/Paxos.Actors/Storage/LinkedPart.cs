@@ -34,7 +34,7 @@ internal sealed class LinkedPart
 
     public string WayOut =>
         $"If this directory is a copy, replace the link {link} with a copy of its target, made while the node is stopped. If it is meant "
-        + $"to replace the other directory, delete the file '{DataDirectory.IdentityName}' there.";
+        + $"to replace the other directory, stop the node, and rename the file '{DataDirectory.IdentityName}' there.";
 
     /// <summary>Leaves out links that lead nowhere.</summary>
     public static List<LinkedPart> In(string directory) =>

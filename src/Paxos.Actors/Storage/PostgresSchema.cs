@@ -232,7 +232,8 @@ internal sealed class PostgresSchema : IDisposable
             throw new PaxosConfigurationException(
                 $"The journal {Name} belongs to node {node} of cluster '{cluster}' (incarnation {incarnation}), and not to this node, {identity.Node} of "
                 + $"cluster '{identity.Cluster}' (incarnation {identity.Incarnation}). Give this node a database or a schema of its own "
-                + $"({settings.PluginId}.connection-string). If the other node will never run again, you can drop its table {table} instead.");
+                + $"({settings.PluginId}.connection-string). Keep the table {table}, because it may hold the only copy of "
+                + "acknowledged writes.");
         }
         if (first is not null && written == 0)
             HighestOrdering = Number($"SELECT max({Quote(columns.Ordering)}) FROM {table}");

@@ -27,11 +27,11 @@ internal static class StorageFault
 
     /// <param name="what">The file, with its article.</param>
     public static string WayBack(string what) =>
-        "First start the node again, because the disk may have failed only for a moment. If the damage is still there, restore "
-        + $"{what} exactly as it was when the node last ran. A backup is older and does not help. You can also leave the node down, "
-        + "because the others go on as long as they are a quorum. If you need the node but cannot restore the data, keep the old data "
-        + "directory, start the node with a new, empty one and --join, and put it in its own place with 'paxos members replace'. If the others "
-        + "are no quorum any more, 'paxos recover' begins a new cluster with what this directory still has.";
+        "First start the node again, because the disk may have failed only for a moment. If the damage is still there, keep a copy of the "
+        + $"node's data, and restore {what} exactly as it was when the node last ran. A backup is older and does not help. You can also "
+        + "leave the node down, because the others go on as long as they are a quorum. If they serve and you cannot restore the data, "
+        + "keep the old data directory, start the node with a new, empty one and --join, and run 'paxos members replace'. If no quorum "
+        + "can come back, 'paxos recover' begins a new cluster from one data directory. Choose the newest with 'paxos doctor'.";
 
     public static bool IsDamage(Exception? exception) => Any(
         exception,

@@ -34,7 +34,8 @@ internal abstract record MemberChange(NodeId Node)
             if (board.Stranger(Node) is not var (member, address))
             {
                 throw new ArgumentException(
-                    $"This node has not heard from node {Node}. Start it with an empty data directory, --join, and nodes of this cluster as its --members. Then add it.");
+                    $"This node has not heard from node {Node}. Start it with an empty data directory, --join, and nodes of this cluster "
+                    + "as its --members. Then add it. If it has an old data directory, keep that.");
             }
             return current.Add(member, Address(current, board, Node, address, Given));
         }
@@ -80,14 +81,16 @@ internal abstract record MemberChange(NodeId Node)
             if (board.Stranger(Node) is not var (member, address))
             {
                 throw new ArgumentException(
-                    $"No other node of the name {Node} is heard here. Start the new node with an empty data directory and --join. When it says that it waits to be made a member, replace the old one.");
+                    $"No other node of the name {Node} is heard here. Keep the old data directory, and start the new node with an empty "
+                    + "one and --join. When it says that it waits to be made a member, replace the old node.");
             }
             // A former member may still run, or its heartbeat may be late. A repeated call must not put it in the place of its successor.
             if (!current.Names(member) && board.HasBeenMember(member))
             {
                 throw new ArgumentException(
-                    $"The other node {Node} that is heard here, incarnation {member.Incarnation}, has been a member, so it cannot replace one. Stop "
-                    + "it if it still runs. If the member must be replaced, start a node with an empty data directory and --join.");
+                    $"The other node {Node} that is heard here, incarnation {member.Incarnation}, has been a member, so it cannot replace "
+                    + "one. Stop it if it still runs. If the member must be replaced, keep its data directory, and start a node with an "
+                    + "empty one and --join.");
             }
             return current.Replace(member, Address(current, board, Node, address, Given));
         }

@@ -29,7 +29,7 @@ internal sealed class StateQuota(long ownBytes)
         CultureInfo.InvariantCulture,
         $"The command would grow the state beyond the quota, and was not applied. The state has {UsedBytes} of {Bytes} bytes. {WayOut}");
 
-    private static string WayOut => "Delete data, or give all voters more memory or a higher paxos.quota-bytes.";
+    private static string WayOut => "Give all voters more memory or a higher paxos.quota-bytes, or delete data that you do not need.";
 
     /// <summary>Returns the size to which a group of this size may grow, 1 or more.</summary>
     public long LimitOf(long groupBytes) => Math.Max(1, Bytes - Math.Max(0, UsedBytes - groupBytes));

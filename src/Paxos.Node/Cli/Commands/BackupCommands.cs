@@ -23,7 +23,7 @@ internal static class BackupCommands
                 var path = parsed.GetRequiredValue(file);
                 Paths.CheckNewFile(file.Name, path);
                 if (Path.Exists(path))
-                    throw new UsageException($"{path} exists already. Choose a new name, or delete it first.");
+                    throw new UsageException($"{path} exists already. Choose a new name.");
                 using var node = run.Connect();
                 var client = new BackupClient(node, run.Endpoints);
                 run.Terminal.Progress.Show(() => $"copying: {client.Bytes / 1e6:N1} MB so far");
