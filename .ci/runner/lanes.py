@@ -17,7 +17,7 @@ POLL_SECONDS = 0.1
 class Running:
     """The process of one step. Its output goes to a file, because a process that the step leaves behind would keep a pipe open."""
 
-    def __init__(self, step: Step, log: Path) -> None:
+    def __init__(self, step: Step, seed: int, log: Path) -> None:
         self.step, self.log, self.began = step, log, time.monotonic()
         self.problem = ""
         self.kill_at = float("inf")
@@ -25,7 +25,8 @@ class Running:
         with log.open("wb") as output:
             # A process group, and not a session, because Linux may share the CPU among sessions whatever their niceness is.
             self.process = subprocess.Popen(
-                [*priority, "bash", "-c", step.run], stdin=subprocess.DEVNULL, stdout=output, stderr=output, process_group=0)
+                [*priority, "bash", "-c", step.run], env=os.environ | {"SEED": str(seed)},
+                stdin=subprocess.DEVNULL, stdout=output, stderr=output, process_group=0)
 
     def stop(self, problem: str) -> None:
         if not self.problem:
@@ -34,6 +35,9 @@ class Running:
 
     def has_ended(self) -> bool:
         if self.process.poll() is not None:
+            # Only after a stop, because a build leaves its compiler's server behind for the next one.
+            if self.problem:
+                self._signal(signal.SIGKILL)
             return True
         if 0 < self.step.minutes * 60 < time.monotonic() - self.began:
             self.stop(f"it took longer than {self.step.minutes} minutes")
@@ -54,8 +58,8 @@ class Running:
 
 
 class Lanes:
-    def __init__(self, steps: list[Step], logs: Path, on_result: Callable[[str, Result], None]) -> None:
-        self.waiting, self.logs, self.on_result = list(steps), logs, on_result
+    def __init__(self, steps: list[Step], seeds: dict[str, int], logs: Path, on_result: Callable[[str, Result], None]) -> None:
+        self.waiting, self.seeds, self.logs, self.on_result = list(steps), seeds, logs, on_result
         self.running: list[Running] = []
         self.failed: set[str] = set()
         self.is_interrupted = False
@@ -65,6 +69,13 @@ class Lanes:
 
     def run(self) -> None:
         """Returns when all steps have ended, or after an interrupt when the running ones have."""
+        try:
+            self._run()
+        finally:
+            for running in self.running:
+                running.stop("the runner has failed")
+
+    def _run(self) -> None:
         while self.running or (self.waiting and not self.is_interrupted):
             if self.is_interrupted:
                 for running in self.running:
@@ -85,7 +96,7 @@ class Lanes:
                 self.waiting.remove(step)
                 log = self.logs / f"{step.name}.log"
                 print(f"----- {step.name} has started, and writes to {log}")
-                self.running.append(Running(step, log))
+                self.running.append(Running(step, self.seeds[step.name], log))
 
     def _may_start(self, step: Step) -> bool:
         active = [running.step for running in self.running]

@@ -1,5 +1,7 @@
 """The command line of .ci/run, .ci/nightly and .ci/mutation. It runs in the root of the repository."""
 import argparse
+import contextlib
+import fcntl
 import os
 import random
 import re
@@ -8,6 +10,7 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from typing import IO
 
 from lanes import Lanes
 from results import Record, Result
@@ -30,7 +33,7 @@ def parse(tier: str, arguments: list[str]) -> argparse.Namespace:
         description=f"Runs the steps of the tier '{tier}' in .ci/steps.toml, each with its prerequisites. Without arguments, it runs all.",
         epilog=f"SEED=N sets the first seed of the simulators. Logs and durations are kept in {OUT}.")
     parser.add_argument("names", nargs="*", metavar="NAME", help="run this step, which may belong to any tier")
-    parser.add_argument("--failed", action="store_true", help="run the steps that have failed or did not end, with the last seed")
+    parser.add_argument("--failed", action="store_true", help="run the steps that have failed or did not end, each with its seed")
     parser.add_argument("--changed", metavar="BASE", help="run the steps whose inputs have changed since the commit BASE, committed or not")
     parser.add_argument("--list", action="store_true", help="print the chosen steps with their last durations, and run nothing")
     return parser.parse_intermixed_args(arguments)
@@ -48,32 +51,46 @@ def changed_paths(base: str) -> list[str]:
     return changed + git("ls-files", "--others", "--exclude-standard", "-z")
 
 
+def is_whole(options: argparse.Namespace) -> bool:
+    return not (options.names or options.failed or options.changed is not None)
+
+
 def choose(table: Table, tier: str, options: argparse.Namespace, record: Record) -> list[Step]:
     names = list(options.names)
     if options.failed:
-        if not record.results:
+        if all(result.tier != tier for result in record.results.values()):
             raise UsageError(f"{TIERS[tier]} has not run in this folder, so no step has failed.")
-        names += [name for name, result in record.results.items() if result.problem and name in table.steps]
+        names += [name for name, result in record.results.items() if result.problem and result.tier == tier and name in table.steps]
     if options.changed is not None:
         paths = changed_paths(options.changed)
         if unclaimed := table.unclaimed(paths):
             print(f"No step claims {unclaimed[0]!r}, so all steps are chosen.")
         names += table.affected(tier, paths)
-    if not (options.names or options.failed or options.changed is not None):
+    if is_whole(options):
         names = table.of_tier(tier)
         if options.list:
             names += [step.name for step in table.steps.values() if table.tier_of(step) == tier]
     return table.with_prerequisites(names)
 
 
-def choose_seed(options: argparse.Namespace, record: Record) -> int:
-    if given := os.environ.get("SEED"):
-        if not re.fullmatch(r"0|[1-9][0-9]{0,8}", given):
-            raise UsageError(f"SEED must be a number of up to nine digits, not '{given}'.")
-        return int(given)
+def choose_seeds(steps: list[Step], options: argparse.Namespace, record: Record) -> dict[str, int]:
+    given = os.environ.get("SEED")
+    if given and not re.fullmatch(r"0|[1-9][0-9]{0,8}", given):
+        raise UsageError(f"SEED must be a number of up to nine digits, not '{given}'.")
+    seed = int(given) if given else random.randrange(1 << 29)
     # With another seed, a simulation that has failed could pass without a repair.
-    is_repeat = options.failed or any(result.problem for result in record.results.values()) and options.names
-    return record.seed if is_repeat and record.seed is not None else random.randrange(1 << 29)
+    failed = {} if given or is_whole(options) else {name: result.seed for name, result in record.results.items() if result.problem}
+    return {step.name: failed.get(step.name, seed) for step in steps}
+
+
+def lock() -> IO[str]:
+    OUT.mkdir(parents=True, exist_ok=True)
+    file = (OUT / "lock").open("w", encoding="utf-8")
+    try:
+        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError as error:
+        raise UsageError("Another run uses this folder, with its build and its ports. Wait for it, or stop it.") from error
+    return file
 
 
 def print_list(steps: list[Step], record: Record) -> None:
@@ -103,17 +120,15 @@ def print_summary(tier: str, results: dict[str, Result], seconds: int) -> None:
     print(f"{sum(result.passed for result in results.values())} passed, {sum(result.failed for result in results.values())} failed")
 
 
-def run(tier: str, steps: list[Step], record: Record) -> bool:
+def run(table: Table, tier: str, steps: list[Step], seeds: dict[str, int], record: Record) -> bool:
     began = time.monotonic()
-    OUT.mkdir(parents=True, exist_ok=True)
     for step in steps:
         (OUT / f"{step.name}.log").unlink(missing_ok=True)
-    # Each step counts as failed until it has passed, so --failed also resumes a run that was killed.
-    record.update({step.name: Result(failed=1, problem="it did not run to its end") for step in steps})
-    os.environ.update(ENVIRONMENT, SEED=str(record.seed))
-    if any("$SEED" in step.run or tier == "nightly" for step in steps):
-        print(f"SEED={record.seed}")
-    lanes = Lanes(steps, OUT, lambda name, result: record.update({name: result}))
+    record.begin(seeds, tier)
+    os.environ.update(ENVIRONMENT)
+    for seed in sorted({seeds[step.name] for step in steps if "$SEED" in step.run}):
+        print(f"SEED={seed}")
+    lanes = Lanes(steps, seeds, OUT, lambda name, result: record.end(name, result, table.parts_of(name)))
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lanes.interrupt)
     lanes.run()
@@ -125,19 +140,19 @@ def run(tier: str, steps: list[Step], record: Record) -> bool:
 def main(tier: str, arguments: list[str]) -> int:
     options = parse(tier, arguments)
     try:
-        record = Record(OUT / f"{tier}.json")
-        steps = choose(Table(Path(".ci/steps.toml")), tier, options, record)
-        record.seed = choose_seed(options, record)
+        with contextlib.nullcontext() if options.list else lock():
+            table, record = Table(Path(".ci/steps.toml")), Record(OUT / "results.json")
+            steps = choose(table, tier, options, record)
+            if options.list:
+                print_list(steps, record)
+            elif not steps:
+                print("No step needs to run.\n0 passed, 0 failed")
+            elif not run(table, tier, steps, choose_seeds(steps, options, record), record):
+                return 1
+            return 0
     except UsageError as error:
         print(error, file=sys.stderr)
         return 2
-    if options.list:
-        print_list(steps, record)
-        return 0
-    if not steps:
-        print("No step needs to run.\n0 passed, 0 failed")
-        return 0
-    return 0 if run(tier, steps, record) else 1
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 """Judges the output of a step, and keeps the latest result of each step in a file."""
 import json
 import re
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
 from table import UsageError
@@ -15,6 +15,9 @@ class Result:
     seconds: int = 0
     # Why the step has not passed. Empty if it has.
     problem: str = ""
+    # The tier whose script has run the step, and the seed that it has used.
+    tier: str = ""
+    seed: int = 0
 
 
 def judge(output: str, exit_code: int, seconds: int, problem: str = "") -> Result:
@@ -34,21 +37,33 @@ def judge(output: str, exit_code: int, seconds: int, problem: str = "") -> Resul
 
 
 class Record:
-    """The seed of a tier's latest run, and the latest result of each step that the tier's script has run."""
+    """The latest result of each step."""
 
     def __init__(self, file: Path) -> None:
         self.file = file
         try:
-            stored = json.loads(file.read_text(encoding="utf-8")) if file.exists() else {"seed": None, "steps": {}}
-            self.seed: int | None = stored["seed"]
-            self.results = {name: Result(**result) for name, result in stored["steps"].items()}
-        except (ValueError, KeyError, TypeError) as error:
+            stored = json.loads(file.read_text(encoding="utf-8")) if file.exists() else {}
+            self.results = {name: Result(**result) for name, result in stored.items()}
+        except (ValueError, TypeError, AttributeError) as error:
             raise UsageError(f"{file} is damaged ({error}). It only holds the results of earlier runs, so delete it.") from error
 
-    def update(self, results: dict[str, Result]) -> None:
-        self.results.update(results)
+    def begin(self, seeds: dict[str, int], tier: str) -> None:
+        """Counts these steps as failed until they have passed, so that --failed also resumes a run that was killed."""
+        for name, seed in seeds.items():
+            seconds = self.results.get(name, Result()).seconds
+            self.results[name] = Result(failed=1, seconds=seconds, problem="it did not run to its end", tier=tier, seed=seed)
+        self._save()
+
+    def end(self, name: str, result: Result, parts: list[str]) -> None:
+        self.results[name] = replace(result, tier=self.results[name].tier, seed=self.results[name].seed)
+        # The step has run the tests of its parts too.
+        for part in parts:
+            if not result.problem and part in self.results:
+                self.results[part] = replace(self.results[part], failed=0, problem="")
+        self._save()
+
+    def _save(self) -> None:
         # Through a rename, because Ctrl-C must not leave half a file.
         temporary = self.file.with_suffix(".new")
-        steps = {name: asdict(result) for name, result in self.results.items()}
-        temporary.write_text(json.dumps({"seed": self.seed, "steps": steps}, indent=1), encoding="utf-8")
+        temporary.write_text(json.dumps({name: asdict(result) for name, result in self.results.items()}, indent=1), encoding="utf-8")
         temporary.replace(self.file)

@@ -63,6 +63,9 @@ class Table:
     def of_tier(self, tier: str) -> list[str]:
         return [step.name for step in self.steps.values() if step.tier == tier]
 
+    def parts_of(self, name: str) -> list[str]:
+        return [step.name for step in self.steps.values() if step.part_of == name]
+
     def claims(self, patterns: Sequence[str], path: str) -> bool:
         def matches(pattern: str) -> bool:
             if pattern.startswith("@"):

@@ -112,6 +112,8 @@ class RunnerTest(unittest.TestCase):
     def test_failed_uses_the_seed_of_the_failure_whatever_has_run_in_between(self):
         self.write("break-soak")
         self.expect("build soak", script="nightly", code=1, SEED="77")
+        self.write("style/rules")
+        self.expect("format", "--changed", "HEAD")
         self.expect("format", "format", script="nightly")
         self.expect("build soak", "--failed", script="nightly", code=1)
         self.assertEqual("77\n", (self.folder / "seed").read_text())
@@ -157,8 +159,20 @@ class RunnerTest(unittest.TestCase):
         self.assertIn("git cannot compare with 'nowhere'", self.expect("", "--changed", "nowhere", code=2))
         self.assertIn("has not run in this folder", self.expect("", "--failed", code=2))
         self.assertIn("SEED must be a number", self.expect("", code=2, SEED="1; ls"))
-        self.write("out/steps/ci.json", "{")
-        self.assertIn("ci.json is damaged", self.expect("", code=2))
+        for damage in ("{", "[]", '{"unit": 1}'):
+            self.write("out/steps/results.json", damage)
+            self.assertIn("results.json is damaged", self.expect("", code=2))
+
+    def test_a_second_run_in_the_same_folder_is_refused(self):
+        self.write_table(TABLE, format=".ci/nightly 2>second; test $? = 2")
+        self.expect("format", "format")
+        self.assertIn("Another run uses this folder", (self.folder / "second").read_text())
+
+    def test_a_part_has_passed_when_the_step_that_includes_it_has(self):
+        self.write("break-pages")
+        self.expect("pages", "pages", code=1)
+        self.expect("build unit", "unit")
+        self.expect("", "--failed")
 
     def test_a_wrong_table_runs_nothing_and_names_the_cause(self):
         for old, new, cause in [('"format"', '"unit"', "occurs twice"), ('"nightly"', '"night"', "unknown tier"),
@@ -191,6 +205,7 @@ class RealTableTest(unittest.TestCase):
     def test_a_change_of_a_page_does_not_build_the_solution(self):
         self.assertEqual(["conventions"], self.chosen("docs/internals/design.md", ".github/CONTRIBUTING.md"))
         self.assertEqual(["conventions", "examples"], self.chosen("docs/guide/app.md"))
+        self.assertNotIn("first-tier", self.chosen(*(str(page.relative_to(ROOT)) for page in ROOT.glob("src/*/README.md"))))
 
     def test_a_change_of_the_build_or_of_the_runner_chooses_all_steps(self):
         for path in ("Directory.Packages.props", "src/Directory.Build.props", "tests/Support/Ports/FreePorts.cs", ".ci/steps.toml"):
