@@ -145,7 +145,8 @@ public sealed class StateMachinesSpec
     {
         var begun = 0;
         var setup = PaxosSetup.Empty.WithMachine("count", () => new Counter(onFreeze: () => begun++));
-        await using var cluster = await Simulated.StartAsync("paxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2", setup: setup);
+        // More slots than a start on the slowest journal takes, and fewer than the writes.
+        await using var cluster = await Simulated.StartAsync("paxos.log { snapshot-every-slots = 15, retain-slots = 2 }", setup: setup);
         // Each node has frozen the empty state once, to warm up.
         begun = 0;
         foreach (var node in Nodes)
