@@ -328,15 +328,16 @@ internal sealed class Formation
         if (known == default)
         {
             strangers[from.Id] = from;
-            return $"Node {Name(from)} is not one of the members {Describe(Current!)}. To add it, start it with an empty data directory "
-                + "and --join, and run 'paxos members add'.";
+            return $"Node {Name(from)} is not one of the members {Describe(Current!)}. To add it, keep its data directory, "
+                + "start it with a new, empty one and --join, and run 'paxos members add'.";
         }
         if (known != from)
         {
             strangers[from.Id] = from;
             return $"Node {from.Id} has the incarnation {from.Incarnation}, but the member of this name has the incarnation "
                 + $"{known.Incarnation}. The data directory of the node is new, or belongs to another node. Start the node with its old "
-                + "data directory. If that is lost, start it with an empty one and --join, and run 'paxos members replace'.";
+                + "data directory. If that is lost and a majority of the other voters serves, start it with a new, empty one and --join, "
+                + "and run 'paxos members replace'.";
         }
         Note(from, hello, journal);
         if (!isOpen)

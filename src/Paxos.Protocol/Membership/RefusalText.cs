@@ -4,12 +4,14 @@ namespace Paxos.Protocol;
 internal sealed class RefusalText(Identity self)
 {
     private const string IfItIsLost =
-        "If that is lost, replace this node: start a new node of the same name with an empty data directory and --join, and run "
-        + "'paxos members replace'. Until then, the other nodes go on if they are a quorum.";
+        "If that is lost and a majority of the other voters serves, keep this directory, and replace this node: start a new node of the "
+        + "same name with another, empty data directory and --join, and run 'paxos members replace'.";
 
     private const string IfNobodyWasReady =
-        "You can also stop all nodes, delete all their data directories and start them again with --bootstrap, but only if no node of "
-        + "this cluster was ever ready. Otherwise, you lose data.";
+        "You can also stop all nodes, move all their data directories aside and start them again with --bootstrap, but only if no node "
+        + "of this cluster was ever ready. Otherwise, the new cluster lacks your data.";
+
+    private const string KeepDirectory = "Keep its data directory until you have checked that the cluster serves all its data.";
 
     public string JournalLost() =>
         $"This node ({Name(self.Member)}) was started before, but its journal does not say so. The journal was deleted, emptied or "
@@ -42,7 +44,7 @@ internal sealed class RefusalText(Identity self)
 
     public string Removed(Configuration current) =>
         $"This node ({Name(self.Member)}) was removed from the cluster. Since configuration {current.Epoch}, the members are "
-        + $"{Describe(current)}. The node takes no part any more, and its data directory is not needed any more.";
+        + $"{Describe(current)}. The node takes no part any more. {KeepDirectory}";
 
     public string Replaced(Member known, Configuration current, bool rejoins) =>
         $"This node ({Name(self.Member)}) was replaced by a new node of the same name, incarnation {known.Incarnation}, in configuration "
@@ -50,7 +52,7 @@ internal sealed class RefusalText(Identity self)
         + (rejoins
             ? "If that node stays silent while a quorum serves, this node sets its data aside and joins again. It does not if "
                 + "self-healing is paused, or if an operator has removed this node."
-            : "It takes no part any more, and its data directory is not needed any more.");
+            : $"It takes no part any more. {KeepDirectory}");
 
     public string LeftBehind(Configuration current, bool rejoins) =>
         $"This node ({Name(self.Member)}) belongs to a cluster that was lost. A new cluster with the members {Describe(current)} has begun with "
@@ -62,7 +64,7 @@ internal sealed class RefusalText(Identity self)
 
     public string OfEarlierCluster(Member from) =>
         $"Node {Name(from)} belongs to an earlier cluster '{self.Cluster}', from before a restore or a recovery, and is ignored. To add it, "
-        + "start it with a new, empty directory and --join, and run 'paxos members add'.";
+        + "keep its old directory, start it with a new, empty one and --join, and run 'paxos members add'.";
 
     public string OfOtherCluster(Member from) =>
         $"Node {Name(from)} belongs to another cluster that is also named '{self.Cluster}', and is ignored. Correct the addresses or the "
@@ -70,24 +72,24 @@ internal sealed class RefusalText(Identity self)
 
     public string FoundedInVain(Configuration existing) =>
         $"This node ({Name(self.Member)}) had begun to found cluster '{self.Cluster}' when it heard of one that exists, with the members "
-        + $"{Describe(existing)}. The node takes no part, and holds no data. To join that cluster, start it with an empty data directory.";
+        + $"{Describe(existing)}. The node takes no part, and holds no data. To join that cluster, start it with a new, empty directory.";
 
     public string SettingsDiffer(Configuration settings, Configuration theirs, Member from) =>
         $"Node {from.Id} was started with the members {Describe(theirs)}, but this node ({self.Node}) with {Describe(settings)}. No node "
         + "takes part until all name the same members, so nothing is decided yet. Name the same members on every node and start them "
-        + $"again. If the list of {from.Id} is wrong, first delete the data directories of all nodes that were started with it.";
+        + $"again. If the list of {from.Id} is wrong, first move aside the data directories of all nodes that were started with it.";
 
     public string RulesAreNewer(ulong first, ulong supported) =>
         $"Cluster '{self.Cluster}' is forming with log rules {first}, which this node ({self.Node}) supported when it first started. Now it "
         + $"supports rules up to {supported}. Start it with the newer version, and without paxos.log.newest-rules. Nothing is decided "
-        + "yet, so you can also stop all nodes, delete all their data directories and start them again with --bootstrap.";
+        + "yet, so you can also stop all nodes, move all their data directories aside and start them again with --bootstrap.";
 
     public string TwoGeneses(Configuration genesis, Configuration theirs, Member from) =>
         $"This node ({self.Node}) and node {from.Id} hold different beginnings of cluster '{self.Cluster}'. This node has the members "
         + $"{Describe(genesis, named: true)}, and node {from.Id} has {Describe(theirs, named: true)}. A data directory was deleted, or the "
         + "settings differed, while the cluster formed. No node has taken part with either beginning, and none can. If these data "
         + "directories have replaced older ones, put the old ones back. Otherwise, name the same members on every node, stop all "
-        + "nodes, delete all their data directories and start them again with --bootstrap.";
+        + "nodes, move all their data directories aside and start them again with --bootstrap.";
 
     public static string Name(Member member) => $"{member.Id}, incarnation {member.Incarnation}";
 

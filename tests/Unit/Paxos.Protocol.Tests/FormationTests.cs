@@ -268,8 +268,8 @@ public sealed class FormationTests
 
         Say(b, c);
         Say(c, b);
-        Refused(b.Formation, "different beginnings", "delete all their data directories");
-        Refused(c.Formation, "different beginnings", "delete all their data directories", $"a {new Incarnation(1)}", $"a {new Incarnation(4)}");
+        Refused(b.Formation, "different beginnings", "move all their data directories aside");
+        Refused(c.Formation, "different beginnings", "move all their data directories aside", $"a {new Incarnation(1)}", $"a {new Incarnation(4)}");
         Say(b, a);
         Refused(a.Formation, "by the incarnation");
     }
