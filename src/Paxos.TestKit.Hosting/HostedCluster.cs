@@ -36,6 +36,18 @@ public static class HostedCluster
         return cluster.ServicesOf(name);
     }
 
+    /// <summary>
+    /// Stops a node or an app if it is up, and starts it with another release of your app. Later restarts keep that release. It does not
+    /// wait until the node is ready.
+    /// </summary>
+    /// <param name="release">Registers the services of that release, like the argument of <see cref="StartAsync"/>.</param>
+    /// <param name="more">HOCON for this start. It overrides the settings of the cluster.</param>
+    public static Task DeployAsync(this SimulatedCluster cluster, string name, Action<IHostApplicationBuilder> release, string more = "")
+    {
+        ArgumentNullException.ThrowIfNull(release);
+        return cluster.InstallAsync(name, machine => machine.NewApp = () => new VirtualHost(release), more);
+    }
+
     /// <summary>Returns the services of the running process. A restart creates others.</summary>
     /// <exception cref="ArgumentException">The process is down, or has no host.</exception>
     public static IServiceProvider ServicesOf(this SimulatedCluster cluster, string name) =>

@@ -140,8 +140,8 @@ public sealed class SimulatedCluster : IAsyncDisposable
             machine.Disk!.SyncAll();
         var address = $"paxos.address = \"{VirtualCluster.AddressOf(node)}\"";
         var isFounder = defaults.Contains($".members.{node}.", StringComparison.Ordinal);
-        machine.NewApp = NewApp;
-        var started = cluster.StartNode(machine, Settings(more, isFounder ? "" : address), setup);
+        machine.NewApp ??= NewApp;
+        var started = cluster.StartNode(machine, Settings(more, isFounder ? "" : address), machine.Setup ?? setup);
         systemName = System(node).Name;
         return started;
     }
@@ -163,7 +163,8 @@ public sealed class SimulatedCluster : IAsyncDisposable
     {
         var machine = cluster.Machines.GetValueOrDefault(name) is { Disk: null } known ? Stopped(known) : Add(name, hasDisk: false);
         var contacts = $"paxos.client.contacts = [{string.Join(", ", Names.Select(node => $"\"{VirtualCluster.AddressOf(node)}\""))}]";
-        return cluster.StartApp(machine, Settings(more, $"{contacts}\npaxos.client.system = {systemName}"), setup ?? this.setup);
+        var settings = Settings(more, $"{contacts}\npaxos.client.system = {systemName}");
+        return cluster.StartApp(machine, settings, setup ?? machine.Setup ?? this.setup);
     }
 
     /// <summary>
@@ -186,6 +187,33 @@ public sealed class SimulatedCluster : IAsyncDisposable
             return Start(node, more);
         Wipe(node);
         return Start(node, $"{Joins}\n{more}");
+    }
+
+    /// <summary>
+    /// Stops a node or an app if it is up, and starts it with another release of your app. Later restarts keep that release. Call it for
+    /// each node in turn to test a rollout or a rollback. It does not wait until the node is ready.
+    /// </summary>
+    /// <param name="release">The state machines and codecs of that release.</param>
+    /// <param name="more">HOCON for this start. It overrides the settings of the cluster.</param>
+    /// <exception cref="InvalidOperationException">The machine runs a hosted app, which has an overload of its own.</exception>
+    public Task DeployAsync(string name, PaxosSetup release, string more = "")
+    {
+        ArgumentNullException.ThrowIfNull(release);
+        return (Known(name).NewApp ?? (Known(name).Disk is null ? null : NewApp)) is null
+            ? InstallAsync(name, machine => machine.Setup = release, more)
+            : throw new InvalidOperationException($"'{name}' runs a hosted app. Pass a function that registers its services instead.");
+    }
+
+    internal async Task InstallAsync(string name, Action<Machine> install, string more)
+    {
+        var machine = Known(name);
+        await (machine.Running is null ? machine.Ended : StopAsync(name)).ConfigureAwait(false);
+        install(machine);
+        run.Events.Note(name, "gets another release");
+        if (machine.Disk is null)
+            StartApp(name, more);
+        else
+            Start(name, more);
     }
 
     /// <summary>Deletes the data directory of a node that is down.</summary>

@@ -32,6 +32,9 @@ internal sealed class Machine(string name, VirtualDisk? disk)
     /// <summary>Makes the user's app for each start. Null: the machine runs only an actor system.</summary>
     public Func<IVirtualApp>? NewApp { get; set; }
 
+    /// <summary>The release of the app that was deployed to this machine. Null: that of the cluster.</summary>
+    public PaxosSetup? Setup { get; set; }
+
     /// <summary>Gets each entry of <see cref="Log"/>.</summary>
     public Action<LogEvent>? Logged { get; set; }
 
