@@ -18,9 +18,8 @@ public static class ZooKeeperSetup
     {
         var chosen = options ?? new ZooKeeperOptions();
         chosen.Check();
-        var settings = new TreeSettings((uint)chosen.Tick.TotalMilliseconds, (uint)chosen.CleanEvery.TotalMilliseconds);
         return setup
-            .WithMachine(Name, () => new ReplicatedTree(settings))
+            .WithTree(chosen)
             .WithListener(async (paxos, ct) =>
             {
                 SettingWarnings.Log(paxos.System, SettingWarnings.OfZooKeeper(paxos.System.Settings.Config, ZooKeeperOptions.DefaultConfig()));
@@ -30,5 +29,12 @@ public static class ZooKeeperSetup
                     admin.Server = listener.Server;
                 return listener;
             });
+    }
+
+    /// <summary>Adds the state machine without the server.</summary>
+    internal static PaxosSetup WithTree(this PaxosSetup setup, ZooKeeperOptions options)
+    {
+        var settings = new TreeSettings((uint)options.Tick.TotalMilliseconds, (uint)options.CleanEvery.TotalMilliseconds);
+        return setup.WithMachine(Name, () => new ReplicatedTree(settings));
     }
 }

@@ -111,6 +111,15 @@ public sealed record GroupStatus(
     /// <summary>Slots up to this one are in a durable snapshot, and no longer in the journal.</summary>
     public ulong Trimmed { get; init; }
 
+    /// <summary>The version of the state machine that is in force, as far as this node has applied the log. 0 without versions.</summary>
+    public int Version { get; init; }
+
+    /// <summary>
+    /// True if the replica of this node has stopped until its next start, because it differs from the others or cannot apply an entry.
+    /// The node still votes. <see cref="Reason"/> says what to do.
+    /// </summary>
+    public bool IsStopped { get; init; }
+
     /// <summary>On the leader: the number of chosen slots that each other node still lacks.</summary>
     public IReadOnlyDictionary<NodeId, ulong> Lags { get; init; } = ImmutableDictionary<NodeId, ulong>.Empty;
 

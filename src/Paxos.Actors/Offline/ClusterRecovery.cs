@@ -55,6 +55,7 @@ internal static class ClusterRecovery
             recovered = old;
             var (name, first) = (cluster ?? old.Identity.Cluster, node ?? old.Identity.Node);
             var succession = (options ?? new RestoreOptions()).After(old.Succession, platform.Time);
+            CopyAssumedSettings(survivor, unfinished);
             await Task.Run(() => Write(platform, old, unfinished, name, first, succession, ct), ct).ConfigureAwait(false);
             var decisions = old.Decisions?.Read() ?? [];
             var start = new ClusterStart(name, first, ProtocolsOf(old)[GroupId.Default.ToString()], old.RegisterGroups, succession, old.Members)
@@ -96,6 +97,13 @@ internal static class ClusterRecovery
             var events = protocol.Begin(log.Snapshot?.Slot ?? 0, log.Snapshot?.State!.Ballot ?? Ballot.None, first, Entries(log, old.Members, first));
             Write(table, PersistenceId.Of(cluster, log.Group.ToString(), identity.Member, RoleNames.OfLog(protocol.Storing)), events, platform.Time);
         }
+    }
+
+    private static void CopyAssumedSettings(string survivor, string directory)
+    {
+        var file = Path.Combine(survivor, AssumedSettingsFile.Name);
+        if (File.Exists(file) && !AssumedSettingsFile.IsDamaged(survivor))
+            new DurableFile().Replace(Path.Combine(directory, AssumedSettingsFile.Name), File.ReadAllBytes(file));
     }
 
     private static void Copy(OfflineSnapshot snapshot, string directory, string cluster, TimeProvider time)

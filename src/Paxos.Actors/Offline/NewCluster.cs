@@ -52,6 +52,9 @@ internal static class NewCluster
               journal-plugin = "paxos.sqlite-journal"
               # The node's own settings decide about later rules.
               log.newest-rules = {{(start.HasStore ? LogRules.DecisionsHaveStore : LogRules.ClustersHaveSuccessors)}}
+              # A snapshot would keep what a recovered log has computed with these settings, which are not the operator's.
+              log { snapshot-every-slots = {{int.MaxValue}}, snapshot-soonest-slots = {{int.MaxValue}} }
+              log.snapshot-every-bytes = {{int.MaxValue}}
               decisions.disk-reserve-bytes = 1
               registers.groups = {{registerGroups.Groups}}
               registers.group-segments = {{registerGroups.Segments}}

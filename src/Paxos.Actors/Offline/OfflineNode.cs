@@ -272,6 +272,8 @@ internal sealed class OfflineNode : IDisposable
         RegisterGroups = RegisterGroups with { Groups = Math.Max(RegisterGroups.Groups, logs) };
         if (ProtocolsFile.Read(directory) is null)
             Add($"The file {Path.Combine(directory, ProtocolsFile.Name)} is damaged", WayOut);
+        if (AssumedSettingsFile.IsDamaged(directory))
+            Add($"The file {Path.Combine(directory, AssumedSettingsFile.Name)} is damaged", WayOut);
     }
 
     private void ReadLogs(OfflineJournal? journal, IReadOnlyCollection<PersistenceId> ids)

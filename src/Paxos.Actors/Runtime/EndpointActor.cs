@@ -55,7 +55,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             healer = Context.ActorOf(HealerActor.Props(node, policy, members), "healer");
         Context.ActorOf(PeersActor.Props(node), "peers");
         foreach (var log in logs.All)
-            log.Open(Context.ActorOf(LogClientActor.Props(node, log.Board), $"client-{log.Group}"));
+            log.Open(Context.ActorOf(LogClientActor.Props(node, log), $"client-{log.Group}"));
         formation = Context.ActorOf(Restarting(FormationActor.Props(node, directory), "formation"), "forming");
         rosterKeeper = Context.ActorOf(Restarting(RosterActor.Props(node, directory, logs), "roster"), "rostering");
         groups = new GroupHost(node, logs, hosted, Context, formation, rosterKeeper);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Akka.Configuration;
 using Paxos.Actors.Exceptions;
 using Paxos.Protocol;
@@ -65,6 +66,7 @@ public sealed class LogSection
         WatchHistoryBytes = read.AtLeastOne("watch-history-bytes");
         WatchBuffer = read.AtLeastOne("watch-buffer");
         WatchProgress = read.Duration("watch-progress");
+        SkipsUndecodableThrough = ReadSkipped(log, read);
     }
 
     /// <summary>The maximum of <c>snapshot-chunk-bytes</c>. Heartbeats would wait too long behind larger pieces.</summary>
@@ -100,4 +102,25 @@ public sealed class LogSection
     public int WatchBuffer { get; }
 
     public TimeSpan WatchProgress { get; }
+
+    /// <summary>The slot of each group in <c>skip-undecodable</c>.</summary>
+    internal IReadOnlyDictionary<GroupId, ulong> SkipsUndecodableThrough { get; }
+
+    private static Dictionary<GroupId, ulong> ReadSkipped(Config log, SettingReader read)
+    {
+        const string Setting = "skip-undecodable";
+        var slots = new Dictionary<GroupId, ulong>();
+        // An app may pass a section without the defaults.
+        foreach (var item in log.HasPath(Setting) ? read.Texts(Setting) : [])
+        {
+            if (item.Split(':') is not [var group, var number]
+                || !NodeId.IsValid(group)
+                || !ulong.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var slot))
+            {
+                throw read.Wrong(Setting, $"has '{item}'. Write the name of a state machine and a slot, such as \"stock:1234\"");
+            }
+            slots[new GroupId(group)] = Math.Max(slot, slots.GetValueOrDefault(new GroupId(group)));
+        }
+        return slots;
+    }
 }

@@ -44,6 +44,7 @@ internal sealed class DataDirectory : IDisposable
         identityFile = Path.Combine(path, IdentityName);
         JournalFile = Path.Combine(path, JournalName);
         Addresses = new AddressFile(Path.Combine(path, AddressesName), files);
+        AssumedSettings = new AssumedSettingsFile(path, files);
     }
 
     public Identity Identity { get; private set; } = null!;
@@ -61,6 +62,8 @@ internal sealed class DataDirectory : IDisposable
     public bool HasStore { get; private set; }
 
     public AddressFile Addresses { get; }
+
+    public AssumedSettingsFile AssumedSettings { get; }
 
     public SetAside Aside => new(path, files);
 
@@ -125,6 +128,9 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Called before the first record that an earlier version would overlook. Any thread may call it.</summary>
     public void MarkStore() => Mark(isFormed: false, hasStore: true);
 
+    /// <summary>Called before the node records that it is a member.</summary>
+    public void SaveAssumedSettings() => TranslateDiskErrors(AssumedSettings.Save);
+
     /// <exception cref="IOException">The disk has failed.</exception>
     public void MarkClusterSeen()
     {
@@ -169,6 +175,7 @@ internal sealed class DataDirectory : IDisposable
             BeBorn(cluster, node, registerGroups);
         else
             throw NoIdentity(node);
+        AssumedSettings.Read();
         HasSeenCluster = File.Exists(Path.Combine(path, ClusterSeenName));
         held.Own(LinkedPart.In(path));
     }
@@ -213,7 +220,7 @@ internal sealed class DataDirectory : IDisposable
 
     private PaxosConfigurationException IdentityLost() => new(
         $"The data directory {path} holds a journal ({(File.Exists(JournalFile) ? JournalFile : SegmentDirectory)}) but no identity. Either the file {identityFile} was deleted, or the "
-        + "journal was copied here. Restore that file. For a new node, use an empty directory.");
+        + "journal was copied here. Restore that file. For a new node, use another, empty directory.");
 
     private PaxosConfigurationException OfAnother(string whose) => new(
         $"The data directory {path} belongs to {whose} (file {identityFile}). Use this node's own directory.");

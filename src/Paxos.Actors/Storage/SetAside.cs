@@ -16,7 +16,8 @@ internal sealed class SetAside(string directory, DurableFile files)
     private static readonly string[] Patterns =
     [
         DataDirectory.IdentityName, $"{DataDirectory.StoreName}*", DataDirectory.Snapshots, DurableEndFile.Name, ProtocolsFile.Name,
-        RegisterGroupsFile.Name, DataDirectory.Segments, $"{DataDirectory.JournalName}-*", DataDirectory.JournalName,
+        RegisterGroupsFile.Name, AssumedSettingsFile.Name, DataDirectory.Segments,
+        $"{DataDirectory.JournalName}-*", DataDirectory.JournalName,
     ];
 
     private readonly string marker = Path.Combine(directory, MarkerName);

@@ -10,7 +10,7 @@ internal static class ConnectivityFormat
         switch (message)
         {
             case Ping m:
-                proto.Ping = new Proto.Ping { Round = m.Round, Boot = m.Boot };
+                proto.Ping = new Proto.Ping { Round = m.Round, Boot = m.Boot, Versioned = { m.Versioned.Select(group => $"{group}") } };
                 break;
             case Pong m:
                 proto.Pong = ToProto(m);
@@ -23,11 +23,15 @@ internal static class ConnectivityFormat
 
     public static Message? TryRead(Proto.Envelope proto) => proto.MessageCase switch
     {
-        MessageCase.Ping => new Ping(proto.Ping.Round, proto.Ping.Boot),
+        MessageCase.Ping => new Ping(proto.Ping.Round, proto.Ping.Boot)
+        {
+            Versioned = proto.Ping.Versioned.Convert(group => new GroupId(group)),
+        },
         MessageCase.Pong when proto.Pong is var m =>
             new Pong(m.Round, m.Asker, m.Boot, m.Hears.Convert(BasicFormat.ToNodeId), m.Reports.Convert(report => new HeardNode(BasicFormat.ToNodeId(report.Node), report.Boot, report.Hears.Convert(BasicFormat.ToNodeId))), m.IsNew, m.Rules)
             {
                 LacksDecisions = m.LacksDecisions,
+                Versions = m.Versions.Convert(machine => new MachineVersion(new GroupId(machine.Group), machine.Newest)),
             },
         _ => null,
     };
@@ -40,6 +44,7 @@ internal static class ConnectivityFormat
         IsNew = pong.IsNew,
         Rules = pong.Rules,
         LacksDecisions = pong.LacksDecisions,
+        Versions = { pong.Versions.Select(machine => new Proto.MachineVersion { Group = $"{machine.Group}", Newest = machine.Newest }) },
         Hears = { pong.Hears.Select(node => node.ToString()) },
         Reports =
         {

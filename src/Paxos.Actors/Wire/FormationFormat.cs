@@ -37,6 +37,7 @@ internal static class FormationFormat
             QuotaBytes = heartbeat.QuotaBytes,
             MemoryBytes = heartbeat.MemoryBytes,
             Removed = heartbeat.Removed?.ToProto() ?? ByteString.Empty,
+            AssumedSettings = UnsafeByteOperations.UnsafeWrap(heartbeat.AssumedSettings.Bytes),
             Current = hello.Current is { } current ? UnsafeByteOperations.UnsafeWrap(current.Encode().Bytes) : ByteString.Empty,
         };
         if (heartbeat.StoredThrough is { } position)
@@ -74,7 +75,8 @@ internal static class FormationFormat
         proto.MemoryBytes,
         proto.HasStoredThrough ? proto.StoredThrough : null,
         proto.HasRoomBytes ? proto.RoomBytes : null,
-        proto.Removed.IsEmpty ? null : proto.Removed.ToIncarnation());
+        proto.Removed.IsEmpty ? null : proto.Removed.ToIncarnation(),
+        new Value(proto.AssumedSettings.Memory));
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {

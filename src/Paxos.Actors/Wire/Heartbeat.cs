@@ -16,6 +16,7 @@ namespace Paxos.Actors.Wire;
 /// <param name="StoredThrough">The marked position of the sender's store of decisions. Null: it has no open store.</param>
 /// <param name="RoomBytes">The sender's free space above its reserve. Null: it is unknown.</param>
 /// <param name="Removed">The receiver's incarnation, if the sender knows that an operator has removed it.</param>
+/// <param name="AssumedSettings">The content of the sender's file of that name, for a new member. Empty: it has none.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -33,4 +34,5 @@ internal sealed record Heartbeat(
     long MemoryBytes = 0,
     ulong? StoredThrough = null,
     long? RoomBytes = null,
-    Incarnation? Removed = null) : Message;
+    Incarnation? Removed = null,
+    Value AssumedSettings = default) : Message;

@@ -17,6 +17,8 @@ internal static class LogFormat
                 break;
             case StateDigest m:
                 proto.StateDigest = new Proto.StateDigest { Slot = m.Slot, Digest = m.Digest, WantsAnswer = m.WantsAnswer };
+                if (m.StateHash is { } hash)
+                    proto.StateDigest.StateHash = hash;
                 break;
             case ConfirmRead m:
                 proto.ConfirmRead = new Proto.ConfirmRead { Id = m.Id };
@@ -65,7 +67,8 @@ internal static class LogFormat
     public static Message? TryRead(Proto.Envelope proto) => proto.MessageCase switch
     {
         MessageCase.Submit => new Submit(proto.Submit.Id, proto.Submit.Commands.Convert(BasicFormat.FromProto)),
-        MessageCase.StateDigest when proto.StateDigest is var m => new StateDigest(m.Slot, m.Digest, m.WantsAnswer),
+        MessageCase.StateDigest when proto.StateDigest is var m =>
+            new StateDigest(m.Slot, m.Digest, m.WantsAnswer) { StateHash = m.HasStateHash ? m.StateHash : null },
         MessageCase.ConfirmRead => new ConfirmRead(proto.ConfirmRead.Id),
         MessageCase.ReadConfirmed => new ReadConfirmed(proto.ReadConfirmed.Id, proto.ReadConfirmed.Slot),
         MessageCase.Fetch => new Fetch(proto.Fetch.From),

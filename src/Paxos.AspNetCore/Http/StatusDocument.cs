@@ -80,6 +80,14 @@ internal sealed record GroupDocument(
     long? JournalBytes,
     ConfigurationDocument Configuration)
 {
+    /// <summary>The version of the state machine. Left out if it is 0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Version { get; init; }
+
+    /// <summary>True if the replica of this node has stopped. Otherwise left out.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Stopped { get; init; }
+
     public static GroupDocument From(GroupStatus group) => new(
         group.Group,
         group.Reason,
@@ -93,7 +101,11 @@ internal sealed record GroupDocument(
         group.QuorumConnected,
         group.Lags.ToDictionary(lag => lag.Key.ToString(), lag => lag.Value),
         group.JournalBytes,
-        ConfigurationDocument.From(new ConfigurationStatus(group.Epoch, group.ConfigurationSlot, group.Voters, group.Learners)));
+        ConfigurationDocument.From(new ConfigurationStatus(group.Epoch, group.ConfigurationSlot, group.Voters, group.Learners)))
+    {
+        Version = group.Version,
+        Stopped = group.IsStopped,
+    };
 }
 
 /// <param name="Epoch">0: there is no configuration yet, only the members in the settings.</param>

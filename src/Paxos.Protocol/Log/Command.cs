@@ -54,6 +54,12 @@ internal abstract record Command
     /// <summary>From this entry on, replicas follow all <see cref="LogRules"/> up to this number.</summary>
     public sealed record UseRules(ulong Number) : Command;
 
+    /// <summary>From this command on, replicas use these settings instead of any others.</summary>
+    public sealed record UseSettings(ReplicatedSettings Settings) : Command;
+
+    /// <summary>From this command on, the state machine behaves as this version or a later one.</summary>
+    public sealed record UseVersion(int Number) : Command;
+
     /// <summary>
     /// Leaves out this many numbers of commands, which are also the versions of registers and the numbers of sessions. Logs that were
     /// recovered with rules 4 contain it.
@@ -123,6 +129,14 @@ internal abstract record Command
                 writer.Number(m.Generation);
                 WriteOptional(writer, m.Nonce);
                 break;
+            case UseSettings m:
+                writer.Number(10);
+                m.Settings.Write(writer);
+                break;
+            case UseVersion m:
+                writer.Number(11);
+                writer.Number((ulong)m.Number);
+                break;
         }
         return this is Apply ? writer.Taken : new Value(writer.Written.ToArray());
     }
@@ -148,6 +162,8 @@ internal abstract record Command
                 7 => new Succeed(Succession.Read(ref reader)),
                 8 => new Report(GroupReport.Read(ref reader)),
                 9 => new Revoke(reader.Number(), ReadOptional(ref reader)),
+                10 => new UseSettings(ReplicatedSettings.Read(ref reader)),
+                11 => new UseVersion((int)Math.Min(reader.Number(), int.MaxValue)),
                 _ => null,
             };
         }
@@ -165,6 +181,8 @@ internal abstract record Command
         Apply m => $"{m.Session}/{m.Sequence} {m.Payload}",
         Keyed m => $"{m.Key} {m.Payload}",
         UseRules m => $"use rules {m.Number}",
+        UseSettings => "use settings",
+        UseVersion m => $"use version {m.Number}",
         Skip m => $"skip {m.Numbers}",
         Succeed m => $"succeed above {m.Succession.Floor}",
         Report m => $"groups of {m.Groups.Member.Id}",

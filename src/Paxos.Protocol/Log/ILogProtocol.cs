@@ -194,4 +194,10 @@ internal interface ILogConsumer
     bool HasUserDeadline => false;
 
     ulong Rules => 0;
+
+    /// <summary>The settings in force. Null: the consumer has none.</summary>
+    ReplicatedSettings? Settings => null;
+
+    /// <summary>The version of the state machine that is in force.</summary>
+    int Version => 0;
 }

@@ -78,6 +78,12 @@ public sealed record LogOptions
     /// <summary>The epoch of the configuration in force at the first slot. It is higher for a group that was added after the members changed.</summary>
     internal uint FirstEpoch { get; init; } = Configuration.FirstEpoch;
 
+    /// <summary>The group of this log, under which heartbeats name the versions of its state machine.</summary>
+    internal GroupId Group { get; init; }
+
+    /// <summary>The settings that this node brings into force when it leads.</summary>
+    internal ReplicatedSettings Settings { get; init; } = new(LogSettings.Default);
+
     public RetryDelays Retry { get; init; } = RetryDelays.Default;
 
     /// <summary>The maximum random delay before a node stands for leader.</summary>

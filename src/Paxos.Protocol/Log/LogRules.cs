@@ -12,7 +12,7 @@ namespace Paxos.Protocol.Log;
 internal static class LogRules
 {
     /// <summary>The highest number that this version supports.</summary>
-    public const ulong Newest = 9;
+    public const ulong Newest = 10;
 
     /// <summary>A command that a deposed leader left behind is not applied if its idempotency key is unknown.</summary>
     internal const ulong LateKeysAreRefused = 1;
@@ -85,4 +85,13 @@ internal static class LogRules
 
     /// <summary>Every member decodes transactions with more than 128 items in a list.</summary>
     public const ulong TransactionsMayBeLong = 9;
+
+    /// <summary><see cref="Command.UseSettings"/> has an effect, and snapshots have the settings in force.</summary>
+    public const ulong SettingsAreReplicated = 10;
+
+    /// <summary><see cref="Command.UseVersion"/> has an effect, and snapshots have the version in force.</summary>
+    public const ulong MachinesHaveVersions = 10;
+
+    /// <summary>A replica stops before a command that it cannot decode, instead of recording a failure.</summary>
+    public const ulong UndecodableCommandsStop = 10;
 }

@@ -1,6 +1,8 @@
 namespace Paxos.Protocol.Log;
 
-/// <summary>Settings on which the results of commands depend. They must be the same on every node of a group.</summary>
+/// <summary>
+/// Settings on which the results of commands depend. The leader writes its values into the log, and they apply from that entry on.
+/// </summary>
 public sealed record LogSettings
 {
     public static readonly LogSettings Default = new();

@@ -66,7 +66,7 @@ public sealed record Transfer(ulong Id, NodeId To) : Message
     public override string ToString() => $"Transfer({To})";
 }
 
-/// <summary>To the local proposer. This node must never lead again, because its replica has diverged.</summary>
+/// <summary>To the local proposer. This node must never lead again, because its replica has diverged or stopped.</summary>
 public sealed record Resign : Message
 {
     public override string ToString() => "Resign";
@@ -108,6 +108,12 @@ public sealed record WhenApplied(ulong Slot) : Message
 /// <param name="At">The highest ballot of all batches up to that slot.</param>
 public sealed record Applied(ulong Slot, ulong TimeMs, ulong Rules = 0, Ballot At = default) : Message
 {
+    /// <inheritdoc cref="ILogConsumer.Settings"/>
+    internal ReplicatedSettings? Settings { get; init; }
+
+    /// <inheritdoc cref="ILogConsumer.Version"/>
+    internal int Version { get; init; }
+
     public override string ToString() => $"Applied({Slot}, {TimeMs})";
 
     /// <summary>Kept for applications written against commit aca5d01.</summary>

@@ -6,7 +6,14 @@ namespace Paxos.Protocol;
 internal readonly record struct HeardNode(NodeId Node, ulong Boot, EquatableArray<NodeId> Hears);
 
 /// <summary>A heartbeat between two nodes. All their groups share it.</summary>
-internal sealed record Ping(ulong Round, ulong Boot) : Message;
+internal sealed record Ping(ulong Round, ulong Boot) : Message
+{
+    /// <summary>The groups whose state machine has versions on the sender. Most nodes have none, however many groups they host.</summary>
+    public EquatableArray<GroupId> Versioned { get; init; }
+}
+
+/// <summary>The <see cref="Log.IStateMachine.NewestVersion"/> of a group on one node.</summary>
+internal readonly record struct MachineVersion(GroupId Group, int Newest);
 
 /// <param name="Asker">The process that sent the <see cref="Ping"/>.</param>
 /// <param name="IsNew">True if the sender's process began to hear other nodes so recently that it cannot have led.</param>
@@ -16,6 +23,9 @@ internal sealed record Pong(
 {
     /// <summary>True if the sender is still copying decisions, so that a new epoch would have to wait for it.</summary>
     public bool LacksDecisions { get; init; }
+
+    /// <summary>The versions of those groups in <see cref="Ping.Versioned"/> that the sender hosts.</summary>
+    public EquatableArray<MachineVersion> Versions { get; init; }
 
     /// <summary>Returns the process of this node that the sender last heard, or 0.</summary>
     public ulong BootOf(NodeId node)
@@ -36,6 +46,9 @@ internal sealed record Connectivity(ImmutableSortedDictionary<NodeId, Pong> Hear
 
     /// <summary>The newest <see cref="Log.LogRules"/> that this process supports.</summary>
     public ulong Rules { get; init; }
+
+    /// <summary>The state machines of this process that have a version above 0.</summary>
+    public EquatableArray<MachineVersion> Versions { get; init; }
 
     public bool Hears(NodeId node) => Heard.ContainsKey(node);
 
@@ -69,6 +82,36 @@ internal sealed record Connectivity(ImmutableSortedDictionary<NodeId, Pong> Hear
             shared = Math.Min(shared, node == self ? Rules : Heard.TryGetValue(node, out var pong) ? pong.Rules : 0);
         return shared;
     }
+
+    public int OwnVersionOf(GroupId group) => Find(Versions, group) ?? 0;
+
+    /// <summary>
+    /// Returns the newest version of a state machine that this node and all these nodes support, or 0 if one of them is not heard. A node
+    /// that does not host the state machine does not count.
+    /// </summary>
+    public int VersionOf(GroupId group, NodeId self, ReadOnlySpan<NodeId> nodes)
+    {
+        var shared = OwnVersionOf(group);
+        foreach (var node in nodes)
+        {
+            if (node == self)
+                continue;
+            // An earlier release does not say what it hosts.
+            var tells = Heard.TryGetValue(node, out var pong) && pong.Rules >= Log.LogRules.MachinesHaveVersions;
+            shared = tells ? Math.Min(shared, Find(pong!.Versions, group) ?? shared) : 0;
+        }
+        return shared;
+    }
+
+    private static int? Find(EquatableArray<MachineVersion> versions, GroupId group)
+    {
+        foreach (var version in versions.AsSpan())
+        {
+            if (version.Group == group)
+                return version.Newest;
+        }
+        return null;
+    }
 }
 
 /// <summary>
@@ -79,8 +122,11 @@ internal sealed record Connectivity(ImmutableSortedDictionary<NodeId, Pong> Hear
 /// The number of rounds without an answer after which a node is not heard any more. Late answers raise it to at most five times this
 /// number.
 /// </param>
-internal sealed class FailureDetector(NodeId self, ulong boot, int patience, ulong rules = 0)
+/// <param name="hosted">All groups of this node.</param>
+internal sealed class FailureDetector(NodeId self, ulong boot, int patience, ulong rules = 0, IReadOnlyList<MachineVersion>? hosted = null)
 {
+    private readonly Dictionary<GroupId, MachineVersion> machines = (hosted ?? []).ToDictionary(machine => machine.Group);
+    private readonly EquatableArray<GroupId> versioned = new([.. Versioned(hosted).Select(machine => machine.Group)]);
     private readonly SortedDictionary<NodeId, Answer> answers = [];
     private ImmutableArray<NodeId> peers = [];
     private ulong round;
@@ -95,7 +141,7 @@ internal sealed class FailureDetector(NodeId self, ulong boot, int patience, ulo
     /// <param name="BrokenThrough">The last round in which the connection was broken.</param>
     private readonly record struct Answer(ulong Round, Pong Pong, ulong Lateness, ulong BrokenThrough);
 
-    public Connectivity View { get; private set; } = Connectivity.Nobody with { Rules = rules };
+    public Connectivity View { get; private set; } = Connectivity.Nobody with { Rules = rules, Versions = new([.. Versioned(hosted)]) };
 
     /// <inheritdoc cref="Pong.LacksDecisions"/>
     public bool LacksDecisions { get; set; }
@@ -118,7 +164,7 @@ internal sealed class FailureDetector(NodeId self, ulong boot, int patience, ulo
                 answers[node] = answer with { Lateness = answer.Lateness / 2 };
         }
         foreach (var peer in peers)
-            effects.SendNow(peer, new Ping(round, boot));
+            effects.SendNow(peer, new Ping(round, boot) { Versioned = versioned });
         return changed;
     }
 
@@ -138,6 +184,7 @@ internal sealed class FailureDetector(NodeId self, ulong boot, int patience, ulo
                     rules)
                 {
                     LacksDecisions = LacksDecisions,
+                    Versions = ping.Versioned.Count == 0 ? default : VersionsOf(ping.Versioned),
                 });
                 return false;
             // The answer to an earlier process of this node may have a higher round. It would hide newer answers.
@@ -154,6 +201,12 @@ internal sealed class FailureDetector(NodeId self, ulong boot, int patience, ulo
 
     /// <summary>The node's process has probably ended. A wrong report does no harm, because the next answer corrects it.</summary>
     public bool OnEnded(NodeId node) => answers.Remove(node) && Look();
+
+    private static IEnumerable<MachineVersion> Versioned(IReadOnlyList<MachineVersion>? hosted) =>
+        hosted?.Where(machine => machine.Newest > 0) ?? [];
+
+    private EquatableArray<MachineVersion> VersionsOf(EquatableArray<GroupId> groups) =>
+        new([.. groups.Where(machines.ContainsKey).Select(group => machines[group])]);
 
     private bool Look()
     {

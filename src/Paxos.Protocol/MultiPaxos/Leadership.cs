@@ -124,7 +124,7 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
     {
         if (Service is not null || barrier == 0 || barrier > chosenThrough || applied.Slot < barrier)
             return;
-        Service = new LeaderService(context, progress, applied.Rules);
+        Service = new LeaderService(context, progress, applied);
         own.Retries = 0;
         context.Clock.Start(applied.TimeMs, group.HearsQuorum, now, effects);
         Propose(now, effects);
@@ -182,7 +182,7 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
         }
         if (group.Connectivity.HasCopyEnded(before) && Service?.Promote(chosenThrough) == true)
             BeginChange(now, effects);
-        if (Service is { AreRulesDue: true })
+        if (Service is { IsUpgradeDue: true })
             Propose(now, effects);
         context.Retry.Start(effects);
     }
@@ -335,7 +335,7 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
         stalls = (int)reader.Number();
         if (!reader.Flag())
             return;
-        Service = new LeaderService(context, progress, 0);
+        Service = new LeaderService(context, progress, new Applied(0, 0));
         Service.Read(ref reader);
     }
 }

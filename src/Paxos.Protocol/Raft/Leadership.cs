@@ -89,7 +89,7 @@ internal sealed class Leadership(ulong term, ServerLog log, CommittedEntries com
     {
         if (Service is not null || barrier > log.Committed || applied.Slot < barrier)
             return;
-        Service = new LeaderService(context, Replication.Progress, applied.Rules);
+        Service = new LeaderService(context, Replication.Progress, applied);
         context.Clock.Start(applied.TimeMs, group.HearsQuorum, now, effects);
         GoOn(now, effects);
     }
@@ -145,7 +145,7 @@ internal sealed class Leadership(ulong term, ServerLog log, CommittedEntries com
         context.Clock.Follow(TimePasses, now, effects);
         if (group.Connectivity.HasCopyEnded(before))
             GoOn(now, effects);
-        if (Service is { AreRulesDue: true })
+        if (Service is { IsUpgradeDue: true })
             Propose(now, effects);
         context.Retry.Start(effects);
     }
@@ -256,7 +256,7 @@ internal sealed class Leadership(ulong term, ServerLog log, CommittedEntries com
         read.stateRetries = (int)reader.Number();
         if (reader.Flag())
         {
-            read.Service = new LeaderService(context, read.Replication.Progress, 0);
+            read.Service = new LeaderService(context, read.Replication.Progress, new Applied(0, 0));
             read.Service.Read(ref reader);
         }
         return read;

@@ -37,6 +37,7 @@ internal static class Rare
     public const string Removed = "a member was removed";
     public const string Transferred = "the leadership was transferred";
     public const string Rolled = "the nodes restarted one by one";
+    public const string SettingsChanged = "a changed setting came into force";
     public const string Migrated = "a node migrated its decisions to the store";
     public const string GroupAdded = "a group was added later";
     public const string GroupAddedWithoutFounders = "a group was added when most founders were gone";

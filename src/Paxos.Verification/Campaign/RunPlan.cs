@@ -81,6 +81,13 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
         };
     }
 
+    /// <summary>Returns other values for settings on which results depend, for one start of a node.</summary>
+    public string DrawChangedSettings(SeededRandom random) => $"""
+        paxos.log.idempotency-max = {(ForgetsKeys ? random.Pick([3, 4, 6]) : 100000)}
+        paxos.log.session-timeout = {random.Pick(["45s", "60s"])}
+        paxos.log.digest-interval = {random.Pick([7, 10])}
+        """;
+
     public override string ToString() =>
         $"{Protocol}, {Founders} founders, {RegisterGroups} groups of registers, late group: {Late}, disaster: {Disaster}{(Heals ? ", self-healing" : "")}";
 }

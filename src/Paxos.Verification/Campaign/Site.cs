@@ -89,6 +89,9 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
     {
         var (hasLedger, hasLeases) = (node.HasLateGroup || world.Plan.Late != LateGroup.Ledger, node.HasLateGroup || world.Plan.Late != LateGroup.Leases);
         var settings = $"{world.Plan.Settings}\n{node.Settings}\npaxos.address = \"{VirtualCluster.AddressOf(node.Name)}\"\npaxos.leases = {(hasLeases ? "on" : "off")}";
+        // Older log rules need equal settings until the cluster has formed.
+        if (Members.Any(member => member.Machine.Node?.Status.IsReady == true))
+            settings += $"\n{world.Plan.DrawChangedSettings(world.Random)}";
         if (!IsUpgraded)
             settings += $"\npaxos.log.newest-rules = {Protocol.Log.LogRules.DecisionsHaveStore - 1}";
         var setup = hasLedger ? PaxosSetup.Empty.WithMachine(Ledger.Name, () => new Ledger()) : PaxosSetup.Empty;
@@ -137,6 +140,7 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
         foreach (var line in LogLines())
         {
             world.Count(Rare.SnapshotInstalled, line.Contains("restored from another node's snapshot", StringComparison.Ordinal));
+            world.Count(Rare.SettingsChanged, line.Contains("uses paxos.log.", StringComparison.Ordinal));
             world.Count(Rare.Migrated, line.Contains("the migration has ended", StringComparison.Ordinal));
             world.Count(Rare.KeysForgotten, line.Contains("idempotency", StringComparison.Ordinal));
         }

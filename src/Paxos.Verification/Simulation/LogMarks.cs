@@ -30,6 +30,10 @@ internal static class LogMarks
     public const string OldCopy = "an old copy of a disk was put back";
     public const string OldCopyRefused = "an old copy of a disk was found out";
     public const string RulesUsed = "the log began to use new rules";
+    public const string SettingsChanged = "a leader changed the settings in force";
+    public const string VersionUsed = "a version of the state machine came into force";
+    public const string StoppedAtVersion = "a replica that was rolled back too far stopped";
+    public const string StoppedAtCommand = "a replica stopped before a command that it cannot decode";
     public const string KeyUsedAgain = "an idempotency key was used for a new command";
     public const string KeyStillKept = "an idempotency key that was used again was still kept";
     public const string TooLate = "a command came too late to be applied";
@@ -42,6 +46,7 @@ internal static class LogMarks
         Snapshot, Fetched, Read, CrashKept, CrashLost, Expired, SessionEnded, OwnTimeout, KeyExpired, AskedAgain, Repeated, Reconfigured, RemovedItself,
         RemovedWhileNeeded, Promoted, Replaced, DiskLost, ChangeReported, ChangeWaited, DoneLater, DiskLostAhead, Retired, PassedOver, OldCopy, OldCopyRefused,
         CameDamaged, Transfer, TransferRefused, StartedWhileDeleting, RulesUsed, KeyUsedAgain, KeyStillKept, TooLate,
+        SettingsChanged, VersionUsed, StoppedAtVersion, StoppedAtCommand,
     ];
 }
 

@@ -13,6 +13,10 @@ internal sealed class SideBySide(byte mark, IStateMachine added, IStateMachine o
 {
     public ulong DueMs => Math.Min(other.DueMs, added.DueMs);
 
+    public int NewestVersion => other.NewestVersion;
+
+    public void UseVersion(int version) => other.UseVersion(version);
+
     public static Value Encode(byte mark, ReadOnlySpan<byte> command) => new((byte[])[mark, .. command]);
 
     public void Apply(in Context context, Value command, IOutput output)

@@ -14,6 +14,7 @@ internal sealed class SimulatedGroup
         Changes = new ChangeChecker(Invariants);
         Bank = new BankChecker(Invariants, marks);
         Machines = new MachineChecker(Invariants, schedule, options.Sessions, marks);
+        Versions = new VersionChecker(Invariants, marks);
         Leases = number == 0 && options.LeaseOwners > 0 ? new LeaseChecker(Invariants, marks) : null;
     }
 
@@ -29,6 +30,8 @@ internal sealed class SimulatedGroup
     public BankChecker Bank { get; }
 
     public MachineChecker Machines { get; }
+
+    public VersionChecker Versions { get; }
 
     /// <summary>Null: the group stores no leases.</summary>
     public LeaseChecker? Leases { get; }

@@ -32,7 +32,7 @@ public sealed record ZooKeeperOptions
     public IReadOnlyList<string> AuthSchemes { get; init; } = [];
 
     /// <summary>
-    /// ZooKeeper's tickTime. It must be the same on all nodes.
+    /// ZooKeeper's tickTime. The leader's value applies.
     /// </summary>
     public TimeSpan Tick { get; init; } = TimeSpan.FromSeconds(2);
 
@@ -48,7 +48,7 @@ public sealed record ZooKeeperOptions
     /// </summary>
     public string DigestAlgorithm { get; init; } = "SHA1";
 
-    /// <summary>The interval at which containers and TTL nodes are deleted. It must be the same on all nodes.</summary>
+    /// <summary>The interval at which containers and TTL nodes are deleted. The leader's value applies.</summary>
     public TimeSpan CleanEvery { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>The super user, who passes every check: "super:" and the base64 of the digest of "super:PASSWORD". Null: none.</summary>

@@ -1,6 +1,7 @@
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
+using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.ZooKeeper.Records;
 
@@ -18,11 +19,6 @@ internal enum CommandKind : byte
     FinishImport = 7,
     BatchPart = 8,
 }
-
-/// <summary>Settings that change what a command does, so they must be the same on all nodes.</summary>
-/// <param name="TickMs">ZooKeeper's tickTime. Sessions end at a multiple of its half.</param>
-/// <param name="CleanEveryMs">The interval at which containers and TTL nodes are deleted.</param>
-internal sealed record TreeSettings(uint TickMs = 2000, uint CleanEveryMs = 60_000);
 
 /// <summary>The last zxid in a snapshot, and when this node has written or read the snapshot.</summary>
 internal sealed record SnapshotMark(long Zxid, DateTimeOffset At);
@@ -113,6 +109,8 @@ internal sealed class ReplicatedTree(TreeSettings settings)
 
     // Each request and each part of an import is checked when it is executed, so that its client gets the error in its own protocol.
     public bool MayGrow(ReadOnlyMemory<byte> command) => false;
+
+    internal override Value ReplicatedSettings { get => settings.Encode(); set => settings = TreeSettings.Decode(value); }
 
     private TreeWriter Writer => writer ??= new TreeWriter(tree);
 

@@ -19,6 +19,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
         this.commands = commands;
         this.results = results;
         Machine = machine;
+        NewestVersion = (machine as IVersionedMachine<TCommand>)?.NewestVersion ?? 0;
         machine.Notified = (topic, notification) => (output
             ?? throw new InvalidOperationException("Notify can only be called while the machine applies a command, or is told of a session or of the time."))
             .Notify(topic, new Value(results.Encode(notification)));
@@ -29,6 +30,31 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
     public ulong DueMs => Machine.DueMs;
 
     public long SizeBytes => (Machine as IMeasuredMachine<TCommand>)?.SizeBytes ?? 0;
+
+    public Value Settings { get => Machine.ReplicatedSettings; set => Machine.ReplicatedSettings = value; }
+
+    public int NewestVersion { get; init; }
+
+    /// <summary>Returns the version that a command needs. Null: the machine has no versions.</summary>
+    public Func<Value, int>? VersionOf =>
+        Machine is IVersionedMachine<TCommand> versioned ? command => versioned.VersionOf(commands.Decode(command.Bytes)) : null;
+
+    public ulong? StateHash
+    {
+        get
+        {
+            if (Machine is not IHashedMachine hashed)
+                return null;
+            using var call = new MachineCall(this, null);
+            return hashed.StateHash;
+        }
+    }
+
+    public void UseVersion(int version)
+    {
+        using var call = new MachineCall(this, null);
+        ((IVersionedMachine<TCommand>)Machine).UseVersion(version);
+    }
 
     public bool MayGrow(Value command)
     {
@@ -55,7 +81,19 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
     {
         using var call = new MachineCall(this, output);
         Machine.LimitBytes = context.LimitBytes;
-        output.Result(new Value(results.Encode(Machine.Apply(commands.Decode(command.Bytes), context))));
+        output.Result(new Value(results.Encode(Machine.Apply(Decode(command), context))));
+    }
+
+    private TCommand Decode(Value command)
+    {
+        try
+        {
+            return commands.Decode(command.Bytes);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            throw new UndecodableCommandException(e);
+        }
     }
 
     public void OnSessionOpened(ulong session, ulong timeoutMs, in Context context, IOutput output)

@@ -1,8 +1,10 @@
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.StateMachines;
 
@@ -46,8 +48,17 @@ internal sealed class MachineSetup<TCommand, TResult>(
 
     public override HostedMachine Host(PaxosSettings settings, TimeProvider clock)
     {
-        var group = new LogGroup(new GroupId(Name), NewMachine, settings);
         var rules = NewMachine();
+        var newest = rules.NewestVersion;
+        if (newest < 0)
+            throw new PaxosConfigurationException($"The NewestVersion of the state machine '{Name}' is {newest}, but must be 0 or more.");
+        // Each replica of this process has the version that its heartbeats have announced, even if the app's configuration changes.
+        IStateMachine NewReplica() => new MachineAdapter<TCommand, TResult>(create(), commands, results) { NewestVersion = newest };
+        var group = new LogGroup(new GroupId(Name), NewReplica, settings, rules.Settings)
+        {
+            NewestVersion = newest,
+            VersionOf = rules.VersionOf,
+        };
         var calls = new LogCalls(group, settings, clock);
         return new HostedMachine(group, new ReplicatedMachine<TCommand, TResult>(Name, calls, rules, commands, results), rules.Refuse);
     }

@@ -1,4 +1,5 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.StateMachines;
@@ -11,7 +12,8 @@ namespace Paxos.Actors.StateMachines;
 /// The machine must be deterministic: what it does may depend only on its state, the command and the <see cref="Context"/>. So it must not
 /// use a clock (the context has the time), random numbers, a new Guid, other threads, files or static state. It must not depend on the
 /// order of a Dictionary or a HashSet of strings, which differs between processes. One thread at a time calls it, in the invariant culture.
-/// The nodes compare what their machines have done. A node whose machine did something else stops serving it.
+/// The nodes compare their results and notifications, and a node that differs from a majority stops serving the machine. They compare the
+/// state itself only through <see cref="IHashedMachine"/>. To change a machine that has data, see <see cref="IVersionedMachine{T}"/>.
 /// </remarks>
 public abstract class StateMachine<TCommand, TResult>
 {
@@ -20,6 +22,9 @@ public abstract class StateMachine<TCommand, TResult>
 
     /// <summary>The size to which the current command may grow the state, in bytes. 0: there is no limit.</summary>
     internal long LimitBytes { get; set; }
+
+    /// <inheritdoc cref="IStateMachine.Settings"/>
+    internal virtual Value ReplicatedSettings { get => default; set { } }
 
     /// <summary>
     /// Returns why the command makes no sense, or null. It is called before the command is proposed, by any thread, on a machine that

@@ -25,12 +25,15 @@ internal sealed class HostedLogs(NodeContext node, DataDirectory directory, LogG
         if (!snapshots.TryGetValue(log.Group, out var files))
             snapshots.Add(log.Group, files = new SnapshotFiles(directory.SnapshotDirectory, node.Settings.Cluster, log.Group, node.Self.Id, node.Time));
         var isPreferred = index % genesis.Voters.Length == genesis.IndexOfVoter(node.Self.Id);
-        var shared = new LogContext(new GroupContext(node, log.Group, start.First), start, log, files, isPreferred);
+        var shared = new LogContext(new GroupContext(node, log.Group, start.First), start, log, files, isPreferred)
+        {
+            AssumedSettings = directory.AssumedSettings.For(log.Group, log.Settings),
+        };
         // Before the roles start, because a founder must not begin a group without knowing the current members.
         shared.Group.Hear(start.Current);
         var hasAcceptor = node.Settings.Self.Roles.HasFlag(NodeRoles.Acceptor);
         var life = new GroupLife(node.Self.Id, start, hasAcceptor, shared.Protocol, shared.Options.Retry);
-        // The same machine would diverge again.
+        // The same machine would diverge or stop again.
         if (log.State.Fault is { } fault)
             life.StopServing(fault);
         var client = log.Client.Result;

@@ -20,6 +20,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     private readonly NodeContext node;
     private readonly LogBoard board;
     private readonly LogClient client;
+    private readonly VersionGate versions;
     private readonly Effects effects = new();
     private readonly Outbox outbox = new();
     private readonly Dictionary<ulong, (Completion Done, long Since)> commands = [];
@@ -38,10 +39,11 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     private long countedBytes;
     private int countedCalls;
 
-    public LogClientActor(NodeContext node, LogBoard board)
+    public LogClientActor(NodeContext node, LogGroup log)
     {
         this.node = node;
-        this.board = board;
+        board = log.Board;
+        versions = new VersionGate(node, log);
         client = new LogClient(Incarnations.Draw(node.Platform).Number, node.Settings.Log.Clients, node.Settings.Log.Sessions);
     }
 
@@ -49,6 +51,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     protected override void PostStop()
     {
+        versions.Close();
         foreach (var command in commands.Values)
             command.Done.Fail(new OutcomeUnknownException("The node stopped before it answered. The command may have been applied."));
         foreach (var read in reads.Values)
@@ -96,6 +99,9 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
             case Sweep:
                 GiveUpOverdue();
                 break;
+            case CheckVersions:
+                ReleaseWaiting();
+                break;
         }
         outbox.Add(effects, this);
         effects.Clear();
@@ -106,12 +112,41 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     private void OnCall(object call)
     {
-        if (call is LogCommand command)
-            OnCommand(command);
-        else if (call is SessionCommand ofSession)
-            OnCommand(ofSession);
-        else
-            OnRead((LogRead)call);
+        switch (call)
+        {
+            case LogCommand command when HasVersion(call, command.Payload, command.Done):
+                OnCommand(command);
+                break;
+            case SessionCommand command when command.Command is not Command.Apply apply || HasVersion(call, apply.Payload, command.Done):
+                OnCommand(command);
+                break;
+            case LogRead read:
+                OnRead(read);
+                break;
+        }
+    }
+
+    // A node that serves nothing has a better reason for its refusal than the version.
+    private bool HasVersion(object call, Value payload, Completion done)
+    {
+        if (!versions.IsNeeded || Refusal(isWrite: true) is not null || versions.Admits(call, payload, done))
+            return true;
+        if (!versions.IsEmpty && !Timers.IsTimerActive(CheckVersions.Instance))
+            Timers.StartPeriodicTimer(CheckVersions.Instance, CheckVersions.Instance, SweepInterval);
+        return false;
+    }
+
+    private void ReleaseWaiting()
+    {
+        foreach (var call in versions.Release())
+        {
+            // The log must look back for a copy of the call over the wait too.
+            OnCall(call is LogCommand { RepeatedWithinMs: > 0 } repeated
+                ? repeated with { RepeatedWithinMs = repeated.RepeatedWithinMs + (ulong)versions.Patience.TotalMilliseconds }
+                : call);
+        }
+        if (versions.IsEmpty)
+            Timers.Cancel(CheckVersions.Instance);
     }
 
     private void OnCommand(LogCommand command)
@@ -240,6 +275,9 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
             client.Flush(now, effects);
         }
         client.OnApplied(applied.Slot, effects);
+        // Before any later call, which would otherwise overtake these.
+        if (!versions.IsEmpty)
+            ReleaseWaiting();
     }
 
     private void GiveUpOverdue()
@@ -357,5 +395,10 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         ? new NotAppliedException(NotAppliedReason.Overloaded, "Too many calls are in progress (paxos.log.max-in-flight, max-in-flight-bytes, queue-bytes). Try again later.")
         : new NotAppliedException(NotAppliedReason.NoQuorum, "There is no leader, or the leader is unreachable. Nothing was proposed. Check that enough nodes are up.");
 
-    public static Props Props(NodeContext node, LogBoard board) => Akka.Actor.Props.Create(() => new LogClientActor(node, board));
+    private sealed record CheckVersions : INoSerializationVerificationNeeded
+    {
+        public static readonly CheckVersions Instance = new();
+    }
+
+    public static Props Props(NodeContext node, LogGroup log) => Akka.Actor.Props.Create(() => new LogClientActor(node, log));
 }

@@ -15,6 +15,9 @@ internal sealed class LogCompaction(LogContext log, Learner learner)
     private bool hasFailed;
     private int failures;
 
+    // The log must not keep the entries up to this slot. 0: it may keep all.
+    private ulong discardThrough;
+
     /// <summary>When the host must call <see cref="Check"/>, because a snapshot has failed or a node may be gone. Null: never.</summary>
     public TimeSpan? CheckAfter => hasFailed ? TimeSpan.FromSeconds(Math.Min(failures, MaxPauseSeconds))
         : retention.IsActive ? TimeSpan.FromSeconds(MaxPauseSeconds)
@@ -25,6 +28,8 @@ internal sealed class LogCompaction(LogContext log, Learner learner)
     /// <summary>Call this after each step of the learner.</summary>
     public void OnStep(Effects effects)
     {
+        if (discardThrough > 0)
+            Discard(effects);
         if (!log.Memory.IsLong || log.Memory.IsCompacting || hasFailed)
             return;
         Retain();
@@ -35,6 +40,9 @@ internal sealed class LogCompaction(LogContext log, Learner learner)
         else if (log.Memory.CompactThrough(Math.Min(learner.AppliedThrough, keepAfter)) > 0)
             learner.WantSnapshot(effects);
     }
+
+    /// <summary>Compacts the log through a skipped command, because a later release of the app could apply it in a replay.</summary>
+    public void Discard(ulong through) => discardThrough = through;
 
     public void Check()
     {
@@ -72,6 +80,19 @@ internal sealed class LogCompaction(LogContext log, Learner learner)
     {
         (log.Memory.OnLong, log.Memory.IsCompacting) = (null, false);
         log.Memory.Pin(0);
+    }
+
+    private void Discard(Effects effects)
+    {
+        if (learner.TrimmableThrough >= discardThrough)
+        {
+            learner.TrimEarly(discardThrough, effects);
+            discardThrough = 0;
+        }
+        else if (learner.DurableThrough < discardThrough && !log.Memory.IsCompacting && !hasFailed)
+        {
+            learner.WantSnapshot(effects);
+        }
     }
 
     private void Retain()

@@ -51,9 +51,20 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
     /// <summary>True while the log is kept for a node that gets a snapshot from this one.</summary>
     public bool ServesSnapshot { get => servesSnapshot; set => servesSnapshot = value; }
 
-    public LogOptions Options => log == Group.Node.Board.Logs.Membership
-        ? Settings.Options
-        : Settings.Options with { Promotes = false, FirstEpoch = start.FirstEpoch };
+    public LogOptions Options => IsOfMembership
+        ? Settings.Options with { Group = log.Group, Settings = log.Settings }
+        : Settings.Options with { Group = log.Group, Settings = log.Settings, Promotes = false, FirstEpoch = start.FirstEpoch };
+
+    /// <summary>True for the group whose log has the changes of the members.</summary>
+    public bool IsOfMembership => log == Group.Node.Board.Logs.Membership;
+
+    /// <inheritdoc cref="LogGroup.Settings"/>
+    public ReplicatedSettings OwnSettings => log.Settings;
+
+    /// <inheritdoc cref="AssumedSettingsFile"/>
+    public required ReplicatedSettings AssumedSettings { private get; init; }
+
+    public int NewestVersion => log.NewestVersion;
 
     /// <summary>The limits that this node, as the leader, writes into the next batch.</summary>
     public BatchLimits BatchLimits
@@ -66,7 +77,10 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
         }
     }
 
-    public IStateMachine NewMachine() => log.NewMachine();
+    public Replica NewReplica() => new(log.NewMachine(), AssumedSettings)
+    {
+        SkipsUndecodableThrough = Settings.SkipsUndecodableThrough.GetValueOrDefault(log.Group),
+    };
 
     /// <summary>Describes a ballot in the words of the protocol, for log lines.</summary>
     public string Describe(Ballot ballot) => IsRaft(Group) ? $"term {ballot.Round}" : $"ballot {ballot}";

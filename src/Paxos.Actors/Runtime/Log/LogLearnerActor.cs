@@ -35,6 +35,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     private readonly LogCompaction compaction;
     private readonly LearnerPace pace;
     private readonly LimitsReport limits;
+    private readonly ReplicaReport report;
     private readonly LogTimeEstimate time;
 
     // The learner has paused within the first of these messages.
@@ -48,10 +49,10 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         this.watches = watches;
         node = log.Group.Node;
         retrier = node.Retries.NewRetrier();
-        replica = new Replica(log.NewMachine(), log.Settings.Sessions);
+        replica = log.NewReplica();
         digests = new DigestComparison(node.Self.Id);
         ticks = new TickRequests(node.Self.Id, RequestIds.Unawaited);
-        log.Board.Disagreement = null;
+        report = new ReplicaReport(log, replica, logger);
         learner = log.Protocol.CreateLearner(node.Self.Id, log.First, replica, log.Options, log.Votes);
         store = new SnapshotStore(log, Self, logger);
         snapshots = new SnapshotKeeper(learner, replica, store, Serve);
@@ -72,6 +73,18 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     private Configuration Voters => InForce?.Configuration ?? log.First;
 
     protected override void PreStart()
+    {
+        try
+        {
+            Start();
+        }
+        catch (ReplicaStoppedException stop)
+        {
+            StopServing(stop);
+        }
+    }
+
+    private void Start()
     {
         SnapshotStore.WarmUp(replica.Freeze);
         var slot = snapshots.Start(effects);
@@ -95,6 +108,29 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
 
     protected override void OnReceive(object message)
     {
+        try
+        {
+            Handle(message);
+        }
+        catch (ReplicaStoppedException stop)
+        {
+            StopServing(stop);
+        }
+    }
+
+    // The entry may be half applied. So no effect of this step is carried out, and nothing reads the replica until the supervisor stops
+    // this actor.
+    private void StopServing(ReplicaStoppedException stop)
+    {
+        var fault = StopAdvice.Of(stop, log);
+        if (stop.Reason == StopReason.VersionFailed)
+            logger.Error(stop.InnerException, "Group {0}: UseVersion({1}) has thrown an exception.", log.Group.Group, stop.Version);
+        Context.Parent.Tell(new ReplicaStopped(fault));
+        Become(message => (message as LocalQuery)?.Question.Fail(new NotAppliedException(NotAppliedReason.NotMember, fault)));
+    }
+
+    private void Handle(object message)
+    {
         switch (message)
         {
             // The log has deleted the entries that the snapshots cover.
@@ -111,6 +147,8 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 digests.On(delivery.From, digest, replica, Voters, effects);
                 break;
             case Delivery delivery:
+                if (delivery.Message is Trimmed trimmed && delivery.From == node.Self.Id)
+                    report.OnOwnLogTrimmed(trimmed.Through);
                 deliveries.Enqueue(delivery);
                 Learn();
                 return;
@@ -141,6 +179,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 break;
             case Protocol.Timer timer:
                 retrier.End();
+                report.OnRetry();
                 learner.OnTimer(timer, node.Now, effects);
                 break;
             // The learner has restarted since the read began, and is still catching up.
@@ -181,6 +220,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     {
         // Before the callers get their results, so that their next commands meet the quota with this size.
         limits.Show(replica);
+        report.OnStep();
         digests.OnApplied(replica, Voters, effects);
         if (digests.BeginWait(replica, Voters) is { } pause)
             Timers.StartSingleTimer(Chore.Digests, Chore.Digests, node.Draw(pause / 2, pause));
@@ -213,10 +253,6 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         log.Board.Chosen = learner.ChosenThrough;
         log.Board.Index = replica.Index;
         time.OnApplied(replica.TimeMs, replica.TimeOrigin);
-        // After a restart, the node applies old entries again, so the first number is no news.
-        if (log.Board.Rules is > 0 and var before && replica.Rules > before)
-            logger.Info("Group {0} uses log rules {1} from now on. Older versions can no longer take part.", log.Group.Group, replica.Rules);
-        log.Board.Rules = replica.Rules;
     }
 
     void IHost.Send(NodeId to, Message message)
@@ -262,10 +298,20 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 Context.Parent.Tell(AcceptorNeeded.Instance);
                 break;
             case Diverged m:
-                Context.Parent.Tell(new DivergedHere(m));
+                report.OnDiverged();
+                Context.Parent.Tell(new ReplicaStopped(StopAdvice.Of(m, log)));
                 break;
             case Disagreement m:
-                Report(m);
+                report.On(m);
+                break;
+            case CommandSkipped m:
+                report.On(m);
+                compaction.Discard(m.Slot);
+                Self.Tell(Chore.Memory);
+                break;
+            case ChunkReceived:
+                report.OnSnapshotArrives();
+                snapshots.On(told);
                 break;
             case Paused:
                 isPaused = true;
@@ -278,21 +324,6 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 snapshots.On(told);
                 break;
         }
-    }
-
-    private void Report(Disagreement disagreement)
-    {
-        if (disagreement.Nodes.Count == 0)
-        {
-            log.Board.Disagreement = null;
-            logger.Info("Group {0}: no member's replica is known to differ from this one any more.", log.Group.Group);
-            return;
-        }
-        var others = string.Join(", ", disagreement.Nodes.Select(other => $"{other.Node} (after slot {other.Slot})"));
-        log.Board.Disagreement = $"In group {log.Group.Group}, the replica of node {node.Self.Id} differs from that of {others}. They have "
-            + "applied different entries, or their state machine is not deterministic. A replica that differs from a majority stops "
-            + "serving and says what to do. If none has, start the voters that are down.";
-        logger.Error("{0}", log.Board.Disagreement);
     }
 
     private void Serve(NodeId to, SnapshotChunk chunk)

@@ -58,4 +58,5 @@ internal sealed record Follow(IReadOnlyList<Configuration> Configurations) : INo
 /// <summary>Another node has the log up to this slot.</summary>
 internal sealed record PeerReached(NodeId Node, ulong Slot) : INoSerializationVerificationNeeded;
 
-internal sealed record DivergedHere(Diverged Told) : INoSerializationVerificationNeeded;
+/// <param name="Fault">Why the replica cannot go on, and what to do.</param>
+internal sealed record ReplicaStopped(string Fault) : INoSerializationVerificationNeeded;

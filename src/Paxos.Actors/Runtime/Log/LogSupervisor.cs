@@ -115,8 +115,8 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
             case Revive revive:
                 Start(revive.Role);
                 break;
-            case DivergedHere diverged:
-                StopServing(diverged.Told);
+            case ReplicaStopped stopped:
+                StopServing(stopped.Fault);
                 break;
             case Damaged damaged:
                 Context.Parent.Forward(damaged);
@@ -185,15 +185,8 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         Context.Parent.Tell(applied);
     }
 
-    private void StopServing(Diverged diverged)
+    private void StopServing(string fault)
     {
-        var others = string.Join(", ", diverged.Others.Select(said => $"{said.Node} {said.Digest:x16}"));
-        var fault = $"After slot {diverged.Slot} of group {log.Group.Group} the state machine of this node differs from those of other nodes "
-            + $"(digest {diverged.Digest:x16}; {others}), because it is not deterministic, or because its code or the settings of paxos.log differ between nodes. "
-            + $"This node no longer serves the group. Fix the cause, stop the node, "
-            + $"remove its snapshots of the group ({log.Snapshots.Names}) and start it. "
-            + "If it still differs, the nodes have applied different entries, because a disk has lost acknowledged writes. "
-            + "Then keep a copy of this node's data directory, which may hold those writes, and replace the node.";
         life.StopServing(fault);
         Publish();
         logger.Error("{0}", fault);

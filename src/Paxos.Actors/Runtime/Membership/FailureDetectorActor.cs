@@ -32,7 +32,12 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
         this.group = group;
         // A restored or recovered cluster uses these rules from its first entry on, whatever the settings say.
         var rules = Math.Max(node.Settings.NewestLogRules, membership.Current.Succession.IsNone ? 0 : LogRules.ClustersHaveSuccessors);
-        detector = new FailureDetector(node.Self.Id, (ulong)node.Platform.Random.NextInt64(1, long.MaxValue), node.Settings.FailureDetector.PatienceOf(groups), rules);
+        detector = new FailureDetector(
+            node.Self.Id,
+            (ulong)node.Platform.Random.NextInt64(1, long.MaxValue),
+            node.Settings.FailureDetector.PatienceOf(groups),
+            rules,
+            [.. node.Board.Logs.All.Select(log => new MachineVersion(log.Group, log.NewestVersion))]);
         Follow(membership);
     }
 

@@ -7,6 +7,7 @@ using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Members;
@@ -29,6 +30,9 @@ internal sealed class FormationActor : JournaledActor
     private Formed? told;
     private Membership? membership;
     private bool isBorn;
+
+    // The assumed settings of the last member that was heard before this node became one.
+    private Value offeredSettings;
 
     public FormationActor(NodeContext node, DataDirectory directory)
         : base(node, node.PersistenceId("_", RoleNames.Formation))
@@ -68,6 +72,9 @@ internal sealed class FormationActor : JournaledActor
     protected override void Recovered()
     {
         Timers.StartPeriodicTimer(Beat.Instance, Beat.Instance, TimeSpan.Zero, Node.Settings.HeartbeatInterval);
+        if (formation.Genesis is { } genesis)
+            AssumeSettings(genesis);
+        SaveAssumedSettings();
         GoOn();
     }
 
@@ -110,6 +117,7 @@ internal sealed class FormationActor : JournaledActor
     private void OnBeat()
     {
         senders.ForgetSilent();
+        SaveAssumedSettings();
         Node.Board.Disk.Measure(Log);
         Node.Status.Votes.Observe();
         ownAddress.OnBeat(Self);
@@ -192,6 +200,8 @@ internal sealed class FormationActor : JournaledActor
             return true;
         }
         UpdateSearch();
+        if (formation.Genesis is null && !heartbeat.AssumedSettings.Bytes.IsEmpty)
+            offeredSettings = heartbeat.AssumedSettings;
         if (formation.On(from, heartbeat.Hello, Node.Journal.Current, heartbeat.OpenEpoch) is not { } ignored)
         {
             Node.Board.Hear(from, heartbeat.Http, heartbeat.Address, heartbeat.OpenEpoch, heartbeat.IsLagging);
@@ -282,11 +292,30 @@ internal sealed class FormationActor : JournaledActor
             // An earlier version would vote in this cluster without the store.
             if (@event is GenesisAgreed { Genesis.HasStore: true })
                 directory.MarkStore();
+            if (@event is GenesisAgreed agreed)
+            {
+                AssumeSettings(agreed.Genesis);
+                directory.SaveAssumedSettings();
+            }
             Write(@event);
         }
         TellMembership();
         TellState();
     }
+
+    private void AssumeSettings(Configuration genesis)
+    {
+        // The node of a restore or a recovery does not know the operator's settings.
+        if (genesis.FirstRules >= LogRules.SettingsAreReplicated || !Node.Succession.IsNone)
+            return;
+        directory.AssumedSettings.Adopt(offeredSettings);
+        directory.AssumedSettings.Complete(Node.Board.Logs.All.Select(log => (log.Group, log.Settings)));
+    }
+
+    // A full disk must not keep an upgraded node from starting.
+    private void SaveAssumedSettings() => Save(
+        directory.AssumedSettings.Save,
+        $"The file {AssumedSettingsFile.Name} cannot be written, so do not change the settings of paxos.log yet");
 
     private void TellMembership()
     {
@@ -382,7 +411,8 @@ internal sealed class FormationActor : JournaledActor
         MemoryBytes: Node.Settings.Buffers.Budget.TotalBytes,
         StoredThrough: Node.Board.Decisions.Known?.Marked,
         RoomBytes: Node.Board.Disk.RoomBytes,
-        Removed: formation.Stranger(peer) is { } stranger && Node.Board.Removed.Contains(stranger) ? stranger.Incarnation : null);
+        Removed: formation.Stranger(peer) is { } stranger && Node.Board.Removed.Contains(stranger) ? stranger.Incarnation : null,
+        AssumedSettings: directory.AssumedSettings.Content);
 
     private sealed record Beat : INoSerializationVerificationNeeded
     {

@@ -52,7 +52,7 @@ internal sealed class PaxosMeter : IDisposable
             log => log.Board.Problem is null ? 0 : 1);
         Gauge(
             "paxos.log.replicas_differ", null, "1 while this node knows that its replica of the group differs from that of another member.",
-            log => log.Board.Disagreement is null && log.State.Fault is null ? 0 : 1);
+            log => log.Board.Notices.Differs ? 1 : 0);
         meter.CreateObservableGauge(
             "paxos.log.ballot_round", () => Rounds(settings), null,
             "The round of the leader's ballot, or of the highest ballot that this node has heard of. With Raft, the term.");

@@ -32,7 +32,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             Healing = now.State == NodeState.Running ? board.Healing : null,
             Notices = now.State is NodeState.Refused or NodeState.Failed
                 ? []
-                : [.. board.Notices, .. NoticesOfDecisions(), .. Logs.All.Select(log => log.Board.Disagreement).OfType<string>()],
+                : [.. board.Notices, .. NoticesOfDecisions(), .. Logs.All.SelectMany(NoticesOf)],
         };
 
         // A removed member is listed as long as a group still needs it.
@@ -52,6 +52,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
                 Chosen = 0,
                 Applied = 0,
                 Trimmed = 0,
+                IsStopped = false,
                 Lags = ImmutableDictionary<NodeId, ulong>.Empty,
             }
             : Read(log.Group, log.Board) with { IsOptional = log.IsOptional };
@@ -90,6 +91,8 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             Chosen = chosen,
             Applied = log.Applied,
             Trimmed = log.Trimmed,
+            Version = log.Version,
+            IsStopped = log.State.Fault is not null,
             Lags = log.State.Leader == self.Id
                 ? log.Learned
                     .Where(node => node.Key != self.Id && members.Voters.Concat(members.Learners).Any(member => member.Id == node.Key))
@@ -97,6 +100,13 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
                 : ImmutableDictionary<NodeId, ulong>.Empty,
             JournalBytes = journalBytes,
         };
+    }
+
+    private IEnumerable<string> NoticesOf(LogGroup log)
+    {
+        // A replica that is behind has the settings of old entries.
+        var notices = log.Board.WhyNotReady(self.Id) is null ? log.Board.Notices : log.Board.Notices with { OtherSettings = null };
+        return new VersionObstacles(log, self.Id, board.Hearing).Notice() is { } version ? notices.All.Append(version) : notices.All;
     }
 
     private IEnumerable<string> NoticesOfDecisions() => (board.Decisions.Notice ?? board.Disk.Notice) is { } notice ? [notice] : [];

@@ -18,7 +18,8 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     private long keyBytes;
     private volatile Opening opening = new(new GroupState(group));
     private volatile string? trouble;
-    private volatile string? disagreement;
+    private volatile ReplicaNotices notices = new();
+    private volatile int version;
     private volatile bool hasEntries;
     private volatile ImmutableDictionary<NodeId, ulong> learned = ImmutableDictionary<NodeId, ulong>.Empty;
 
@@ -27,10 +28,10 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     /// <summary>Why the journal cannot be written, or null.</summary>
     public string? Trouble { get => trouble; set => trouble = value; }
 
-    /// <summary>
-    /// Names the members whose replicas differ from this one, or null. This replica may be the right one, and goes on serving.
-    /// </summary>
-    public string? Disagreement { get => disagreement; set => disagreement = value; }
+    public ReplicaNotices Notices { get => notices; set => notices = value; }
+
+    /// <summary>The version of the state machine that the learner has applied. It never falls, so a stale value is safe.</summary>
+    public int Version { get => version; set => version = value; }
 
     /// <summary>True if this node has ever stored an entry of the log, as far as it has read its journal.</summary>
     public bool HasEntries { get => hasEntries; set => hasEntries = value; }

@@ -11,12 +11,13 @@ internal sealed class LogGroup : IDisposable
     private readonly CancellationTokenSource ending = new();
     private readonly TaskCompletionSource<IActorRef> client = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public LogGroup(GroupId group, Func<IStateMachine> newMachine, PaxosSettings settings)
+    public LogGroup(GroupId group, Func<IStateMachine> newMachine, PaxosSettings settings, Value machineSettings = default)
     {
         Group = group;
         NewMachine = newMachine;
         Board = new LogBoard(group, new CatchUp((long)settings.OperationTimeout.TotalMilliseconds, settings.Log.Options.Window), settings.Platform);
         Ended = ending.Token;
+        Settings = new ReplicatedSettings(settings.Log.Sessions, machineSettings);
     }
 
     public GroupId Group { get; }
@@ -25,6 +26,15 @@ internal sealed class LogGroup : IDisposable
 
     /// <summary>True if the node can be ready while this group has no leader.</summary>
     public bool IsOptional { get; init; }
+
+    /// <summary>The values of this node. Those of the leader are in force.</summary>
+    public ReplicatedSettings Settings { get; }
+
+    /// <inheritdoc cref="IStateMachine.NewestVersion"/>
+    public int NewestVersion { get; init; }
+
+    /// <summary>Returns the version that a command needs. Null: the state machine has no versions.</summary>
+    public Func<Value, int>? VersionOf { get; init; }
 
     public LogBoard Board { get; }
 

@@ -6,8 +6,8 @@ namespace Paxos.Protocol.Log;
 /// </summary>
 internal sealed class ClientSession(UInt128 token, LogClientOptions settings, LogSettings log)
 {
-    // The shorter timeout counts, because nodes of an older version ignore the timeout that the client asks for.
-    private readonly ulong timeoutMs = Math.Min(settings.SessionTimeoutMs ?? ulong.MaxValue, log.SessionTimeoutMs);
+    // Of the open session.
+    private ulong timeoutMs;
     private UInt128 openings;
     private ulong openingFirstMs;
     private ulong openingSentMs;
@@ -63,13 +63,16 @@ internal sealed class ClientSession(UInt128 token, LogClientOptions settings, Lo
     }
 
     /// <summary>Returns true if this result has opened the session.</summary>
-    public bool OnCompleted(CommandId id, Result result)
+    public bool OnCompleted(Completed completed)
     {
+        var (id, result) = completed;
         if (!IsOpening || id.Session != 0 || id.Key is not null || id.Token != Token || result.Kind != ResultKind.Done)
             return false;
         IsOpening = false;
         var reader = new CanonicalReader(result.Value.Bytes.Span);
         Number = reader.Number();
+        // The shorter timeout counts, because nodes of an older version ignore the timeout that the client asks for.
+        timeoutMs = Math.Min(settings.SessionTimeoutMs ?? ulong.MaxValue, (completed.Settings ?? log).SessionTimeoutMs);
         Sequence = 0;
         keepAliveFirstMs = null;
         // The log may have applied any copy of the opening, so the first one counts.

@@ -144,7 +144,7 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
         var (id, result) = completed;
         if (id.Key is not null && result.Kind is not (ResultKind.Forgotten or ResultKind.TooLate))
             keys.OnUsed(id.Key);
-        if (session.OnCompleted(id, result))
+        if (session.OnCompleted(completed))
             acknowledged = 0;
         else if (byId.Count > 0 && byId.TryGetValue(id, out var call))
             OnResult(call, result, now, effects);

@@ -9,7 +9,7 @@ namespace Paxos.Protocol.Log;
 /// A configuration is proposed only when a quorum of its voters holds everything that was chosen when the change was requested. The next
 /// change also waits until a quorum holds this configuration. Otherwise, the loss of one disk could lose chosen entries.
 /// </remarks>
-internal sealed class LeaderService(LeaderContext context, ProgressTracker progress, ulong rules)
+internal sealed class LeaderService(LeaderContext context, ProgressTracker progress, Applied applied)
 {
     // After this many retries, a change of the members is refused.
     private const int ChangePatience = 5;
@@ -19,16 +19,14 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
     private readonly CommandQueue queue = context.Queue;
     private readonly LogClock clock = context.Clock;
     private readonly LogOptions options = context.Options;
-
-    // Includes the rules that this leader has proposed.
-    private ulong rules = rules;
+    private readonly LogUpgrades upgrades = new(context.Group, context.Options, applied);
 
     private PendingChange? change;
 
     private bool isChanging;
 
     // The preamble is the entry that must precede all commands. It has the first rules, or the succession.
-    private bool isPreambleDue = rules < context.Group.Configuration.FirstRules || !context.Group.Configuration.Succession.IsNone;
+    private bool isPreambleDue = applied.Rules < context.Group.Configuration.FirstRules || !context.Group.Configuration.Succession.IsNone;
     private bool awaitsPreamble;
 
     // The successor continues from the time of the last entry, so a handover ends with a tick.
@@ -38,10 +36,8 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
 
     public bool HasPendingChange => change is not null;
 
-    /// <summary>True if every member supports newer rules than the log uses.</summary>
-    public bool AreRulesDue => group.Connectivity.Rules > rules && SupportedRules > rules;
-
-    private ulong SupportedRules => group.Connectivity.RulesOf(self, group.Configuration.Everyone.AsSpan());
+    /// <summary>True if the leader is to propose newer rules, its own settings, or a newer version of the state machine.</summary>
+    public bool IsUpgradeDue => upgrades.IsDue;
 
     // A promotion that the leader itself wants gives way to a change that a node asks for.
     private bool IsBusy => change is { IsAsked: true } || isChanging || Successor != default;
@@ -69,9 +65,8 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         {
             (isPreambleDue, awaitsPreamble) = (false, true);
             var succession = group.Configuration.Succession;
-            rules = Math.Max(rules, succession.IsNone ? group.Configuration.FirstRules : LogRules.ClustersHaveSuccessors);
-            Command[] commands = succession.IsNone ? [new Command.UseRules(rules)] : [new Command.UseRules(rules), new Command.Succeed(succession)];
-            return Entry.Of(new Batch(ballot, clock.Stamp(now), now.WallMs, new([.. commands.Select(command => command.Encode())])));
+            var commands = upgrades.Use(succession.IsNone ? group.Configuration.FirstRules : LogRules.ClustersHaveSuccessors);
+            return OwnBatch(ballot, succession.IsNone ? commands : [.. commands, new Command.Succeed(succession)], now);
         }
         // With Multi-Paxos, the next leader could otherwise fill that slot with a no-op, and keep the commands after it.
         awaitsPreamble &= inFlight > 0;
@@ -83,11 +78,8 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
             isChanging = true;
             return Entry.Of(next.Next);
         }
-        if (AreRulesDue)
-        {
-            rules = SupportedRules;
-            return Entry.Of(new Batch(ballot, clock.Stamp(now), now.WallMs, new([new Command.UseRules(rules).Encode()])));
-        }
+        if (upgrades.IsDue)
+            return OwnBatch(ballot, upgrades.Take(), now);
         if (queue.IsEmpty && !clock.IsTickWanted)
             return null;
         if (inFlight >= options.EagerSlots && !queue.FillsSlot)
@@ -95,12 +87,15 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         return NextBatch(ballot, queue.IsEmpty ? default : queue.Take(), now);
     }
 
+    private Entry OwnBatch(Ballot ballot, List<Command> commands, Now now) =>
+        Entry.Of(new Batch(ballot, clock.Stamp(now), now.WallMs, new([.. commands.Select(command => command.Encode())])));
+
     private Entry NextBatch(Ballot ballot, EquatableArray<Value> commands, Now now)
     {
         clock.IsTickWanted = false;
         return Entry.Of(new Batch(ballot, clock.Stamp(now), now.WallMs, commands)
         {
-            Limits = rules >= LogRules.StateHasQuota ? context.Limits : default,
+            Limits = upgrades.Rules >= LogRules.StateHasQuota ? context.Limits : default,
         });
     }
 
@@ -228,11 +223,11 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         group.Hears(node)
         && progress.Knows(node, chosenThrough - Math.Min(chosenThrough, (ulong)options.PromoteWithin))
         && !(group.Configuration.HasStore && group.Connectivity.LacksDecisions(node))
-        && group.Connectivity.RulesOf(self, [node]) >= rules;
+        && upgrades.AreSupportedBy(node);
 
     public void Write(CanonicalWriter writer)
     {
-        writer.Number(rules);
+        upgrades.Write(writer);
         PendingChange.Write(change, writer);
         writer.Flag(isChanging);
         writer.Flag(isPreambleDue);
@@ -243,7 +238,7 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
 
     public void Read(ref CanonicalReader reader)
     {
-        rules = reader.Number();
+        upgrades.Read(ref reader);
         change = PendingChange.Read(ref reader);
         isChanging = reader.Flag();
         isPreambleDue = reader.Flag();

@@ -6,6 +6,9 @@ namespace Paxos.Protocol.Log;
 /// <param name="WantsAnswer">True: the receiver answers with its own digest after this slot. Earlier versions do not.</param>
 internal sealed record StateDigest(ulong Slot, ulong Digest, bool WantsAnswer = false) : Message
 {
+    /// <summary>The sender's <see cref="IStateMachine.StateHash"/> after this slot. Null: it has none.</summary>
+    public ulong? StateHash { get; init; }
+
     public override string ToString() => $"StateDigest({Slot}, {Digest:x16})";
 }
 
@@ -15,7 +18,11 @@ internal sealed record Diverged(ulong Slot, ulong Digest, EquatableArray<(NodeId
 
 /// <summary>The set of members whose replicas differ from this one has changed. It does not say which replica is right.</summary>
 /// <param name="Nodes">Each with a slot after which it differs. Empty: no member is known to differ any more.</param>
-internal sealed record Disagreement(EquatableArray<(NodeId Node, ulong Slot)> Nodes) : Effect.Told;
+internal sealed record Disagreement(EquatableArray<(NodeId Node, ulong Slot)> Nodes) : Effect.Told
+{
+    /// <summary>True if these nodes have given the same results, and only the hashes of their states differ. That stops no node.</summary>
+    public bool IsOnlyInState { get; init; }
+}
 
 /// <summary>
 /// Detects replicas that differ. A replica has diverged if its digest differs from that of a majority of the voters, or if all voters have
@@ -35,13 +42,16 @@ internal sealed class DigestComparison(NodeId self)
 
     private static readonly TimeSpan AskWithin = TimeSpan.FromSeconds(2);
 
-    private readonly SortedDictionary<ulong, SortedDictionary<NodeId, ulong>> heard = [];
+    private readonly SortedDictionary<ulong, SortedDictionary<NodeId, StateDigest>> heard = [];
 
     // The last question of each node about a slot that this node has not applied yet.
     private readonly SortedDictionary<NodeId, StateDigest> early = [];
 
     // The highest slot at which each member was compared with this node.
     private readonly SortedDictionary<NodeId, (ulong Slot, bool Differs)> compared = [];
+
+    // The same for the hashes of the state.
+    private readonly SortedDictionary<NodeId, (ulong Slot, bool Differs)> hashed = [];
 
     private Connectivity view = Connectivity.Nobody;
     private uint epoch;
@@ -66,7 +76,7 @@ internal sealed class DigestComparison(NodeId self)
         foreach (var node in configuration.Everyone.AsSpan())
         {
             if (node != self)
-                effects.SendNow(node, new StateDigest(newest, digest));
+                effects.SendNow(node, new StateDigest(newest, digest) { StateHash = replica.StateHashAt(newest) });
         }
         foreach (var slot in heard.Keys)
             Judge(slot, replica, configuration, effects);
@@ -80,14 +90,14 @@ internal sealed class DigestComparison(NodeId self)
             return;
         }
         if (message.WantsAnswer && replica.RecentDigestAt(message.Slot) is { } own)
-            effects.SendNow(from, new StateDigest(message.Slot, own));
+            effects.SendNow(from, new StateDigest(message.Slot, own) { StateHash = replica.StateHashAt(message.Slot) });
         if (!heard.TryGetValue(message.Slot, out var digests))
         {
             heard.Add(message.Slot, digests = []);
             if (heard.Count > MaxSlots)
                 heard.Remove(heard.First().Key);
         }
-        digests[from] = message.Digest;
+        digests[from] = message;
         Judge(message.Slot, replica, configuration, effects);
     }
 
@@ -117,8 +127,10 @@ internal sealed class DigestComparison(NodeId self)
         (askedAbout, attempts) = (replica.AppliedSlot, replica.AppliedSlot == askedAbout ? attempts + 1 : 1);
         foreach (var node in configuration.Everyone.AsSpan())
         {
-            if (IsToBeAsked(node, askedAbout))
-                effects.SendNow(node, new StateDigest(askedAbout, replica.Digest, WantsAnswer: true));
+            if (!IsToBeAsked(node, askedAbout))
+                continue;
+            var hash = replica.StateHashAt(askedAbout);
+            effects.SendNow(node, new StateDigest(askedAbout, replica.Digest, WantsAnswer: true) { StateHash = hash });
         }
     }
 
@@ -136,18 +148,24 @@ internal sealed class DigestComparison(NodeId self)
     private void OnMembers(Configuration configuration, Effects effects)
     {
         epoch = configuration.Epoch;
-        var hasChanged = false;
-        foreach (var gone in compared.Keys.Except(configuration.Everyone).ToList())
-            hasChanged |= compared.Remove(gone, out var last) && last.Differs;
-        if (hasChanged)
-            TellDisagreement(effects);
+        Forget(compared);
+        Forget(hashed);
+
+        void Forget(SortedDictionary<NodeId, (ulong Slot, bool Differs)> verdicts)
+        {
+            var hasChanged = false;
+            foreach (var gone in verdicts.Keys.Except(configuration.Everyone).ToList())
+                hasChanged |= verdicts.Remove(gone, out var last) && last.Differs;
+            if (hasChanged)
+                TellDisagreement(verdicts, effects);
+        }
     }
 
     private void Judge(ulong slot, Replica replica, Configuration configuration, Effects effects)
     {
         if (hasDiverged || replica.RecentDigestAt(slot) is not { } own || !heard.TryGetValue(slot, out var digests))
             return;
-        Compare(slot, own, digests, configuration, effects);
+        Compare(slot, own, digests, replica, configuration, effects);
         var spoke = 0;
         var agree = 0;
         var votes = new SortedDictionary<ulong, int>();
@@ -155,7 +173,7 @@ internal sealed class DigestComparison(NodeId self)
         {
             if (voter.Id != self && !digests.ContainsKey(voter.Id))
                 continue;
-            var digest = voter.Id == self ? own : digests[voter.Id];
+            var digest = voter.Id == self ? own : digests[voter.Id].Digest;
             spoke++;
             votes[digest] = votes.GetValueOrDefault(digest) + 1;
             agree = Math.Max(agree, votes[digest]);
@@ -165,25 +183,41 @@ internal sealed class DigestComparison(NodeId self)
         if (isWithMost || (agree < majority && spoke < configuration.Voters.Length))
             return;
         hasDiverged = true;
-        effects.Tell(new Diverged(slot, own, digests.Select(said => (said.Key, said.Value)).ToImmutableArray()));
+        effects.Tell(new Diverged(slot, own, digests.Select(said => (said.Key, said.Value.Digest)).ToImmutableArray()));
     }
 
     // A digest covers all earlier slots, so a member that agrees after a later slot was repaired.
-    private void Compare(ulong slot, ulong own, SortedDictionary<NodeId, ulong> digests, Configuration configuration, Effects effects)
+    private void Compare(
+        ulong slot, ulong own, SortedDictionary<NodeId, StateDigest> digests, Replica replica, Configuration configuration, Effects effects)
     {
-        var hasChanged = false;
-        foreach (var (node, digest) in digests)
+        var (haveDigestsChanged, haveHashesChanged) = (false, false);
+        foreach (var (node, theirs) in digests)
         {
-            var last = compared.GetValueOrDefault(node);
-            if (slot < last.Slot || !configuration.Everyone.Contains(node))
+            if (!configuration.Everyone.Contains(node))
                 continue;
-            compared[node] = (slot, digest != own);
-            hasChanged |= last.Differs != (digest != own);
+            haveDigestsChanged |= Note(compared, node, slot, theirs.Digest != own);
+            if (theirs.Digest == own && theirs.StateHash is { } hash && replica.StateHashAt(slot) is { } ownHash)
+                haveHashesChanged |= Note(hashed, node, slot, hash != ownHash);
         }
-        if (hasChanged)
-            TellDisagreement(effects);
+        if (haveDigestsChanged)
+            TellDisagreement(compared, effects);
+        if (haveHashesChanged)
+            TellDisagreement(hashed, effects);
     }
 
-    private void TellDisagreement(Effects effects) => effects.Tell(
-        new Disagreement(compared.Where(each => each.Value.Differs).Select(each => (each.Key, each.Value.Slot)).ToImmutableArray()));
+    // Returns true if the verdict on the node has changed.
+    private static bool Note(SortedDictionary<NodeId, (ulong Slot, bool Differs)> verdicts, NodeId node, ulong slot, bool differs)
+    {
+        var last = verdicts.GetValueOrDefault(node);
+        if (slot < last.Slot)
+            return false;
+        verdicts[node] = (slot, differs);
+        return last.Differs != differs;
+    }
+
+    private void TellDisagreement(SortedDictionary<NodeId, (ulong Slot, bool Differs)> verdicts, Effects effects) => effects.Tell(
+        new Disagreement(verdicts.Where(each => each.Value.Differs).Select(each => (each.Key, each.Value.Slot)).ToImmutableArray())
+        {
+            IsOnlyInState = verdicts == hashed,
+        });
 }

@@ -41,6 +41,7 @@ internal interface IStateMachine
     /// Applies one command. An exception becomes its result, so it must be thrown on every node or on none. Changes made before the
     /// exception remain.
     /// </summary>
+    /// <exception cref="UndecodableCommandException">Nothing has changed, and other nodes may be able to apply the command.</exception>
     void Apply(in Context context, Value command, IOutput output);
 
     /// <summary>The session was closed or has expired. Removes everything that belongs to it.</summary>
@@ -71,6 +72,20 @@ internal interface IStateMachine
 
     /// <summary>Returns true if this result says that the command has changed nothing, and may succeed in a later slot.</summary>
     bool AsksForRetry(Value result) => false;
+
+    /// <summary>
+    /// The encoded settings that change what a command does. They begin as those of this node. The replica then sets those of the log.
+    /// </summary>
+    Value Settings { get => default; set { } }
+
+    /// <summary>The highest version that this code can behave as. Every state machine begins at version 0.</summary>
+    int NewestVersion => 0;
+
+    /// <summary>Called for each version in turn: at the entry that brings it, or before <see cref="Restore"/>.</summary>
+    void UseVersion(int version) { }
+
+    /// <summary>A hash of the state that is equal in all processes, or null if the state machine has none.</summary>
+    ulong? StateHash => null;
 
     /// <summary>Answers a question about the state, and changes nothing. The caller gets any exception.</summary>
     Value Query(Value question);

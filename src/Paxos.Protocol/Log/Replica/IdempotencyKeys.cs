@@ -26,6 +26,8 @@ internal sealed class IdempotencyKeys(LogSettings settings)
     /// <summary>The <see cref="LogRules"/> in use.</summary>
     public ulong Rules { get; set; }
 
+    public LogSettings Settings { private get; set; } = settings;
+
     public ForgottenKey Forgotten { get; set; }
 
     public long MaxBytes { get; set; }
@@ -40,12 +42,12 @@ internal sealed class IdempotencyKeys(LogSettings settings)
 
     private bool HasByteLimit => Rules >= LogRules.ResultsHaveByteLimits;
 
-    private bool IsOverLimit => !HasByteLimit ? byAge.Count > settings.IdempotencyMax
-        : settings.IdempotencyMax == LogSettings.Default.IdempotencyMax ? Bytes > MaxBytes
-        : byAge.Count > settings.IdempotencyMax || Bytes > Math.Max(MaxBytes, settings.IdempotencyMax * CountedKeyBytes);
+    private bool IsOverLimit => !HasByteLimit ? byAge.Count > Settings.IdempotencyMax
+        : Settings.IdempotencyMax == LogSettings.Default.IdempotencyMax ? Bytes > MaxBytes
+        : byAge.Count > Settings.IdempotencyMax || Bytes > Math.Max(MaxBytes, Settings.IdempotencyMax * CountedKeyBytes);
 
     public ulong DueMs => byAge.First is { Value: var oldest }
-        ? (oldest.TimeMs + settings.IdempotencyKeepMs + SweepMs - 1) / SweepMs * SweepMs
+        ? (oldest.TimeMs + Settings.IdempotencyKeepMs + SweepMs - 1) / SweepMs * SweepMs
         : ulong.MaxValue;
 
     /// <summary>Returns a key that only the copies of one call have.</summary>
@@ -53,7 +55,7 @@ internal sealed class IdempotencyKeys(LogSettings settings)
 
     public void Expire(ulong timeMs)
     {
-        while (byAge.First is { Value: var oldest } && timeMs - oldest.TimeMs >= settings.IdempotencyKeepMs)
+        while (byAge.First is { Value: var oldest } && timeMs - oldest.TimeMs >= Settings.IdempotencyKeepMs)
             RemoveOldest();
     }
 

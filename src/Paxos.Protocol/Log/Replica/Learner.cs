@@ -54,6 +54,9 @@ internal class Learner(
     /// <summary>The log may be trimmed up to this slot without another snapshot.</summary>
     public ulong TrimmableThrough => Math.Min(Math.Min(durableThrough, logThrough), KeepAfter);
 
+    /// <summary>The slot of the newest snapshot on this node's disk.</summary>
+    public ulong DurableThrough => durableThrough;
+
     protected NodeId Self => self;
 
     // Nothing is missing on this node up to this slot.
@@ -208,7 +211,11 @@ internal class Learner(
             return;
         awaited = null;
         TellProposer(effects);
-        effects.SendNow(self, new Applied(AppliedThrough, consumer.TimeMs, consumer.Rules, consumer.Ballot));
+        effects.SendNow(self, new Applied(AppliedThrough, consumer.TimeMs, consumer.Rules, consumer.Ballot)
+        {
+            Settings = consumer.Settings,
+            Version = consumer.Version,
+        });
     }
 
     // The acceptor of this node may have sent these entries while this role was down.

@@ -1,5 +1,6 @@
 // Only the type Stream is used, and the host decides whether it is a file or memory. A hash function does no I/O.
 #pragma warning disable RS0030
+using System.Diagnostics.CodeAnalysis;
 using System.IO.Hashing;
 
 namespace Paxos.Protocol.Log;
@@ -12,15 +13,17 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
 {
     private const int MaxErrorCharacters = 1024;
     private const int MaxConfigurations = 64;
+    private const int MaxFailures = 8;
 
     private readonly IStateMachine machine;
-    private readonly LogSettings settings;
     private readonly Sessions sessions;
     private readonly IdempotencyKeys keys;
     private readonly Generations generations = new();
     private readonly RunningDigest digest;
-    private readonly Output output;
+    private readonly MachineOutput output;
+    private readonly StateHashes hashes;
     private readonly List<InForce> configurations = [];
+    private readonly Queue<(ulong Slot, Exception Cause)> failures = new();
 
     // OnTime threw an exception in the last slot. The next slot calls it again, but the leader proposes no entry only for this.
     private bool hasFailedOnTime;
@@ -34,14 +37,21 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
 
     private Succession succession;
 
-    public Replica(IStateMachine machine, LogSettings settings)
+    public Replica(IStateMachine machine, LogSettings assumed)
+        : this(machine, new ReplicatedSettings(assumed, machine.Settings))
+    {
+    }
+
+    /// <param name="assumed">The settings until the log names others, see <see cref="LogRules.SettingsAreReplicated"/>.</param>
+    public Replica(IStateMachine machine, ReplicatedSettings assumed)
     {
         this.machine = machine;
-        this.settings = settings;
-        sessions = new Sessions(settings);
-        keys = new IdempotencyKeys(settings);
-        digest = new RunningDigest(settings.DigestInterval);
-        output = new Output(digest);
+        sessions = new Sessions(assumed.Log);
+        keys = new IdempotencyKeys(assumed.Log);
+        digest = new RunningDigest(assumed.Log.DigestInterval);
+        output = new MachineOutput(digest);
+        hashes = new StateHashes(machine);
+        Use(assumed);
     }
 
     public ulong AppliedSlot { get; private set; }
@@ -62,6 +72,22 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
     public bool HasUserDeadline => sessions.HasSessionOfApp || (!hasFailedOnTime && machine.DueMs < long.MaxValue);
 
     public ulong Rules { get; private set; }
+
+    public ReplicatedSettings Settings { get; private set; }
+
+    public int Version { get; private set; }
+
+    /// <summary>
+    /// The operator's last resort. Up to this slot, a command that cannot be decoded fails, instead of stopping the replica. It must be
+    /// the same on all nodes.
+    /// </summary>
+    public ulong SkipsUndecodableThrough { get; init; }
+
+    /// <summary>The last exceptions of the state machine, the oldest first. They are not part of the replicated state.</summary>
+    public IReadOnlyCollection<(ulong Slot, Exception Cause)> Failures => failures;
+
+    /// <inheritdoc cref="StateHashes.Failure"/>
+    public Exception? HashFailure => hashes.Failure;
 
     public ulong Digest => digest.Digest;
 
@@ -97,11 +123,20 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
 
     public (ulong Slot, ulong Digest)? NewestMark => digest.Newest;
 
+    /// <summary>Returns the <see cref="IStateMachine.StateHash"/> after the last slot or a recent mark. Null: it is not known.</summary>
+    public ulong? StateHashAt(ulong slot)
+    {
+        if (slot == AppliedSlot)
+            hashes.Keep(slot);
+        return hashes.At(slot);
+    }
+
     public Value Query(Value question) => machine.Query(question);
 
     /// <summary>Answers a question without encoding it. The question must not change the state.</summary>
     public TAnswer Query<TAnswer>(Func<IStateMachine, TAnswer> question) => question(machine);
 
+    /// <exception cref="ReplicaStoppedException">This node cannot apply the entry.</exception>
     public void Apply(ulong slot, Entry entry, Effects effects)
     {
         if (slot != AppliedSlot + 1)
@@ -126,6 +161,8 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         if (Rules >= LogRules.DigestCoversEntries)
             digest.Mix(entry);
         digest.Mark(slot);
+        if (digest.Newest?.Slot == slot)
+            hashes.Keep(slot);
     }
 
     /// <summary>Returns a view of the current state. Any thread may write it later, while this replica applies more entries.</summary>
@@ -136,6 +173,8 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
             Forgotten = keys.Forgotten,
             Roster = Roster,
             RevokedThrough = generations.RevokedThrough,
+            Settings = Settings,
+            Version = Version,
         },
         sessions.Freeze(),
         keys.Freeze(),
@@ -144,12 +183,15 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
     /// <summary>Replaces the state. After an exception, the replica must not be used any more.</summary>
     /// <exception cref="InvalidDataException">The bytes are not a snapshot of a replica.</exception>
     /// <exception cref="EndOfStreamException">The snapshot ends too early.</exception>
+    /// <exception cref="ReplicaStoppedException">The state machine lacks the version of the snapshot.</exception>
     public void Restore(Stream snapshot)
     {
         sessions.Clear();
         keys.Clear();
         var state = ReplicaSnapshot.Read(snapshot, sessions, keys);
         (AppliedSlot, Rules, Ballot, TimeMs, commands, Index, _, _, _) = state;
+        Use(state.Settings ?? Settings);
+        UseVersion(state.Version);
         (succession, Roster) = (state.Succession, state.Roster);
         generations.RevokedThrough = state.RevokedThrough;
         TimeOrigin = (AppliedSlot, 0);
@@ -169,6 +211,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         TimeOrigin = isLate ? TimeOrigin : (AppliedSlot, batch.WallMs);
         var limits = Rules >= LogRules.StateHasQuota ? batch.Limits : default;
         limitBytes = limits.StateBytes;
+        var settings = Settings.Log;
         keys.MaxBytes = limits.KeyBytes > 0 ? limits.KeyBytes : settings.IdempotencyMaxBytes;
         resultBytes = Rules < LogRules.ResultsHaveByteLimits ? long.MaxValue : limits.ResultBytes > 0 ? limits.ResultBytes : settings.SessionResultsBytes;
         keys.Expire(TimeMs);
@@ -190,7 +233,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
             digest.Mix((ulong)result.Kind);
             if (result.Kind != ResultKind.Failed || Rules < LogRules.DigestWithoutErrorTexts)
                 digest.Mix(result.Value.Bytes.Span);
-            effects.Tell(new Completed(CommandId.Of(command), result));
+            effects.Tell(new Completed(CommandId.Of(command), result) { Settings = Settings.Log });
         }
     }
 
@@ -201,6 +244,15 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         {
             case Command.UseRules m:
                 Use(m.Number);
+                return true;
+            // Versions without these rules ignore both commands.
+            case Command.UseSettings m:
+                if (Rules >= LogRules.SettingsAreReplicated)
+                    Use(m.Settings);
+                return true;
+            case Command.UseVersion m:
+                if (Rules >= LogRules.MachinesHaveVersions)
+                    UseVersion(m.Number);
                 return true;
             case Command.Skip m:
                 if (Rules >= LogRules.NumbersCanBeSkipped)
@@ -239,8 +291,36 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         }
         if (rules <= Rules)
             return;
-        Rules = keys.Rules = rules;
+        // Snapshots contain the marks, and the earlier ones follow an interval that the log does not name.
+        if (Rules < LogRules.SettingsAreReplicated && rules >= LogRules.SettingsAreReplicated)
+            digest.ForgetMarks();
+        Rules = keys.Rules = sessions.Rules = rules;
         digest.Mix(rules);
+    }
+
+    [MemberNotNull(nameof(Settings))]
+    private void Use(ReplicatedSettings next)
+    {
+        Settings = next;
+        sessions.Settings = keys.Settings = next.Log;
+        digest.Interval = next.Log.DigestInterval;
+        machine.Settings = next.Machine;
+    }
+
+    // Never decreases, and leaves out no step, because each one may migrate the state.
+    private void UseVersion(int version)
+    {
+        if (version > machine.NewestVersion)
+            throw new ReplicaStoppedException(StopReason.VersionUnknown, AppliedSlot, version);
+        try
+        {
+            while (Version < version)
+                machine.UseVersion(++Version);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            throw new ReplicaStoppedException(StopReason.VersionFailed, AppliedSlot, Version, e);
+        }
     }
 
     private void Succeed(Succession next, ulong wallMs, Effects effects)
@@ -353,7 +433,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
     private ulong Open(Command.Open command, ulong wallMs, Effects effects)
     {
         var hasTimeout = command.TimeoutMs > 0 && Rules >= LogRules.SessionsHaveTimeouts;
-        var timeoutMs = hasTimeout ? Math.Min(command.TimeoutMs, Sessions.MaxTimeoutMs) : settings.SessionTimeoutMs;
+        var timeoutMs = hasTimeout ? Math.Min(command.TimeoutMs, Sessions.MaxTimeoutMs) : Settings.Log.SessionTimeoutMs;
         var session = sessions.Open(command.Token, commands, TimeMs, timeoutMs, isOfApp: hasTimeout);
         if (hasTimeout && session == commands)
         {
@@ -380,10 +460,25 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
             machine.Apply(context, payload, output);
             return output.End();
         }
+        catch (UndecodableCommandException e)
+        {
+            return Undecodable(e.InnerException!, effects);
+        }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             return Failed(e);
         }
+    }
+
+    // The submitting member has decoded the command, so the code of this node differs. A failure here would be a success there.
+    private Result Undecodable(Exception cause, Effects effects)
+    {
+        if (Rules < LogRules.UndecodableCommandsStop)
+            return Failed(cause);
+        if (AppliedSlot > SkipsUndecodableThrough)
+            throw new ReplicaStoppedException(StopReason.UndecodableCommand, AppliedSlot, Version, cause);
+        effects.Tell(new CommandSkipped(AppliedSlot, cause));
+        return Failed(cause);
     }
 
     private Result Call(Effects effects, Context context, Action<IStateMachine, Context, IOutput> call)
@@ -407,44 +502,13 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
 
     // OutOfMemoryException is not caught, because it is local to this node. Recording it as the command's result would make replicas
     // diverge.
-    private Result Failed(Exception e) => Result.Failed(
-        e.Message.Length > MaxErrorCharacters ? e.Message[..MaxErrorCharacters] : e.Message,
-        Rules >= LogRules.FailuresHaveTypes ? e.GetType().ToString() : null);
-
-    private sealed class Output(RunningDigest digest) : IOutput
+    private Result Failed(Exception e)
     {
-        private ulong index;
-        private Effects? effects;
-        private Value result;
-
-        public void Begin(ulong atIndex, Effects tellTo)
-        {
-            (index, effects, result) = (atIndex, tellTo, default);
-            digest.Mix(atIndex);
-        }
-
-        public Result End() => new(ResultKind.Done, result);
-
-        public void Result(Value value) => result = value;
-
-        public void Notify(string topic, Value notification)
-        {
-            digest.Mix(topic);
-            digest.Mix(notification.Bytes.Span);
-            effects?.Tell(new Notified(index, topic, notification));
-        }
-
-        public void Notify(INotificationSet set)
-        {
-            if (set.Count == 0)
-                return;
-            digest.Mix((ulong)set.SizeBytes);
-            foreach (var (topic, notification) in set.About().Take(INotificationSet.MaxEager))
-            {
-                digest.Mix(topic);
-                digest.Mix(notification.Bytes.Span);
-            }
-            effects?.Tell(new Notified(index, "", default) { Set = set });
-        }
+        failures.Enqueue((AppliedSlot, e));
+        if (failures.Count > MaxFailures)
+            failures.Dequeue();
+        return Result.Failed(
+            e.Message.Length > MaxErrorCharacters ? e.Message[..MaxErrorCharacters] : e.Message,
+            Rules >= LogRules.FailuresHaveTypes ? e.GetType().ToString() : null);
     }
 }

@@ -21,6 +21,12 @@ internal sealed record ReplicaState(
     public GroupRoster Roster { get; init; } = GroupRoster.Empty;
 
     public ulong RevokedThrough { get; init; }
+
+    /// <summary>Null in a snapshot from before <see cref="LogRules.SettingsAreReplicated"/>.</summary>
+    public ReplicatedSettings? Settings { get; init; }
+
+    /// <summary>The version of the state machine that is in force, whatever newer ones the writer of the snapshot has.</summary>
+    public int Version { get; init; }
 }
 
 /// <summary>The complete state of a replica at one moment. Equal replicas write equal bytes.</summary>
@@ -59,7 +65,7 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
         try
         {
             var (state, sessionCount, keyCount) = ReadHead(snapshot);
-            (keys.Rules, keys.Forgotten) = (state.Rules, state.Forgotten);
+            (sessions.Rules, keys.Rules, keys.Forgotten) = (state.Rules, state.Rules, state.Forgotten);
             for (; sessionCount > 0; sessionCount--)
                 sessions.Restore(ReadSession(SnapshotFrames.Read(snapshot), state.Rules));
             for (; keyCount > 0; keyCount--)
@@ -142,6 +148,10 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
         }
         if (state.Rules >= LogRules.CommandsCanBeRevoked)
             writer.Number(state.RevokedThrough);
+        if (state.Rules >= LogRules.SettingsAreReplicated)
+            state.Settings!.Write(writer);
+        if (state.Rules >= LogRules.MachinesHaveVersions)
+            writer.Number((ulong)state.Version);
         SnapshotFrames.Write(snapshot, writer);
     }
 
@@ -176,6 +186,10 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
         }
         if (rules >= LogRules.CommandsCanBeRevoked)
             state = state with { RevokedThrough = reader.Number() };
+        if (rules >= LogRules.SettingsAreReplicated)
+            state = state with { Settings = ReplicatedSettings.Read(ref reader) };
+        if (rules >= LogRules.MachinesHaveVersions)
+            state = state with { Version = (int)Math.Min(reader.Number(), int.MaxValue) };
         return (state, sessions, keys);
     }
 

@@ -79,7 +79,11 @@ internal readonly record struct CommandId(UInt128 Token, ulong Session, ulong Se
     public override int GetHashCode() => Key is null && Token == 0 ? HashCode.Combine(Session, Sequence) : HashCode.Combine(Token, Session, Sequence, Key);
 }
 
-internal sealed record Completed(CommandId Id, Result Result) : Effect.Told;
+internal sealed record Completed(CommandId Id, Result Result) : Effect.Told
+{
+    /// <summary>The settings that were in force for the command, which may differ from those of this node.</summary>
+    public LogSettings? Settings { get; init; }
+}
 
 /// <summary>On this node, this configuration is in force from the next slot on.</summary>
 internal sealed record Reconfigured(Configuration Configuration, ulong Slot) : Effect.Told;

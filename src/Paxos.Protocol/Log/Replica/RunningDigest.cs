@@ -7,8 +7,8 @@ using System.Runtime.InteropServices;
 namespace Paxos.Protocol.Log;
 
 /// <summary>
-/// A hash of everything that a replica has done. If two nodes differ after the same slot, they have applied different entries, their
-/// state machine is not deterministic, or their settings differ.
+/// A hash of everything that a replica has done. If two nodes differ after the same slot, they have applied different entries, or their
+/// state machines have given different results. The digest does not cover the state itself.
 /// </summary>
 internal sealed class RunningDigest(int interval)
 {
@@ -24,6 +24,8 @@ internal sealed class RunningDigest(int interval)
     private readonly List<ulong> recent = [];
     private ulong recentFrom;
     private ulong recentThrough;
+
+    public int Interval { private get; set; } = interval;
 
     public ulong Digest { get; private set; }
 
@@ -65,12 +67,18 @@ internal sealed class RunningDigest(int interval)
     public void Mark(ulong slot)
     {
         KeepRecent(slot);
-        if (slot % (ulong)interval != 0)
+        if (slot % (ulong)Interval != 0)
             return;
         Newest = (slot, Digest);
         marks.Enqueue((slot, Digest));
         if (marks.Count > KeptMarks)
             marks.Dequeue();
+    }
+
+    public void ForgetMarks()
+    {
+        marks.Clear();
+        Newest = null;
     }
 
     public void Restore(ulong digest, IEnumerable<(ulong Slot, ulong Digest)> kept)

@@ -5,7 +5,8 @@ internal sealed record SessionState(
     ulong Number, UInt128 Token, ulong DeadlineMs, ulong AcknowledgedThrough, (ulong Sequence, Result Result)[] Results, ulong TimeoutMs)
 {
     /// <summary>
-    /// True if an app has asked for the log's default timeout. Any other timeout shows by itself that the session is an app's.
+    /// True if the session is an app's. Before <see cref="LogRules.SettingsAreReplicated"/>, it is only set if the app has asked for the
+    /// log's default timeout, because any other timeout shows the same.
     /// </summary>
     public bool IsMarkedAsApp { get; init; }
 }
@@ -32,6 +33,12 @@ internal sealed class Sessions(LogSettings settings)
     private long resultBytes;
 
     private int sessionsOfApps;
+
+    /// <summary>The <see cref="LogRules"/> in use.</summary>
+    public ulong Rules { private get; set; }
+
+    /// <summary>An open session keeps its timeout if the settings change.</summary>
+    public LogSettings Settings { private get; set; } = settings;
 
     public int Count => byNumber.Count;
 
@@ -113,7 +120,7 @@ internal sealed class Sessions(LogSettings settings)
             return new Result(ResultKind.Forgotten, default);
         if (session.Results.TryGetValue(command.Sequence, out var first))
             return first;
-        return command.Sequence - session.AcknowledgedThrough > (ulong)settings.SessionMaxInFlight
+        return command.Sequence - session.AcknowledgedThrough > (ulong)Settings.SessionMaxInFlight
             ? new Result(ResultKind.TooFarAhead, default)
             : null;
     }
@@ -147,7 +154,7 @@ internal sealed class Sessions(LogSettings settings)
                 states[next++] = new SessionState(
                     session.Number, session.Token, session.DeadlineMs, session.AcknowledgedThrough, results, session.TimeoutMs)
                 {
-                    IsMarkedAsApp = session.IsOfApp && session.TimeoutMs == settings.SessionTimeoutMs,
+                    IsMarkedAsApp = session.IsOfApp && !ShowsApp(session.TimeoutMs),
                 };
             }
         }
@@ -165,16 +172,18 @@ internal sealed class Sessions(LogSettings settings)
 
     public void Restore(SessionState state)
     {
-        var session = new Session(state.Number, state.Token, state.TimeoutMs == 0 ? settings.SessionTimeoutMs : state.TimeoutMs)
+        var session = new Session(state.Number, state.Token, state.TimeoutMs == 0 ? Settings.SessionTimeoutMs : state.TimeoutMs)
         {
             DeadlineMs = state.DeadlineMs,
             AcknowledgedThrough = state.AcknowledgedThrough,
-            IsOfApp = state.IsMarkedAsApp || (state.TimeoutMs != 0 && state.TimeoutMs != settings.SessionTimeoutMs),
+            IsOfApp = state.IsMarkedAsApp || (state.TimeoutMs != 0 && ShowsApp(state.TimeoutMs)),
         };
         foreach (var (sequence, result) in state.Results)
             session.Results.Add(sequence, result);
         Add(session);
     }
+
+    private bool ShowsApp(ulong timeoutMs) => Rules < LogRules.SettingsAreReplicated && timeoutMs != Settings.SessionTimeoutMs;
 
     private static long SizeOf(Result result) => result.CountedBytes > SmallResultBytes ? result.CountedBytes : 0;
 

@@ -213,7 +213,8 @@ internal sealed class LogInvariants
         {
             foreach (var command in Batch.Decode(entry.Value).Commands.AsSpan())
             {
-                if (!submitted.Contains(command) && Command.Decode(command) is not Command.UseRules)
+                if (!submitted.Contains(command)
+                    && Command.Decode(command) is not (Command.UseRules or Command.UseSettings or Command.UseVersion))
                     Break(LogInvariant.Validity, $"nobody asked for {command}");
             }
         }

@@ -11,6 +11,7 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
     private readonly SimulatedGroup group;
     private readonly LogSimulation world;
     private readonly Replica replica;
+    private readonly TwoMachines versioned;
 
     public CheckedReplica(SimulatedNode host, SimulatedGroup group, LogSimulation world)
     {
@@ -18,11 +19,13 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
         this.group = group;
         this.world = world;
         node = host.Id;
-        IStateMachine machines = new TwoMachines(node, group);
+        versioned = new TwoMachines(node, group, host.Release, () => Rules >= LogRules.UndecodableCommandsStop);
+        IStateMachine machines = versioned;
         if (group.Leases is { } leases)
             machines = new SideBySide(CheckedLeases.Mark, new CheckedLeases(leases), machines);
         if (group.Number == 0 && world.Service is { } service)
             machines = new SideBySide(ISimulatedService.Mark, service.CreateMachine(host), machines);
+        // Every node assumes the settings that the cluster had before its upgrade.
         replica = new Replica(machines, world.Options.Sessions);
     }
 
@@ -40,6 +43,10 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
 
     public ulong Rules => replica.Rules;
 
+    public ReplicatedSettings Settings => replica.Settings;
+
+    public int Version => replica.Version;
+
     public InForce? InForce => replica.InForce;
 
     public IEnumerable<Configuration> Configurations => replica.Configurations.Select(each => each.Configuration);
@@ -48,10 +55,9 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
 
     public void Apply(ulong slot, Entry entry, Effects effects)
     {
-        var isFirst = slot > group.Invariants.LearnedThrough;
         group.Invariants.Applying(node, slot, entry, replica.AppliedSlot, replica.Digest);
         var before = effects.Count;
-        var rules = replica.Rules;
+        var (rules, settings) = (replica.Rules, replica.Settings);
         if (entry.Kind == EntryKind.Batch)
             group.Machines.Begin(group.Invariants.ProposedMs(slot, entry), rules);
         replica.Apply(slot, entry, effects);
@@ -59,9 +65,18 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
             CheckRules(slot);
         if (replica.Rules < world.Configuration.FirstRules && entry.Kind == EntryKind.Batch && Batch.Decode(entry.Value).Commands.Count > 0)
             group.Invariants.Break(LogInvariant.Validity, $"slot {slot} has commands, and the log does not use the rules of the genesis yet");
-        if (isFirst && entry.Kind == EntryKind.Batch)
+        CheckVersion();
+        // Only now, because a replica that stops has not applied the slot.
+        if (slot <= group.Machines.AppliedThrough)
+            return;
+        group.Machines.AppliedThrough = slot;
+        world.Marks.Hit(rules >= LogRules.SettingsAreReplicated && settings != replica.Settings, LogMarks.SettingsChanged);
+        if (entry.Kind == EntryKind.Batch)
             group.Machines.Applied(group.Invariants.ProposedMs(slot, entry), effects.Skip(before));
     }
+
+    private void CheckVersion() =>
+        group.Versions.Reached(node, AppliedSlot, versioned.Version, replica.InForce?.Configuration ?? world.Configuration);
 
     // An older version would ignore the entry, and its state would diverge.
     private void CheckRules(ulong slot)
@@ -86,6 +101,7 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
     {
         replica.Restore(snapshot);
         group.Invariants.CheckState(node, AppliedSlot, Digest);
+        CheckVersion();
     }
 
     private sealed class Frozen(byte[] bytes) : ISnapshotView

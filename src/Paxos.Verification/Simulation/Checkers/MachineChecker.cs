@@ -23,12 +23,18 @@ internal sealed class MachineChecker(LogInvariants invariants, Schedule schedule
     private readonly Dictionary<string, ulong> dueMs = new(StringComparer.Ordinal);
     private readonly Dictionary<ulong, ulong> sessions = [];
     private readonly Dictionary<ulong, ulong> timeoutsMs = [];
+
+    // The default timeout that was in force when each session opened.
+    private readonly Dictionary<ulong, ulong> defaultTimeoutsMs = [];
     private readonly HashSet<(ulong Session, ulong Sequence)> sequences = [];
     private readonly Dictionary<ulong, byte[]> snapshots = [];
 
     // When the current slot was first proposed, and the log's rules before it.
     private ulong proposedMs;
     private ulong rules;
+
+    /// <summary>The last slot that any node has applied.</summary>
+    public ulong AppliedThrough { get; set; }
 
     private ulong NowMs => (ulong)schedule.NowUs / 1000;
 
@@ -77,7 +83,8 @@ internal sealed class MachineChecker(LogInvariants invariants, Schedule schedule
             return;
         marks.Hit(LogMarks.SessionEnded);
         marks.Hit(timeoutsMs.ContainsKey(session), LogMarks.OwnTimeout);
-        if (NowMs + 1 < touchedMs + timeoutsMs.GetValueOrDefault(session, (ulong)settings.SessionTimeout.TotalMilliseconds))
+        var defaultMs = defaultTimeoutsMs.GetValueOrDefault(session, settings.SessionTimeoutMs);
+        if (NowMs + 1 < touchedMs + timeoutsMs.GetValueOrDefault(session, defaultMs))
             invariants.Break(LogInvariant.NothingEndsEarly, $"session {session} ended at {NowMs} ms; it had been used at {touchedMs} ms or later");
     }
 
@@ -118,6 +125,7 @@ internal sealed class MachineChecker(LogInvariants invariants, Schedule schedule
         {
             var reader = new CanonicalReader(completed.Result.Value.Bytes.Span);
             session = reader.Number();
+            defaultTimeoutsMs.TryAdd(session, (completed.Settings ?? settings).SessionTimeoutMs);
         }
         if (session != 0)
             sessions[session] = Math.Max(sessions.GetValueOrDefault(session), proposedMs);

@@ -40,7 +40,7 @@ internal sealed class SimulatedClient : IHost
         timers = new SimulatedTimers(node, world, timer => Act(yields => client!.OnTimer(timer, node.Now, yields)));
         // Far apart, as random ids are.
         var number = world.NextId();
-        client = new LogClient((UInt128)unchecked(number * 0x9E3779B97F4A7C15) << 64, OptionsOf(number), world.Options.Sessions);
+        client = new LogClient((UInt128)unchecked(number * 0x9E3779B97F4A7C15) << 64, OptionsOf(number), node.Release.Settings);
     }
 
     private LogClientOptions OptionsOf(ulong number) => node.Rules < LogRules.SessionsHaveTimeouts || number % 3 == 0

@@ -19,6 +19,9 @@ internal sealed class SimulatedLog
     private bool isRestored;
     private bool votes;
 
+    // True from the stop of the replica until the process ends.
+    private bool isStopped;
+
     public SimulatedLog(SimulatedNode node, SimulatedGroup group, bool hasAcceptor, LogSimulation world)
     {
         Group = group;
@@ -79,11 +82,15 @@ internal sealed class SimulatedLog
         var configuration = node.Membership.First!;
         if (role == Learner)
         {
+            if (isStopped)
+                return;
             Replica = new CheckedReplica(node, Group, world);
             learner = world.Protocol.CreateLearner(node.Id, configuration, Replica, world.Options.Log, votes);
             learner.Connectivity = node.Connectivity;
             Snapshots = new SnapshotKeeper(learner, Replica, files, (to, chunk) => world.Send(node, to, chunk, Group));
             role.Start(new OfLog(learner), effects => isRestored = Snapshots.Start(effects) > 0);
+            if (isStopped)
+                return;
             if (Group.Number == 0)
                 node.Decisions!.Move(Replica.Configurations);
             if (Replica.InForce is { } inForce)
@@ -101,7 +108,27 @@ internal sealed class SimulatedLog
                 if (role == Leading)
                     leading!.On(node.Connectivity, node.Now, effects);
             });
+            if (role == Leading && isStopped)
+                role.Take(node.Id, new Resign());
         }
+    }
+
+    /// <summary>The node resigns and goes on voting, as its supervisor would make it. Then an operator starts another release.</summary>
+    public void StopServing(ReplicaStoppedException stop)
+    {
+        world.Trace($"{Learner}: {stop.Message}");
+        world.Marks.Hit(stop.Reason == StopReason.UndecodableCommand ? LogMarks.StoppedAtCommand : LogMarks.StoppedAtVersion);
+        isStopped = true;
+        node.Crash(Learner);
+        AfterThisStep(_ => Leading.Take(node.Id, new Resign()));
+        var life = node.Life;
+        node.At(world.Schedule.NowUs + world.Random.Next(10_000, 500_000), () =>
+        {
+            if (node.Life != life)
+                return;
+            node.Crash();
+            node.Start();
+        });
     }
 
     public void Restarted(SimulatedRole role)
@@ -129,7 +156,7 @@ internal sealed class SimulatedLog
     {
         var front = Front;
         Life?.Crash();
-        (Front, Life) = (null, null);
+        (Front, Life, isStopped) = (null, null, false);
         front?.Crash();
         completed.Clear();
     }
@@ -149,7 +176,12 @@ internal sealed class SimulatedLog
         Replica?.InForce?.Configuration is { } configuration && configuration.Epoch > node.Membership.First!.Epoch ? configuration : node.Membership.First!;
 
     // Only the first group promotes learners.
-    private LogOptions Options => Group.Number == 0 ? world.Options.Log : world.Options.Log with { Promotes = false };
+    private LogOptions Options => world.Options.Log with
+    {
+        Promotes = Group.Number == 0 && world.Options.Log.Promotes,
+        Group = Group.Id,
+        Settings = new ReplicatedSettings(node.Release.Settings),
+    };
 
     /// <summary>The leading role's own members. Null: the role is down, or its host knows the members.</summary>
     public Func<NodeId, Member?>? Find => leading is null || world.Tested.ChecksVotes ? null : leading.Find;

@@ -25,6 +25,7 @@ internal sealed class SimulatedNode
         Self = self;
         this.joins = joins;
         this.world = world;
+        Release = new Release(world.Options.Sessions);
         Disk = new SimulatedDisk(this, world);
         Membership = new SimulatedFormation(this, settings, joins, world);
         Logs = [.. world.Groups.Select(group => new SimulatedLog(this, group, hasAcceptor, world))];
@@ -73,6 +74,8 @@ internal sealed class SimulatedNode
 
     public ulong Rules { get; private set; }
 
+    public Release Release { get; private set; }
+
     public bool IsUp => detector is not null;
 
     /// <summary>True if the node never runs again.</summary>
@@ -110,13 +113,13 @@ internal sealed class SimulatedNode
     public void Pause(long us)
     {
         pausedUntilUs = Math.Max(pausedUntilUs, world.Schedule.NowUs + us);
-        world.Schedule.At(pausedUntilUs, Release);
+        world.Schedule.At(pausedUntilUs, RunHeld);
     }
 
     public void Resume()
     {
         pausedUntilUs = 0;
-        Release();
+        RunHeld();
     }
 
     public void Start()
@@ -127,7 +130,12 @@ internal sealed class SimulatedNode
         clockUs = world.Random.Next(1_000_000_000);
         ClockRate = 1 - world.Random.NextDouble() * world.Options.ClockDrift;
         Rules = world.Options.NewVersionFrom is { } from && (joins || world.Schedule.NowUs >= from.TotalMicroseconds) ? LogRules.Newest : 0;
-        detector = new FailureDetector(Id, world.NextId(), patience: 3, Rules);
+        if (Rules >= LogRules.SettingsAreReplicated)
+            Release = Release.Draw(world);
+        foreach (var group in world.Groups)
+            group.Versions.Offered(Id, Release.NewestVersion);
+        var machines = world.Groups.Select(group => new MachineVersion(group.Id, Release.NewestVersion));
+        detector = new FailureDetector(Id, world.NextId(), patience: 3, Rules, [.. machines]);
         Membership.Start();
         BeginRound(life);
     }
@@ -312,7 +320,7 @@ internal sealed class SimulatedNode
 
     private static bool IsOfDecisions(Message message) => message is OfInstance or Protocol.SingleDecree.EpochMessage;
 
-    private void Release()
+    private void RunHeld()
     {
         while (!IsPaused && held.TryDequeue(out var what))
             what();

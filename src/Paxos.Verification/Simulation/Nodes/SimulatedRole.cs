@@ -95,7 +95,15 @@ internal sealed class SimulatedRole : IHost
     public void Act(Action<Effects> act)
     {
         effects.Clear();
-        act(effects);
+        try
+        {
+            act(effects);
+        }
+        catch (Protocol.Log.ReplicaStoppedException stop)
+        {
+            log!.StopServing(stop);
+            return;
+        }
         outbox.Add(effects, this);
         log?.Acted(this);
     }

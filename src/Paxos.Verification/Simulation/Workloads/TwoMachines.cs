@@ -7,7 +7,8 @@ using Paxos.Protocol.Registers;
 namespace Paxos.TestKit.Simulation;
 
 /// <summary>Two state machines on one log: the registers, and a <see cref="Bank"/> behind the adapter for apps.</summary>
-internal sealed class TwoMachines(NodeId node, SimulatedGroup group) : IStateMachine
+/// <param name="mayLackCodec">Returns false under older log rules, with which a missing codec makes replicas differ.</param>
+internal sealed class TwoMachines(NodeId node, SimulatedGroup group, Release release, Func<bool> mayLackCodec) : IStateMachine
 {
     // The first byte of each command to the bank. No register command begins with it.
     private const byte OfBank = 0xFF;
@@ -17,6 +18,16 @@ internal sealed class TwoMachines(NodeId node, SimulatedGroup group) : IStateMac
     private readonly MachineAdapter<MoneyTransfer, bool> bank = new(new Bank(), Transfers, new HappenedCodec());
 
     public ulong DueMs => registers.DueMs;
+
+    public int NewestVersion => release.NewestVersion;
+
+    public int Version { get; private set; }
+
+    public void UseVersion(int version)
+    {
+        group.Versions.Migrating(node, Version, version, release);
+        Version = version;
+    }
 
     public static Value Encode(MoneyTransfer transfer) => new((byte[])[OfBank, .. Transfers.Encode(transfer).Span]);
 
@@ -28,6 +39,8 @@ internal sealed class TwoMachines(NodeId node, SimulatedGroup group) : IStateMac
             registers.Apply(context, command, output);
             return;
         }
+        if (release.LacksCodec && context.Index % 4 == 0 && mayLackCodec())
+            throw new UndecodableCommandException(new FormatException("This release does not know the command."));
         var heard = new Heard(output);
         bank.Apply(context, inner, heard);
         group.Bank.Applied(node, Transfers.Decode(inner.Bytes), context.Index, heard.Happened, (Bank)bank.Machine);

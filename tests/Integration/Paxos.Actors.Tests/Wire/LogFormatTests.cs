@@ -19,7 +19,13 @@ public sealed class LogFormatTests
     internal static readonly Message[] Messages =
     [
         new Ping(1, 2),
+        new Ping(1, 2) { Versioned = ImmutableArray.Create(new GroupId("stock")) },
         new StateDigest(1000, ulong.MaxValue),
+        new StateDigest(1000, 1) { StateHash = 0 },
+        new Pong(1, 9, 2, default, default, IsNew: false, Rules: 10)
+        {
+            Versions = ImmutableArray.Create(new MachineVersion(new GroupId("stock"), 0), new MachineVersion(new GroupId("bank"), 3)),
+        },
         new Pong(
             1,
             9,

@@ -193,6 +193,8 @@ internal sealed class LogNode : ILogConsumer
 
     public ulong Rules { get; private set; }
 
+    public ReplicatedSettings? Settings { get; private set; }
+
     private Now Now => new(cluster.Clock, 0);
 
     public void Start()
@@ -207,8 +209,11 @@ internal sealed class LogNode : ILogConsumer
         Applied.Add(entry.ToString());
         Entries.Add(entry);
         if (entry.Kind == EntryKind.Batch)
-            (TimeMs, Rules) = (Batch.Decode(entry.Value).TimeMs, RulesAfter(entry, Rules));
+            (TimeMs, Rules, Settings) = (Batch.Decode(entry.Value).TimeMs, RulesAfter(entry, Rules), SettingsIn(entry) ?? Settings);
     }
+
+    private static ReplicatedSettings? SettingsIn(Entry batch) =>
+        Batch.Decode(batch.Value).Commands.Select(Command.Decode).OfType<Command.UseSettings>().LastOrDefault()?.Settings;
 
     public static ulong RulesAfter(Entry batch, ulong before) =>
         Batch.Decode(batch.Value).Commands.Select(Command.Decode).OfType<Command.UseRules>().Select(next => next.Number).Append(before).Max();
@@ -330,10 +335,12 @@ internal sealed class LogNode : ILogConsumer
 
         public ulong Rules { get; private set; } = node.Rules;
 
+        public ReplicatedSettings? Settings { get; private set; } = node.Settings;
+
         public void Apply(ulong slot, Entry entry, Effects effects)
         {
             if (entry.Kind == EntryKind.Batch)
-                (TimeMs, Rules) = (Batch.Decode(entry.Value).TimeMs, RulesAfter(entry, Rules));
+                (TimeMs, Rules, Settings) = (Batch.Decode(entry.Value).TimeMs, RulesAfter(entry, Rules), SettingsIn(entry) ?? Settings);
         }
     }
 }

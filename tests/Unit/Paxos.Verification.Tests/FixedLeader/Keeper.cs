@@ -108,7 +108,7 @@ internal sealed class Keeper : ILeadingRole
                 context.Clock.OnDue(m, now, effects);
                 break;
             case Applied m when IsStanding && m.Slot >= barrier:
-                service = new LeaderService(context, new ProgressTracker(), m.Rules);
+                service = new LeaderService(context, new ProgressTracker(), m);
                 context.Clock.Start(m.TimeMs, context.Group.HearsQuorum, now, effects);
                 effects.SendNow(self, new LeaderIs(leader, Ballot));
                 Propose(now, effects);
@@ -311,7 +311,7 @@ internal sealed class Keeper : ILeadingRole
             votes.Add(reader.Number(), Quorum.Read(Configuration, ref reader));
         if (!reader.Flag())
             return;
-        service = new LeaderService(context, new ProgressTracker(), 0);
+        service = new LeaderService(context, new ProgressTracker(), new Applied(0, 0));
         service.Read(ref reader);
     }
 }

@@ -1,0 +1,14 @@
+namespace Paxos.Actors.StateMachines;
+
+/// <summary>
+/// The nodes compare the state of a <see cref="StateMachine{TCommand,TResult}"/> that implements this interface, and not only its results.
+/// A difference is logged and shown in the status. It stops no node.
+/// </summary>
+public interface IHashedMachine
+{
+    /// <summary>
+    /// A hash of the state that is equal in all processes, so it must not use <c>GetHashCode</c> or <see cref="HashCode"/>. It is read
+    /// every <c>paxos.log.digest-interval</c> slots, and about once a second while the state changes. The log waits for it.
+    /// </summary>
+    ulong StateHash { get; }
+}

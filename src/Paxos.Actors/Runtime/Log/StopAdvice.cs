@@ -1,0 +1,55 @@
+using Paxos.Protocol.Log;
+using Paxos.Remoting;
+
+namespace Paxos.Actors.Log;
+
+/// <summary>
+/// Tells an operator why a replica has stopped, and what to do. All nodes may print the same advice, so no step may lose data even if the
+/// operator follows it on each of them.
+/// </summary>
+internal static class StopAdvice
+{
+    private const int MaxCauseCharacters = 500;
+
+    private const string Stopped = "This node no longer serves the group, but still votes.";
+
+    private const string ByHand =
+        "Restart stopped nodes by hand, one at a time, because they are not ready, and so block an automatic rollout.";
+
+    public static string Of(Diverged diverged, LogContext log)
+    {
+        var others = string.Join(", ", diverged.Others.Select(said => $"{said.Node} {said.Digest:x16}"));
+        return $"After slot {diverged.Slot} of group {log.Group.Group} the state machine of this node differs from those of other nodes "
+            + $"(digest {diverged.Digest:x16}; {others}), because it is not deterministic, or because its code differs between nodes. "
+            + $"{Stopped} Fix the cause, and restart the node with its snapshots in place. {ByHand} "
+            + "If it still differs, and a majority agrees and serves, stop the node, move its snapshots of the group "
+            + $"({log.Snapshots.Names}) to another directory, and start it. "
+            + "Without such a majority, choose one node that keeps its snapshots, and do this only on the others. "
+            + "If it differs even then, the nodes have applied different entries, because a disk has lost acknowledged writes. "
+            + "Then keep a copy of this node's data directory, which may hold those writes, and replace the node while a majority serves.";
+    }
+
+    public static string Of(ReplicaStoppedException stop, LogContext log)
+    {
+        var (group, slot) = (log.Group.Group, stop.Slot);
+        return stop.Reason switch
+        {
+            StopReason.UndecodableCommand =>
+                $"This node cannot decode a command in slot {slot} of group {group}: {Describe(stop.InnerException!)} {Stopped} "
+                + $"Start it with a release of the app that decodes the command, and it continues from there. {ByHand} "
+                + $"Only if no release can decode it, set paxos.log.skip-undecodable = [\"{group}:{slot}\"] on all nodes. "
+                + "That loses the command.",
+            StopReason.VersionUnknown =>
+                $"At slot {slot}, group {group} uses version {stop.Version} of its state machine, but the NewestVersion of this node is "
+                + $"{log.NewestVersion}. {Stopped} A version that is in force cannot be rolled back. Start the node with a release and a "
+                + $"configuration that offer this version, and it continues from there. {ByHand}",
+            _ =>
+                $"At slot {slot} of group {group}, UseVersion({stop.Version}) has failed: {Describe(stop.InnerException!)} {Stopped} "
+                + $"Start it with a release of the app that fixes this, and it continues from there. {ByHand}",
+        };
+    }
+
+    /// <summary>Returns one line. The message of an exception may quote a caller's command.</summary>
+    public static string Describe(Exception cause) =>
+        $"{cause.GetType()}: {UntrustedText.Printable(cause.Message, MaxCauseCharacters).TrimEnd('.', ' ')}.";
+}

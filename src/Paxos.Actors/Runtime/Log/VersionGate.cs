@@ -1,0 +1,86 @@
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Roles;
+using Paxos.Actors.State;
+using Paxos.Protocol;
+
+namespace Paxos.Actors.Log;
+
+/// <summary>
+/// Keeps a command out of the log until this node has applied the version that the command needs. The command then gets a later slot than
+/// that version. Replicas cannot check this themselves, because older code would apply the command anyway.
+/// </summary>
+internal sealed class VersionGate(NodeContext node, LogGroup log)
+{
+    private readonly List<Waiting> waiting = [];
+    private long waitingBytes;
+
+    /// <summary>The longest wait. A version that all members support comes into force within a few heartbeats.</summary>
+    public TimeSpan Patience { get; } =
+        TimeSpan.FromTicks(Math.Min(node.Settings.SilentAfter.Ticks, node.Settings.OperationTimeout.Ticks / 2));
+
+    /// <summary>False if the state machine has no versions.</summary>
+    public bool IsNeeded => log.VersionOf is not null;
+
+    public bool IsEmpty => waiting.Count == 0;
+
+    private VersionObstacles Obstacles => new(log, node.Self.Id, node.Board.Hearing);
+
+    /// <summary>Returns true if the call may go on at once. Otherwise it waits, or has failed.</summary>
+    public bool Admits(object call, Value command, Completion done)
+    {
+        int version;
+        try
+        {
+            version = log.VersionOf!(command);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            done.Fail(new ArgumentException($"VersionOf has failed for this command: {e.Message}", e));
+            return false;
+        }
+        if (version <= log.Board.Version)
+            return true;
+        var limits = node.Settings.Log.Clients;
+        if (Obstacles.Certain(version).Any() || waiting.Count >= limits.MaxPending || waitingBytes >= limits.MaxPendingBytes)
+        {
+            done.Fail(Refusal(version));
+            return false;
+        }
+        waiting.Add(new Waiting(call, done, version, command.Bytes.Length, node.Platform.NowMs));
+        waitingBytes += command.Bytes.Length;
+        return false;
+    }
+
+    /// <summary>Returns the calls whose version is in force, in order, and fails those that have waited for too long.</summary>
+    public List<object> Release()
+    {
+        var (inForce, overdueMs) = (log.Board.Version, node.Platform.NowMs - (long)Patience.TotalMilliseconds);
+        var released = new List<object>();
+        foreach (var each in waiting.Where(Ends))
+        {
+            waitingBytes -= each.Bytes;
+            if (each.Version <= inForce)
+                released.Add(each.Call);
+            else
+                each.Done.Fail(Refusal(each.Version));
+        }
+        waiting.RemoveAll(Ends);
+        return released;
+
+        bool Ends(Waiting each) => each.Version <= inForce || each.SinceMs <= overdueMs;
+    }
+
+    public void Close()
+    {
+        foreach (var each in waiting)
+            each.Done.Fail(new NotAppliedException(NotAppliedReason.NoQuorum, "The node stopped before it sent the command."));
+    }
+
+    private NotAppliedException Refusal(int version) => new(
+        NotAppliedReason.Forming,
+        $"The command needs version {version} of the state machine '{log.Group}', but version {log.Board.Version} is in force"
+        + (Obstacles.All(version).ToList() is [_, ..] causes ? $", because {string.Join(", and ", causes)}." : " on this node so far.")
+        + " Nothing was applied.");
+
+    private sealed record Waiting(object Call, Completion Done, int Version, int Bytes, long SinceMs);
+}

@@ -1,0 +1,154 @@
+using Akka.Event;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Storage;
+using Paxos.Protocol;
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.Actors.Tests.Deployments;
+
+public sealed class ChangedSettingsSpec
+{
+    private const string OldRules = "paxos.log.newest-rules = 9\n";
+
+    // A replay with this value would end the session between two commands, and refuse all later ones.
+    private const string ShortSessions = "paxos.log.session-timeout = 10s\n";
+
+    private static readonly Release App = new();
+
+    [Theory]
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    public Task A_setting_that_is_changed_node_by_node_takes_effect_and_loses_no_write(string protocol) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(protocol, setup: App.Setup);
+        await WriteWithPauseAsync(cluster);
+        await cluster.ShopAt("a").ApplyAsync("pot", "key");
+
+        await cluster.RollAsync(App, $"{ShortSessions}paxos.log.idempotency-keep = 20s");
+        await cluster.ReadyAsync();
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(21));
+        await cluster.ShopAt("a").ApplyAsync("pot", "key");
+
+        foreach (var node in cluster.Names)
+        {
+            Assert.Equal("tea, cup, pot, pot", await cluster.ItemsAsync(node));
+            Assert.Empty(cluster[node].Status.Notices);
+            Assert.NotEmpty(cluster.Lines(node, "uses paxos.log.session-timeout = 10s instead of 60s, and paxos.log.idempotency-keep"));
+        }
+    });
+
+    [Fact]
+    public Task A_node_renews_its_session_by_the_timeout_in_force() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync($"{ShortSessions}paxos.election.spread-leaders = off", setup: App.Setup);
+        await cluster.CrashAsync("a");
+        await cluster.LeaderAsync(except: "a");
+        await cluster.LeaderAsync(except: "a", Shop.Name);
+        await cluster.Start("a", "paxos.log.session-timeout = 5m").ReadyAsync();
+
+        await WriteWithPauseAsync(cluster);
+        Assert.Equal(
+            "Node a has paxos.log.session-timeout = 300s instead of 10s. "
+            + "The values of the leader are in force, so use the same on all nodes.",
+            Assert.Single(cluster["a"].Status.Notices));
+    });
+
+    [Theory]
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    public Task After_an_upgrade_and_a_change_a_new_member_replays_the_old_entries_with_the_old_settings(string protocol) =>
+        VirtualTime.RunAsync(async () =>
+    {
+        var writes = 0;
+        var app = new Release { OnWrite = () => writes++ };
+        await using var cluster = await StartWithOldRulesAsync(protocol, app);
+        await cluster.RollAsync(app);
+        await cluster.RollAsync(app, ShortSessions);
+
+        cluster.Join("d", ShortSessions);
+        await Eventually.SucceedsAsync(async () => await cluster["a"].Members.AddAsync(new NodeId("d")));
+        await cluster.RestartAsync("d", more: Simulated.Joins + ShortSessions);
+
+        foreach (var node in cluster.Names)
+            Assert.Equal("tea, cup", await cluster.ItemsAsync(node));
+        Assert.NotEmpty(cluster.Lines("a", "uses paxos.log.session-timeout = 10s instead of 60s"));
+        await cluster.ReadyAsync();
+        Assert.Empty(cluster["d"].Status.Notices);
+        // The app's Freeze may never have been tried.
+        Assert.Equal(0, writes);
+    });
+
+    [Fact]
+    public Task Under_older_log_rules_a_changed_setting_waits_with_a_warning() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await StartWithOldRulesAsync("", App);
+        await cluster.RollAsync(App, OldRules + ShortSessions);
+
+        await WriteWithPauseAsync(cluster);
+        Assert.Equal("tea, cup, tea, cup", await cluster.ItemsAsync("c"));
+        var warning = Assert.Single(cluster.LogOf("c"), entry => $"{entry.Message}".Contains("instead of", StringComparison.Ordinal));
+        Assert.IsType<Warning>(warning);
+        Assert.Equal(
+            "Node c has paxos.log.session-timeout = 10s instead of 60s. The change waits until the cluster uses log rules 10.",
+            $"{warning.Message}");
+    });
+
+    [Theory]
+    [InlineData(OldRules)]
+    [InlineData("")]
+    public Task A_recovery_with_other_settings_keeps_all_writes(string rules) => VirtualTime.RunAsync(async () =>
+    {
+        await using var old = await Simulated.StartAsync(rules, nodes: 1, App.Setup);
+        await WriteWithPauseAsync(old);
+        await old.CrashAsync("a");
+        await using var next = Simulated.Create(ShortSessions, nodes: 1, App.Setup);
+        await next.RecoverAsync(old.DirectoryOf("a"), "a");
+
+        next.Start("a");
+        Assert.Equal("tea, cup", await next.ItemsAsync("a"));
+    });
+
+    [Fact]
+    public Task A_node_refuses_a_damaged_file_and_starts_with_the_copy_of_a_peer() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await StartWithOldRulesAsync("", App);
+        await cluster.CrashAsync("c");
+        var bytes = File.ReadAllBytes(FileOf(cluster, "c"));
+        for (var at = 0; at < bytes.Length; at += 7)
+        {
+            File.WriteAllBytes(FileOf(cluster, "c"), [.. bytes[..at], (byte)(bytes[at] ^ 1), .. bytes[(at + 1)..]]);
+            Assert.True(AssumedSettingsFile.IsDamaged(cluster.DirectoryOf("c")));
+        }
+        var refused = Assert.Throws<PaxosConfigurationException>(() => cluster.Start("c"));
+        Assert.Contains("assumed-settings is damaged", refused.Message, StringComparison.Ordinal);
+
+        File.Copy(FileOf(cluster, "b"), FileOf(cluster, "c"), overwrite: true);
+        cluster.Start("c", ShortSessions);
+        Assert.Equal("tea, cup", await cluster.ItemsAsync("c"));
+    });
+
+    [Fact]
+    public Task A_new_cluster_assumes_nothing() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        Assert.All(cluster.Names, node => Assert.False(File.Exists(FileOf(cluster, node))));
+    });
+
+    private static string FileOf(SimulatedCluster cluster, string node) =>
+        Path.Combine(cluster.DirectoryOf(node), AssumedSettingsFile.Name);
+
+    private static async Task<SimulatedCluster> StartWithOldRulesAsync(string settings, Release release)
+    {
+        var cluster = Simulated.Create(settings, setup: release.Setup);
+        foreach (var node in cluster.Names)
+            cluster.Start(node, OldRules);
+        await cluster.ReadyAsync();
+        await WriteWithPauseAsync(cluster);
+        return cluster;
+    }
+
+    private static async Task WriteWithPauseAsync(SimulatedCluster cluster)
+    {
+        await cluster.ShopAt("a").ApplyAsync("tea");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(12));
+        await cluster.ShopAt("a").ApplyAsync("cup");
+    }
+}
