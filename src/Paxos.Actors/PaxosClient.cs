@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Paxos.Actors.Clients;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
@@ -29,7 +30,10 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
         system.Settings.InjectTopLevelFallback(defaults);
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         Calls = new ClientCalls(system, new ClientSettings(system, system.Settings.Config.GetConfig("paxos.client")), setup.Clock);
-        Registers = new ReplicatedRegisters(new RemoteRegisters(Calls));
+        Registers = new ReplicatedRegisters(new RemoteRegisters(Calls))
+        {
+            DroppedProperties = new DroppedProperties(Logging.GetLogger(system, typeof(PaxosClient))),
+        };
         leases = new RemoteMachine(Calls, LeaseGroup.Name);
         OrderlyStop.Of(system).AwaitRelease([Calls.Sessions.Holdings]);
     }

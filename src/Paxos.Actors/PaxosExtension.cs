@@ -68,7 +68,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
             RemotingCheck.Check(system, Settings);
         (directory, node) = NodeSetup.Open(system, Settings, setup, Ports);
         var registers = RegisterGroups.Create(Settings);
-        Registers = RegisterGroups.Open(registers, Settings);
+        Registers = RegisterGroups.Open(registers, Settings, Logger);
         machines = setup.Machines.ToDictionary(machine => machine.Name, machine => machine.Host(Settings, node.Time));
         var hosted = new Dictionary<string, HostedMachine>(machines);
         if (Settings.KeepsLeases)
@@ -124,6 +124,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     internal CallTimes Calls => node.Board.Calls;
 
     internal DecisionBoard DecisionBoard => node.Board.Decisions;
+
+    internal LogGroups Logs => node.Board.Logs;
 
     internal GroupsMemory Memory => node.Board.Memory;
 

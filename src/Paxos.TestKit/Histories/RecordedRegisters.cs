@@ -24,6 +24,8 @@ public sealed class RecordedRegisters : IRegisterStore, IHasContext
 
     SessionContext? IHasContext.Context => (registers as IHasContext)?.Context;
 
+    DroppedProperties? IHasContext.DroppedProperties => (registers as IHasContext)?.DroppedProperties;
+
     /// <inheritdoc/>
     public async Task<RegisterItem?> ReadAsync(string key, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
     {

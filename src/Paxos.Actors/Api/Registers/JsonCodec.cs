@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Paxos.Actors.Registers.Json;
 
 namespace Paxos.Actors.Registers;
@@ -21,6 +22,8 @@ public sealed class JsonCodec<T> : ICodec<T>
 
     /// <summary>Why some values of the type would not be read back whole, or null.</summary>
     internal string? TypeProblem => new TypeCheck(options).Problem(typeof(T));
+
+    private JsonSerializerOptions Strict => field ??= new(options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
 
     private bool IsChecked { get; init; } = true;
 
@@ -51,6 +54,20 @@ public sealed class JsonCodec<T> : ICodec<T>
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {
             throw new FormatException($"The bytes are not a {typeof(T).Name} in JSON: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Returns the path of a property that <see cref="Decode"/> ignores in these bytes, such as "$.Zip", or null.</summary>
+    internal string? UnknownProperty(ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            JsonSerializer.Deserialize<T>(bytes.Span, Strict);
+            return null;
+        }
+        catch (JsonException e)
+        {
+            return e.Path ?? "$";
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Akka.Event;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Protocol;
@@ -25,9 +26,13 @@ public static class RegisterGroups
     internal static IReadOnlyList<LogGroup> Create(PaxosSettings settings) =>
         [.. Enumerable.Range(0, settings.RegisterGroups).Select(index => new LogGroup(NameOf(index), () => new RegisterMachine(), settings))];
 
-    internal static IRegisterStore Open(IReadOnlyList<LogGroup> groups, PaxosSettings settings) => groups.Count == 1
-        ? new ReplicatedRegisters(new GroupCalls(groups[0], settings))
-        : new ReplicatedRegisters(new PartitionedCalls([.. groups.Select(group => new GroupCalls(group, settings))], settings.KeyLayout));
+    internal static IRegisterStore Open(IReadOnlyList<LogGroup> groups, PaxosSettings settings, ILoggingAdapter logger)
+    {
+        IRegisterCalls calls = groups.Count == 1
+            ? new GroupCalls(groups[0], settings)
+            : new PartitionedCalls([.. groups.Select(group => new GroupCalls(group, settings))], settings.KeyLayout);
+        return new ReplicatedRegisters(calls) { DroppedProperties = new DroppedProperties(logger) };
+    }
 
     /// <summary>Returns the index of the key's group, from 0. It must never change, because the key's data would be lost.</summary>
     /// <param name="count"><c>paxos.registers.groups</c> of the cluster, 1 to <see cref="Max"/>.</param>

@@ -21,10 +21,13 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
 
     public IRegisterCalls Calls => calls;
 
+    public DroppedProperties? DroppedProperties { get; init; }
+
     private CallOptions CallOptions { get; init; }
 
     /// <summary>Returns registers whose commands have these options.</summary>
-    public ReplicatedRegisters With(CallOptions options) => options == CallOptions ? this : new(calls, authorize) { CallOptions = options };
+    public ReplicatedRegisters With(CallOptions options) =>
+        options == CallOptions ? this : new(calls, authorize) { CallOptions = options, DroppedProperties = DroppedProperties };
 
     public async Task<RegisterItem?> ReadAsync(string key, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
     {
@@ -170,6 +173,9 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
 internal interface IHasContext
 {
     SessionContext? Context { get; }
+
+    /// <summary>Null: the store has no logger.</summary>
+    DroppedProperties? DroppedProperties { get; }
 
     static Platform PlatformOf(IRegisterStore? store) => (store as IHasContext)?.Context?.Platform ?? Platform.Real;
 }
