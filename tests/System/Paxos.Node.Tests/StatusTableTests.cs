@@ -15,6 +15,22 @@ public sealed class StatusTableTests
         Assert.Equal(["default", "paxos-leases"], GroupsIn(Group("default", "a"), works with { Reason = "its journal is damaged" }));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_stopped_group_has_a_line_that_says_so(int stopped)
+    {
+        GroupDocument[] groups = [Group("default", "a"), Group("stock", "b"), Group("paxos-leases", "a")];
+        groups[stopped] = groups[stopped] with { Stopped = true, Reason = "cannot decode" };
+        var status = new StatusDocument("c", "a", null, "running", null, null, groups, []);
+
+        var lines = StatusTable.Render([new EndpointStatus("http://127.0.0.1:8080", status, null)]).ToList();
+
+        var line = Assert.Single(lines, line => line.TrimStart().StartsWith("stopped ", StringComparison.Ordinal));
+        Assert.StartsWith(groups[stopped].Group, line[lines[0].IndexOf("GROUP", StringComparison.Ordinal)..], StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_ballot_or_a_term_is_in_the_same_column()
     {

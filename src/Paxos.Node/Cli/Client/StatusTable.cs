@@ -60,8 +60,10 @@ internal static class StatusTable
     private static IEnumerable<string[]> Rows(EndpointStatus endpoint)
     {
         yield return First(endpoint);
-        foreach (var group in endpoint.Status?.Groups.Skip(1).Where(group => !IsWorkingLeases(group)) ?? [])
-            yield return ["", "", group.QuorumConnected ? "heard" : "not heard", .. Log(group), "", "", ""];
+        // The first line has the state of the node, so the first group needs a line of its own to show that it has stopped.
+        var groups = endpoint.Status?.Groups.Where((group, index) => group.Stopped || (index > 0 && !IsWorkingLeases(group)));
+        foreach (var group in groups ?? [])
+            yield return ["", group.Stopped ? "stopped" : "", group.QuorumConnected ? "heard" : "not heard", .. Log(group), "", "", ""];
     }
 
     private static bool IsWorkingLeases(GroupDocument group) =>
