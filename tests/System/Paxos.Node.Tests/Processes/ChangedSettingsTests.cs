@@ -1,0 +1,68 @@
+using System.Net;
+
+namespace Paxos.Node.Tests.Processes;
+
+/// <summary>The nightly tier repeats this test with Raft.</summary>
+[Collection(OneClusterAtATime.Name)]
+public sealed class ChangedSettingsTests
+{
+    private const string Before = "paxos.log.session-timeout = 60s";
+
+    // A replay with this value ends the sessions during the pause, and refuses all their later writes.
+    private const string After = "paxos.log.session-timeout = 3s";
+
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(4);
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public async Task Every_acknowledged_write_is_there_after_an_upgrade_a_changed_setting_and_a_new_member()
+    {
+        await using var cluster = new ProcessCluster(Before) { Program = await EarlierVersion.Release.BuildAsync() };
+        var changed = cluster.DataOf("changed.conf");
+        await File.WriteAllTextAsync(changed, After);
+        await cluster.InitializeAsync();
+        await ProcessCluster.RunAsync(cluster.Endpoint("a"), "put", "before-the-pause", "1");
+        await Task.Delay(Pause);
+        await ProcessCluster.RunAsync(cluster.Endpoint("a"), "put", "after-the-pause", "2");
+        await using var counters = new Counters(cluster, "changed");
+        await counters.MoreAnswersAsync(30);
+
+        cluster.Program = NodeProcess.Built;
+        await RollAsync();
+        await PrintedAsync("Group default uses log rules 10 ");
+        cluster.SettingsOf = _ => changed;
+        await RollAsync();
+        await PrintedAsync("uses paxos.log.session-timeout = 3s instead of 60s");
+        cluster.Join("d");
+        await ProcessCluster.ChangeMembersAsync(cluster.Endpoints, "add", "d");
+        await cluster.ReadyAsync("d");
+        await counters.MoreAnswersAsync(30);
+        await counters.StopAsync();
+
+        string[] all = [.. cluster.Ids, "d"];
+        await counters.CheckAsync(all);
+        foreach (var id in all)
+        {
+            Assert.Equal("2", await ProcessCluster.RunAsync(cluster.Endpoint(id), "get", "after-the-pause"));
+            await cluster.StatusCodeAsync(id, "/health/ready", HttpStatusCode.OK);
+            Assert.DoesNotContain("differs", cluster[id].Printed, StringComparison.Ordinal);
+            // So each node has replayed the entries of the earlier release.
+            Assert.Equal(0, (await cluster.StatusAsync(id)).GetProperty("groups")[0].GetProperty("trimmed").GetInt64());
+        }
+
+        async Task RollAsync()
+        {
+            foreach (var id in cluster.Ids)
+            {
+                await cluster.KillAsync(id);
+                cluster.Start(id);
+                await cluster.ReadyAsync(id);
+                await counters.MoreAnswersAsync(30);
+            }
+        }
+
+        Task PrintedAsync(string text) => Eventually.HoldsAsync(
+            () => Task.FromResult(cluster.Ids.Any(id => cluster[id].Printed.Contains(text, StringComparison.Ordinal))),
+            () => $"no node has printed '{text}'");
+    }
+}
