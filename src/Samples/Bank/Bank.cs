@@ -6,15 +6,20 @@ using Paxos.Protocol.Log;
 namespace Paxos.Samples.Bank;
 
 /// <summary>The command of the bank. It is sent and stored as JSON.</summary>
-public sealed record Transfer(string From, string To, long Amount);
+/// <param name="MayOverdraw">Added in version 1. An older release would ignore it, and refuse a transfer that the others make.</param>
+public sealed record Transfer(string From, string To, long Amount, bool MayOverdraw = false);
 
 /// <summary>
 /// A state machine that moves money between accounts. Every node has its own copy, and applies the same transfers in the same order. So the
 /// result of a transfer must depend only on the accounts and the transfer itself.
 /// </summary>
-public sealed class Bank : StateMachine<Transfer, long>
+/// <param name="newestVersion">0 stands for the first release of the bank. Version 1 adds overdrafts.</param>
+public sealed class Bank(int newestVersion = 1) : StateMachine<Transfer, long>, IVersionedMachine<Transfer>
 {
     public const long Total = Accounts * Each;
+
+    /// <summary>How far an overdraft may take a balance below zero.</summary>
+    public const long Overdraft = 100;
 
     private const int Accounts = 10;
     private const long Each = 1000;
@@ -23,8 +28,18 @@ public sealed class Bank : StateMachine<Transfer, long>
     private ImmutableSortedDictionary<string, long> balances =
         Enumerable.Range(0, Accounts).ToImmutableSortedDictionary(NameOf, _ => Each, StringComparer.Ordinal);
 
+    // The version that is in force in the log. It may be lower than the newest one of this node.
+    private int version;
+
     /// <summary>The balances, for queries. A transfer does not change this dictionary, but replaces it by a new one.</summary>
     public ImmutableSortedDictionary<string, long> Balances => balances;
+
+    public int NewestVersion => newestVersion;
+
+    /// <summary>An overdraft is refused until all nodes have version 1.</summary>
+    public int VersionOf(Transfer command) => command.MayOverdraw ? 1 : 0;
+
+    public void UseVersion(int version) => this.version = version;
 
     public static string NameOf(int account) => $"account-{account}";
 
@@ -41,7 +56,7 @@ public sealed class Bank : StateMachine<Transfer, long>
     public override long Apply(Transfer command, in Context context)
     {
         var left = BalanceOf(command.From) - command.Amount;
-        if (left < 0)
+        if (left < (version >= 1 && command.MayOverdraw ? -Overdraft : 0))
             throw new InvalidOperationException($"{command.From} has {BalanceOf(command.From)}, which is less than {command.Amount}.");
         var received = BalanceOf(command.To);
         if (command.From != command.To)

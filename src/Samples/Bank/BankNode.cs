@@ -10,7 +10,7 @@ namespace Paxos.Samples.Bank;
 
 /// <summary>
 /// One node of the bank, in a process of its own, with clients that transfer money. It reports its progress on standard output, and reads
-/// commands from standard input. <c>stop</c> ends the clients, and <c>audit</c> prints all balances.
+/// commands from standard input. <c>overdraw</c> tries an overdraft, <c>stop</c> ends the clients, and <c>audit</c> prints all balances.
 /// </summary>
 internal sealed class BankNode(IReplicatedMachine<Transfer, long> bank)
 {
@@ -26,10 +26,10 @@ internal sealed class BankNode(IReplicatedMachine<Transfer, long> bank)
     private int notApplied;
     private int unknown;
 
-    public static async Task RunAsync(string id, string directory, IReadOnlyList<int> ports)
+    public static async Task RunAsync(string id, int version, string directory, IReadOnlyList<int> ports)
     {
         // The state machine must be set up before the start. The app later gets it by the same name.
-        var setup = PaxosSetup.Empty.WithMachine("bank", () => new Bank());
+        var setup = PaxosSetup.Empty.WithMachine("bank", () => new Bank(version));
         // Akka.Remote logs an error when a node is killed, but here that is expected.
         var quiet = new LogFilterBuilder().ExcludeMessageContaining("Disassociated").Build();
         using var system = ActorSystem.Create("bank", BootstrapSetup.Create().WithConfig(Settings(id, directory, ports)).And(setup).And(quiet));
@@ -44,6 +44,11 @@ internal sealed class BankNode(IReplicatedMachine<Transfer, long> bank)
         // The input ends when the process that started this node has ended.
         while (await Console.In.ReadLineAsync() is { } order)
         {
+            if (order == "overdraw")
+            {
+                await OverdrawAsync();
+                continue;
+            }
             isStopping = true;
             await Task.WhenAll(clients);
             if (order == "audit")
@@ -82,6 +87,23 @@ internal sealed class BankNode(IReplicatedMachine<Transfer, long> bank)
                 Interlocked.Increment(ref notApplied);
             }
             await Task.Delay(Pause);
+        }
+    }
+
+    private async Task OverdrawAsync()
+    {
+        try
+        {
+            await bank.ApplyAsync(new Transfer(Bank.NameOf(0), Bank.NameOf(1), Amount: 1, MayOverdraw: true));
+            Say("overdraft accepted.");
+        }
+        catch (CommandFailedException e)
+        {
+            Say($"overdraft accepted, but it is too large: {e.Message}");
+        }
+        catch (PaxosException e)
+        {
+            Say($"overdraft not accepted: {e.Message}");
         }
     }
 

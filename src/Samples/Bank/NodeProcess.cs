@@ -14,12 +14,13 @@ internal sealed class NodeProcess : IDisposable
     private readonly Process process;
     private readonly Channel<string> said = Channel.CreateUnbounded<string>();
 
-    public NodeProcess(string id, string directory, IEnumerable<int> ports)
+    public NodeProcess(string id, int version, string directory, IEnumerable<int> ports)
     {
         Id = id;
         var self = Environment.ProcessPath!;
         string[] first = Path.GetFileNameWithoutExtension(self) == "dotnet" ? [typeof(NodeProcess).Assembly.Location] : [];
-        process = Process.Start(new ProcessStartInfo(self, [.. first, "node", id, directory, .. ports.Select(port => $"{port}")])
+        string[] arguments = [.. first, "node", id, $"{version}", directory, .. ports.Select(port => $"{port}")];
+        process = Process.Start(new ProcessStartInfo(self, arguments)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

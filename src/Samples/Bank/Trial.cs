@@ -4,7 +4,10 @@ using System.Net.Sockets;
 
 namespace Paxos.Samples.Bank;
 
-/// <summary>Starts three nodes with clients, kills and restarts each node in turn, and then checks that no money is lost.</summary>
+/// <summary>
+/// Starts three nodes with clients, kills each node in turn, restarts it with the next version of the bank, and then checks that no money
+/// is lost.
+/// </summary>
 internal sealed class Trial : IDisposable
 {
     private const int TransfersBetween = 20;
@@ -20,7 +23,7 @@ internal sealed class Trial : IDisposable
     {
         Console.WriteLine($"Three nodes, with {Bank.Total} between them, in {directory}.");
         foreach (var id in Ids)
-            Start(id);
+            Start(id, version: 0);
         await Task.WhenAll(nodes.Values.Select(node => node.DoneAsync(TransfersBetween)));
         // One of the nodes is the leader, so the leader is killed too.
         foreach (var id in Ids)
@@ -29,9 +32,11 @@ internal sealed class Trial : IDisposable
             // The other two nodes are a majority, so they go on. If the killed node was the leader, they elect another one.
             await Task.WhenAll(nodes.Values.Where(node => node.Id != id).Select(node => node.DoneAsync(TransfersBetween)));
             nodes[id].Dispose();
-            Start(id);
+            Start(id, version: 1);
             await nodes[id].DoneAsync(TransfersBetween);
             Console.WriteLine($"Node {id} was killed, the others went on, and it is back.");
+            nodes[id].Order("overdraw");
+            Console.WriteLine($"It has version 1, and an overdraft there was {await nodes[id].WaitForAsync("overdraft ")}");
         }
         foreach (var node in nodes.Values)
         {
@@ -48,7 +53,7 @@ internal sealed class Trial : IDisposable
         Directory.Delete(directory, recursive: true);
     }
 
-    private void Start(string id) => nodes[id] = new NodeProcess(id, directory, ports);
+    private void Start(string id, int version) => nodes[id] = new NodeProcess(id, version, directory, ports);
 
     private async Task<int> AuditAsync()
     {

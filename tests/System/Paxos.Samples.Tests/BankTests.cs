@@ -12,6 +12,21 @@ public sealed class BankTests
         Assert.Contains($"The sum is {Bank.Bank.Total}, as it was, on all nodes.", printed, StringComparison.Ordinal);
         foreach (var id in (string[])["a", "b", "c"])
             Assert.Contains($"Node {id} was killed, the others went on, and it is back.", printed, StringComparison.Ordinal);
+        var overdrafts = printed.Split('\n').Where(line => line.Contains("an overdraft there was", StringComparison.Ordinal)).ToList();
+        Assert.Equal(3, overdrafts.Count);
+        Assert.All(overdrafts[..2], line => Assert.Contains("not accepted: The command needs version 1", line, StringComparison.Ordinal));
+        Assert.Contains("there was accepted", overdrafts[2], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_overdraft_needs_version_1_and_has_a_limit()
+    {
+        var (bank, overdraft) = (new Bank.Bank(), new Transfer("account-0", "account-1", 1050, MayOverdraw: true));
+        Assert.Equal((1, 0), (bank.VersionOf(overdraft), bank.VersionOf(overdraft with { MayOverdraw = false })));
+        Assert.Throws<InvalidOperationException>(() => bank.Apply(overdraft, default));
+        bank.UseVersion(1);
+        Assert.Equal(-50, bank.Apply(overdraft, default));
+        Assert.Throws<InvalidOperationException>(() => bank.Apply(overdraft with { Amount = 51 }, default));
     }
 
     [Fact]
