@@ -126,10 +126,17 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         }
     }
 
-    // A node that serves nothing has a better reason for its refusal than the version.
     private bool HasVersion(object call, Value payload, Completion done)
     {
-        if (!versions.IsNeeded || Refusal(isWrite: true) is not null || versions.Admits(call, payload, done))
+        if (!versions.IsNeeded)
+            return true;
+        // A node that serves nothing has a better reason than the version. It may serve a moment later, so the call must end here.
+        if (Refusal(isWrite: true) is { } refusal)
+        {
+            done.Fail(refusal);
+            return false;
+        }
+        if (versions.Admits(call, payload, done))
             return true;
         if (!versions.IsEmpty && !Timers.IsTimerActive(CheckVersions.Instance))
             Timers.StartPeriodicTimer(CheckVersions.Instance, CheckVersions.Instance, SweepInterval);
@@ -275,7 +282,6 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
             client.Flush(now, effects);
         }
         client.OnApplied(applied.Slot, effects);
-        // Before any later call, which would otherwise overtake these.
         if (!versions.IsEmpty)
             ReleaseWaiting();
     }
