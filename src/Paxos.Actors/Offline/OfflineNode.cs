@@ -273,7 +273,12 @@ internal sealed class OfflineNode : IDisposable
         if (ProtocolsFile.Read(directory) is null)
             Add($"The file {Path.Combine(directory, ProtocolsFile.Name)} is damaged", WayOut);
         if (AssumedSettingsFile.IsDamaged(directory))
-            Add($"The file {Path.Combine(directory, AssumedSettingsFile.Name)} is damaged", WayOut);
+        {
+            Add(
+                $"The file {Path.Combine(directory, AssumedSettingsFile.Name)} is damaged",
+                WayOut,
+                "some writes from before log rules 10, unless the new node starts with the settings of that time");
+        }
     }
 
     private void ReadLogs(OfflineJournal? journal, IReadOnlyCollection<PersistenceId> ids)

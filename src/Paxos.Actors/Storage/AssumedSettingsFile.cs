@@ -62,6 +62,23 @@ internal sealed class AssumedSettingsFile(string directory, DurableFile files)
             Set(next);
     }
 
+    /// <summary>Returns a warning if a peer with this file would compute other results from the older entries, or null.</summary>
+    public string? WarningAbout(NodeId peer, Value theirs)
+    {
+        if (theirs == Content || theirs.Bytes.IsEmpty || Decode(theirs.Bytes.Span) is not { } others)
+            return null;
+        var differing = groups.Keys.Where(group => others.TryGetValue(group, out var other) && Shared(other) != Shared(groups[group]));
+        return differing.FirstOrDefault() is { } first
+            ? $"Node {peer} replays the entries of group {first} from before log rules 10 with other settings than this node. One of the "
+                + "two was first started with this version after a setting had changed, and may lack acknowledged writes. Stop that node, "
+                + $"restore the old settings, move its file {Name} to another directory, and start it."
+            : null;
+
+        // These two limits may differ between nodes, because each batch has those of its leader.
+        static ReplicatedSettings Shared(ReplicatedSettings settings) =>
+            settings with { Log = settings.Log with { IdempotencyMaxBytes = 1, SessionResultsBytes = 1 } };
+    }
+
     /// <summary>Writes the file if it has changed.</summary>
     /// <exception cref="IOException">The disk has failed. The next call tries again.</exception>
     public void Save()

@@ -200,7 +200,8 @@ internal sealed class FormationActor : JournaledActor
             return true;
         }
         UpdateSearch();
-        if (formation.Genesis is null && !heartbeat.AssumedSettings.Bytes.IsEmpty)
+        // A peer that hosts ZooKeeper has a line more.
+        if (formation.Genesis is null && heartbeat.AssumedSettings.Bytes.Length > offeredSettings.Bytes.Length)
             offeredSettings = heartbeat.AssumedSettings;
         if (formation.On(from, heartbeat.Hello, Node.Journal.Current, heartbeat.OpenEpoch) is not { } ignored)
         {
@@ -210,6 +211,8 @@ internal sealed class FormationActor : JournaledActor
             Node.Board.MemoryOfVoters.Hear(from, heartbeat.MemoryBytes);
             Node.Board.GroupsOfPeers[from] = heartbeat.Protocols?.Keys ?? [];
             Node.Board.Disk.Hear(from.Id, heartbeat.RoomBytes);
+            if (directory.AssumedSettings.WarningAbout(from.Id, heartbeat.AssumedSettings) is { } warning)
+                Warn(warning);
             if (heartbeat.StoredThrough is { } position)
                 Context.Parent.Tell(new StoreAnnounced(Node.Board.Decisions.Announced[from.Id] = new(from, position)));
         }
@@ -305,7 +308,7 @@ internal sealed class FormationActor : JournaledActor
 
     private void AssumeSettings(Configuration genesis)
     {
-        // The node of a restore or a recovery does not know the operator's settings.
+        // A newer cluster has no entries without settings. The node of a restore or a recovery does not know the operator's settings.
         if (genesis.FirstRules >= LogRules.SettingsAreReplicated || !Node.Succession.IsNone)
             return;
         directory.AssumedSettings.Adopt(offeredSettings);

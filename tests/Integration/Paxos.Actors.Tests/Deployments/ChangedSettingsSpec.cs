@@ -117,11 +117,32 @@ public sealed class ChangedSettingsSpec
             File.WriteAllBytes(FileOf(cluster, "c"), [.. bytes[..at], (byte)(bytes[at] ^ 1), .. bytes[(at + 1)..]]);
             Assert.True(AssumedSettingsFile.IsDamaged(cluster.DirectoryOf("c")));
         }
+        using var scratch = new TemporaryDirectory();
+        using (var offline = Offline.OfflineNode.Open(cluster.DirectoryOf("c"), scratch.Path))
+            Assert.Contains("before log rules 10", Assert.Single(offline.Problems).Loses, StringComparison.Ordinal);
         var refused = Assert.Throws<PaxosConfigurationException>(() => cluster.Start("c"));
         Assert.Contains("assumed-settings is damaged", refused.Message, StringComparison.Ordinal);
 
         File.Copy(FileOf(cluster, "b"), FileOf(cluster, "c"), overwrite: true);
         cluster.Start("c", ShortSessions);
+        Assert.Equal("tea, cup", await cluster.ItemsAsync("c"));
+    });
+
+    [Fact]
+    public Task A_setting_that_was_changed_with_the_upgrade_is_reported_and_can_be_taken_back() => VirtualTime.RunAsync(async () =>
+    {
+        const string Advice = "restore the old settings, move its file assumed-settings to another directory";
+        await using var cluster = await StartWithOldRulesAsync("", App);
+        // An earlier release has no such file.
+        await cluster.CrashAsync("c");
+        File.Delete(FileOf(cluster, "c"));
+        cluster.Start("c", ShortSessions);
+        await cluster.UntilAsync(() => cluster.Names.All(node => cluster.Lines(node, Advice).Count > 0), "all nodes warn");
+        await cluster.StoppedAsync("c");
+
+        await cluster.CrashAsync("c");
+        File.Delete(FileOf(cluster, "c"));
+        await cluster.Start("c").ReadyAsync();
         Assert.Equal("tea, cup", await cluster.ItemsAsync("c"));
     });
 
