@@ -72,7 +72,7 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            return $"The encoded command can't be read back: {e.Message}";
+            return $"The encoded command can't be read back: {e.Message} Does this node run an older release of the app than the caller?";
         }
         return Machine.Refuse(decoded);
     }

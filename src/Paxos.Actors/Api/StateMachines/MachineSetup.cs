@@ -23,8 +23,13 @@ internal abstract class MachineSetup(string name)
     /// <summary>The types of its commands and results, for messages.</summary>
     public abstract string Types { get; }
 
-    public ArgumentException WrongTypes<TCommand, TResult>() =>
-        new($"The machine '{Name}' has the types {Types}, not <{typeof(TCommand).Name}, {typeof(TResult).Name}>.", nameof(name));
+    public ArgumentException WrongTypes<TCommand, TResult>()
+    {
+        var asked = $"<{typeof(TCommand).Name}, {typeof(TResult).Name}>";
+        // Two releases of an app in one test have types with the same names.
+        var distinct = asked == Types ? $"<{typeof(TCommand)}, {typeof(TResult)}>" : asked;
+        return new($"The machine '{Name}' has the types {Types}, not {distinct}.", nameof(name));
+    }
 
     /// <summary>Creates the group of the machine, with its log.</summary>
     /// <param name="clock">The node's clock for sessions.</param>
@@ -53,8 +58,8 @@ internal sealed class MachineSetup<TCommand, TResult>(
         if (newest < 0)
             throw new PaxosConfigurationException($"The NewestVersion of the state machine '{Name}' is {newest}, but must be 0 or more.");
         // Each replica of this process has the version that its heartbeats have announced, even if the app's configuration changes.
-        IStateMachine NewReplica() => new MachineAdapter<TCommand, TResult>(create(), commands, results) { NewestVersion = newest };
-        var group = new LogGroup(new GroupId(Name), NewReplica, settings, rules.Settings)
+        IStateMachine NewAnnounced() => new MachineAdapter<TCommand, TResult>(create(), commands, results) { NewestVersion = newest };
+        var group = new LogGroup(new GroupId(Name), NewAnnounced, settings, rules.Settings)
         {
             NewestVersion = newest,
             VersionOf = rules.VersionOf,
