@@ -1,3 +1,4 @@
+using Akka.Event;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -6,7 +7,7 @@ namespace Paxos.Actors.Log;
 /// <summary>
 /// Has a learner trim its log early if the logs of the node need too much memory, and keeps the entries for nodes that get a snapshot.
 /// </summary>
-internal sealed class LogCompaction(LogContext log, Learner learner)
+internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAdapter logger)
 {
     private const int MaxPauseSeconds = 16;
 
@@ -42,7 +43,7 @@ internal sealed class LogCompaction(LogContext log, Learner learner)
     }
 
     /// <summary>Compacts the log through a skipped command, because a later release of the app could apply it in a replay.</summary>
-    public void Discard(ulong through) => discardThrough = through;
+    public void OnSkipped(ulong slot) => discardThrough = slot;
 
     public void Check()
     {
@@ -87,6 +88,7 @@ internal sealed class LogCompaction(LogContext log, Learner learner)
         if (learner.TrimmableThrough >= discardThrough)
         {
             learner.TrimEarly(discardThrough, effects);
+            logger.Info("Group {0}: a snapshot covers the skipped commands up to slot {1}.", log.Group.Group, discardThrough);
             discardThrough = 0;
         }
         else if (learner.DurableThrough < discardThrough && !log.Memory.IsCompacting && !hasFailed)

@@ -57,7 +57,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         store = new SnapshotStore(log, Self, logger);
         snapshots = new SnapshotKeeper(learner, replica, store, Serve);
         var self = Self;
-        compaction = new LogCompaction(log, learner);
+        compaction = new LogCompaction(log, learner, logger);
         log.Memory.OnLong = () => self.Tell(Chore.Memory, ActorRefs.NoSender);
         pace = new LearnerPace(node.Board.Memory.Output, effects, self);
         learner.MayApply = pace.MayApply;
@@ -123,8 +123,9 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     private void StopServing(ReplicaStoppedException stop)
     {
         var fault = StopAdvice.Of(stop, log);
-        if (stop.Reason == StopReason.VersionFailed)
-            logger.Error(stop.InnerException, "Group {0}: UseVersion({1}) has thrown an exception.", log.Group.Group, stop.Version);
+        // The advice has no stack trace.
+        if (stop.Reason is StopReason.VersionFailed or StopReason.RestoreFailed)
+            logger.Error(stop.InnerException, "The state machine of group {0} has thrown an exception.", log.Group.Group);
         Context.Parent.Tell(new ReplicaStopped(fault));
         Become(message => (message as LocalQuery)?.Question.Fail(new NotAppliedException(NotAppliedReason.NotMember, fault)));
     }
@@ -306,7 +307,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 break;
             case CommandSkipped m:
                 report.On(m);
-                compaction.Discard(m.Slot);
+                compaction.OnSkipped(m.Slot);
                 Self.Tell(Chore.Memory);
                 break;
             case ChunkReceived:

@@ -40,7 +40,7 @@ internal sealed class ReplicaReport
             logger.Info("Group {0} uses log rules {1} from now on. Older versions can no longer take part.", Group, replica.Rules);
         if (replica.Version > log.Board.Version)
             logger.Info("Group {0} uses version {1} of its state machine. Older releases can no longer serve it.", Group, replica.Version);
-        (log.Board.Rules, log.Board.Version) = (replica.Rules, replica.Version);
+        (log.Board.Rules, log.Board.Version) = (replica.Rules, Math.Max(log.Board.Version, replica.Version));
         if (!ReferenceEquals(settings, replica.Settings) || rulesOfNotice != replica.Rules)
             OnSettings();
         if (!hasWarnedOfSettings && Notices.OtherSettings is { } waiting && replica.Rules < LogRules.SettingsAreReplicated && HasCaughtUp)
@@ -116,7 +116,7 @@ internal sealed class ReplicaReport
     private void OnSettings()
     {
         if (settings is not null && SettingChanges.Of(replica.Settings, settings, log) is { } change)
-            logger.Info("From slot {0} on, group {1} uses {2}.", replica.AppliedSlot, Group, change);
+            logger.Info("After slot {0}, group {1} uses {2}.", replica.AppliedSlot, Group, change);
         (settings, rulesOfNotice) = (replica.Settings, replica.Rules);
         var reason = replica.Rules >= LogRules.SettingsAreReplicated
             ? "The values of the leader are in force, so use the same on all nodes."
@@ -132,7 +132,8 @@ internal sealed class ReplicaReport
         var others = string.Join(", ", disagreement.Nodes.Select(other => $"{other.Node} (after slot {other.Slot})"));
         return disagreement.IsOnlyInState
             ? $"In group {Group}, the state of node {Self} has another hash than that of {others}, although their results were the same. "
-                + "The state machine or its StateHash is not deterministic, so queries may differ between nodes. All nodes go on serving."
+                + "The state machine or its StateHash is not deterministic, so queries may differ between nodes. All nodes keep serving. "
+                + "A fixed release does not remove the difference from the snapshots, see docs/guide/changes.md."
             : $"In group {Group}, the replica of node {Self} differs from that of {others}. They have "
                 + "applied different entries, or their state machine is not deterministic. A replica that differs from a majority stops "
                 + "serving and says what to do. If none has, start the voters that are down.";

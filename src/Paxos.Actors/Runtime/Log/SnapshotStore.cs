@@ -40,7 +40,7 @@ internal sealed class SnapshotStore(LogContext log, IActorRef learner, ILoggingA
 
     public ulong Load(Action<Stream> restore)
     {
-        var slot = log.Snapshots.Load(restore, OnUnreadable);
+        var slot = log.Snapshots.Load(StopsIfItFails(restore), OnUnreadable);
         if (slot > 0)
             Unreadable = null;
         return slot;
@@ -91,7 +91,20 @@ internal sealed class SnapshotStore(LogContext log, IActorRef learner, ILoggingA
         }
     }
 
-    public bool Accept(ulong slot, Action<Stream> restore) => log.Snapshots.Accept(slot, restore, OnReceivedDamaged);
+    public bool Accept(ulong slot, Action<Stream> restore) => log.Snapshots.Accept(slot, StopsIfItFails(restore), OnReceivedDamaged);
+
+    // The checksums of the file have matched, so the same code would fail again. Only the disk and the memory may recover.
+    private static Action<Stream> StopsIfItFails(Action<Stream> restore) => snapshot =>
+    {
+        try
+        {
+            restore(snapshot);
+        }
+        catch (Exception e) when (e is EndOfStreamException or not (IOException or OutOfMemoryException or ReplicaStoppedException))
+        {
+            throw new ReplicaStoppedException(StopReason.RestoreFailed, slot: 0, version: 0, e);
+        }
+    };
 
     private void OnUnreadable(string file, Exception mistake)
     {

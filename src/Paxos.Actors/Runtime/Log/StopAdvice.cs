@@ -24,7 +24,7 @@ internal static class StopAdvice
             + $"{Stopped} Fix the cause, and restart the node with its snapshots in place. {ByHand} "
             + "If it still differs, and a majority agrees and serves, stop the node, move its snapshots of the group "
             + $"({log.Snapshots.Names}) to another directory, and start it. "
-            + "Without such a majority, choose one node that keeps its snapshots, and do this only on the others. "
+            + "Without such a majority, stop all nodes, choose one that keeps its snapshots, move those of the others, and start all. "
             + "If it differs even then, the nodes have applied different entries, because a disk has lost acknowledged writes. "
             + "Then keep a copy of this node's data directory, which may hold those writes, and replace the node while a majority serves.";
     }
@@ -43,6 +43,9 @@ internal static class StopAdvice
                 $"At slot {slot}, group {group} uses version {stop.Version} of its state machine, but the NewestVersion of this node is "
                 + $"{log.NewestVersion}. {Stopped} A version that is in force cannot be rolled back. Start the node with a release and a "
                 + $"configuration that offer this version, and it continues from there. {ByHand}",
+            StopReason.RestoreFailed =>
+                $"This node cannot restore an intact snapshot of group {group}: {Describe(stop.InnerException!)} {Stopped} "
+                + $"Keep the snapshots, and start the node with a release that reads them. {ByHand}",
             _ =>
                 $"At slot {slot} of group {group}, UseVersion({stop.Version}) has failed: {Describe(stop.InnerException!)} {Stopped} "
                 + $"Start it with a release of the app that fixes this, and it continues from there. {ByHand}",

@@ -1,6 +1,6 @@
 namespace Paxos.Actors.State;
 
-/// <summary>What an operator should know about the replica of one group. None of it keeps the node from serving.</summary>
+/// <summary>What an operator should know about the replica of one group.</summary>
 internal sealed record ReplicaNotices
 {
     /// <summary>Names the members whose results differ from those of this replica, which may be the right one.</summary>

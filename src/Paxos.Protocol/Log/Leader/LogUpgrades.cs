@@ -35,7 +35,10 @@ internal sealed class LogUpgrades(GroupView group, LogOptions options, Applied a
     public bool AreSupportedBy(NodeId node) =>
         View.RulesOf(group.Self, [node]) >= rules && View.VersionOf(options.Group, group.Self, [node]) >= version;
 
-    /// <summary>Returns the commands that are due. They must share a batch, so that the rules are never chosen without settings.</summary>
+    /// <summary>
+    /// Returns the commands that are due, and counts them as proposed. They must share a batch, so that the rules are never chosen without
+    /// settings.
+    /// </summary>
     public List<Command> Take()
     {
         var commands = AreRulesDue ? Use(SupportedRules) : [];
@@ -46,7 +49,7 @@ internal sealed class LogUpgrades(GroupView group, LogOptions options, Applied a
         return commands;
     }
 
-    /// <summary>Returns the commands that bring at least these rules into force.</summary>
+    /// <summary>Returns the commands that bring at least these rules into force, and counts them as proposed.</summary>
     public List<Command> Use(ulong atLeast)
     {
         var beginsSettings = rules < LogRules.SettingsAreReplicated && atLeast >= LogRules.SettingsAreReplicated;

@@ -245,7 +245,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
             case Command.UseRules m:
                 Use(m.Number);
                 return true;
-            // Versions without these rules ignore both commands.
+            // Releases without these rules ignore both commands.
             case Command.UseSettings m:
                 if (Rules >= LogRules.SettingsAreReplicated)
                     Use(m.Settings);

@@ -12,13 +12,16 @@ internal enum StopReason
 
     /// <summary><see cref="IStateMachine.UseVersion"/> has thrown an exception.</summary>
     VersionFailed,
+
+    /// <summary>The state machine cannot restore an intact snapshot.</summary>
+    RestoreFailed,
 }
 
 /// <summary>
 /// The code of this node cannot follow the log. The entry may be half applied, so the host must discard the replica and the effects of
 /// the step. A replica with suitable code continues from the last snapshot.
 /// </summary>
-/// <param name="slot">The slot of the entry or of the snapshot.</param>
+/// <param name="slot">The slot of the entry or of the snapshot. 0: it is not known.</param>
 /// <param name="version">The version that the log asks for.</param>
 internal sealed class ReplicaStoppedException(StopReason reason, ulong slot, int version, Exception? cause = null)
     : Exception($"The replica has stopped at slot {slot}: {reason}.", cause)

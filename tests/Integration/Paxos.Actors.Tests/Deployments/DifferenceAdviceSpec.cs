@@ -52,6 +52,46 @@ public sealed class DifferenceAdviceSpec
             cluster[node].Status.Notices.Any(notice => notice.Contains("no other node sends one", StringComparison.Ordinal));
     });
 
+    [Theory]
+    [InlineData("paxos", true)]
+    [InlineData("raft", true)]
+    [InlineData("paxos", false)]
+    public Task If_all_snapshots_differ_the_state_of_the_chosen_node_survives(string protocol, bool doResultsDiffer) =>
+        VirtualTime.RunAsync(async () =>
+    {
+        using var moved = new TemporaryDirectory();
+        var mended = new Release { Hash = Length };
+        await using var cluster = await Simulated.StartAsync($"paxos.protocol = {protocol}\n{ShopCalls.Compacting}", setup: mended.Setup);
+        foreach (var (index, node) in cluster.Names.Index())
+        {
+            var faulty = mended with { Stamp = new string('!', index), OnApply = _ => doResultsDiffer ? node : "" };
+            await cluster.RollAsync(faulty, nodes: node);
+        }
+        await cluster.FillAsync("a");
+        await cluster.UntilAsync(() => cluster.Names.All(node => cluster.ShopStatus(node).Trimmed > 10), "the logs are compacted");
+        foreach (var node in cluster.Names)
+            await cluster.DeployAsync(node, mended.Setup);
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(10));
+        Assert.DoesNotContain(cluster.Names, IsWell);
+
+        await Task.WhenAll(cluster.Names.Select(cluster.CrashAsync));
+        foreach (var node in cluster.Others("c"))
+        {
+            foreach (var file in cluster.SnapshotsOfShop(node))
+                File.Move(file, moved[node + Path.GetFileName(file)]);
+        }
+        foreach (var node in cluster.Names)
+            cluster.Start(node);
+        await cluster.ReadyAsync();
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(10));
+
+        Assert.All(cluster.Names, node => Assert.True(IsWell(node)));
+        foreach (var node in cluster.Names)
+            Assert.Matches("^-!!(, -(!!)?){24}$", await cluster.ItemsAsync(node));
+
+        bool IsWell(string node) => cluster[node].Status is { IsReady: true, Notices: [] };
+    });
+
     [Fact]
     public Task A_replica_that_differs_logs_its_last_eight_exceptions_with_their_slots() => VirtualTime.RunAsync(async () =>
     {

@@ -180,6 +180,26 @@ public sealed class MachineVersionsSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    public Task A_release_that_cannot_read_a_snapshot_stops_until_another_one_can(bool isOwnSnapshot) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(ShopCalls.Compacting, setup: Plain.Setup);
+        if (!isOwnSnapshot)
+            await cluster.CrashAsync("c");
+        await Eventually.SucceedsAsync(() => cluster.ShopAt("a").ApplyAsync("tea", "key"));
+        await cluster.FillAsync("a");
+
+        await cluster.DeployAsync("c", new Release { FailsToRestore = true }.Setup);
+        Assert.Contains("cannot restore an intact snapshot of group shop", await cluster.StoppedAsync("c"), StringComparison.Ordinal);
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
+        Assert.Single(cluster.Lines("c", "This format is unknown"));
+
+        await cluster.RollAsync(Plain, nodes: "c");
+        Assert.Equal(await cluster.ItemsAsync("a"), await cluster.ItemsAsync("c"));
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
     public Task A_restored_or_recovered_cluster_keeps_the_version(bool isBackup) => VirtualTime.RunAsync(async () =>
     {
         using var folder = new TemporaryDirectory();

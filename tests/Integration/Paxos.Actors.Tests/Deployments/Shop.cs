@@ -28,6 +28,8 @@ internal sealed record Release
 
     public bool FailsToMigrate { get; init; }
 
+    public bool FailsToRestore { get; init; }
+
     public Action? OnWrite { get; init; }
 
     public PaxosSetup Setup => PaxosSetup.Empty.WithMachine(
@@ -120,7 +122,9 @@ internal class Shop(Release release) : StateMachine<string, string>
         };
     }
 
-    public override void Restore(Stream snapshot) => Items = JsonSerializer.Deserialize<ImmutableList<string>>(snapshot)!;
+    public override void Restore(Stream snapshot) => Items = release.FailsToRestore
+        ? throw new InvalidDataException("This format is unknown.")
+        : JsonSerializer.Deserialize<ImmutableList<string>>(snapshot)!;
 }
 
 internal static class ShopCalls

@@ -69,13 +69,15 @@ public sealed class UndecodableCommandSpec
 
         // Each advice names one command. The first one does not cover the second.
         await DeployOldAsync(await AdvisedSettingAsync());
-        await DeployOldAsync(await AdvisedSettingAsync());
+        var last = await AdvisedSettingAsync();
+        await DeployOldAsync(last);
         await cluster.ReadyAsync();
         Assert.Equal("tea, pot", await cluster.ItemsAsync("b"));
         Assert.NotEmpty(cluster.Lines("b", "is lost, because paxos.log.skip-undecodable skips it. System.FormatException: 'new mug'"));
 
         // Neither a replay nor a new member with the missing code applies them.
-        await cluster.UntilAsync(() => cluster.Names.All(node => cluster.ShopStatus(node).Trimmed > 0), "the logs are compacted");
+        var covered = $"a snapshot covers the skipped commands up to slot {Regex.Match(last, @"\d+").Value}.";
+        await cluster.UntilAsync(() => cluster.Names.All(node => cluster.Lines(node, covered).Count > 0), "the logs are compacted");
         await cluster.RollAsync(New);
         await cluster.RestartAsync("c", withJournal: false);
         await Eventually.SucceedsAsync(async () => await cluster["a"].Members.ReplaceAsync(new NodeId("c")));
