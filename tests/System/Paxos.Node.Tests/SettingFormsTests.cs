@@ -105,6 +105,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (Word("sha-256"), "", "zookeeper.digest-algorithm"),
         (List("x.example", "y.example"), "", "http-hosts zookeeper.sasl-users"),
         (List("h:1", "h:2"), "", "client.contacts"),
+        (List("stock:1", "bank:2"), "log.", "skip-undecodable"),
         (Words("nodes", "http"), "", "insecure"),
         (Words("acceptor", "learner"), "", "members.b.roles"),
         (Words("digest", "ip"), "", "zookeeper.enforce.auth.schemes"),
