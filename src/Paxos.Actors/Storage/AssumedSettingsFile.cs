@@ -70,8 +70,8 @@ internal sealed class AssumedSettingsFile(string directory, DurableFile files)
         var differing = groups.Keys.Where(group => others.TryGetValue(group, out var other) && Shared(other) != Shared(groups[group]));
         return differing.FirstOrDefault() is { } first
             ? $"Node {peer} replays the entries of group {first} from before log rules 10 with other settings than this node. One of the "
-                + "two was first started with this version after a setting had changed, and may lack acknowledged writes. Stop that node, "
-                + $"restore the old settings, move its file {Name} to another directory, and start it."
+                + $"two has written its file {Name} after a setting had changed, and may lack acknowledged writes. Stop that node, move "
+                + "its file to another directory, copy that of a node whose settings were unchanged at its upgrade, and start it."
             : null;
 
         // These two limits may differ between nodes, because each batch has those of its leader.

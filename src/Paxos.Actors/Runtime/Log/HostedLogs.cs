@@ -28,6 +28,7 @@ internal sealed class HostedLogs(NodeContext node, DataDirectory directory, LogG
         var shared = new LogContext(new GroupContext(node, log.Group, start.First), start, log, files, isPreferred)
         {
             AssumedSettings = directory.AssumedSettings.For(log.Group, log.Settings),
+            HasAssumedSettings = !directory.AssumedSettings.Content.Bytes.IsEmpty,
         };
         // Before the roles start, because a founder must not begin a group without knowing the current members.
         shared.Group.Hear(start.Current);

@@ -64,6 +64,9 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
     /// <inheritdoc cref="AssumedSettingsFile"/>
     public required ReplicatedSettings AssumedSettings { private get; init; }
 
+    /// <summary>True if this node has stored <see cref="AssumedSettings"/>, because the log may have entries that need them.</summary>
+    public bool HasAssumedSettings { get; init; }
+
     public int NewestVersion => log.NewestVersion;
 
     /// <summary>The limits that this node, as the leader, writes into the next batch.</summary>

@@ -16,12 +16,17 @@ internal static class StopAdvice
     private const string ByHand =
         "Restart stopped nodes by hand, one at a time, because they are not ready, and so block an automatic rollout.";
 
+    private const string AssumedSettings =
+        "Another cause is a setting that was changed during the upgrade to log rules 10, or a lost file assumed-settings. "
+        + "docs/operations/upgrade.md has the steps for both. ";
+
     public static string Of(Diverged diverged, LogContext log)
     {
         var others = string.Join(", ", diverged.Others.Select(said => $"{said.Node} {said.Digest:x16}"));
         return $"After slot {diverged.Slot} of group {log.Group.Group} the state machine of this node differs from those of other nodes "
             + $"(digest {diverged.Digest:x16}; {others}), because it is not deterministic, or because its code differs between nodes. "
             + $"{Stopped} Fix the cause, and restart the node with its snapshots in place. {ByHand} "
+            + (log.HasAssumedSettings ? AssumedSettings : "")
             + "If it still differs, and a majority agrees and serves, stop the node, move its snapshots of the group "
             + $"({log.Snapshots.Names}) to another directory, and start it. "
             + "Without such a majority, stop all nodes, choose one that keeps its snapshots, move those of the others, and start all. "
@@ -37,8 +42,9 @@ internal static class StopAdvice
             StopReason.UndecodableCommand =>
                 $"This node cannot decode a command in slot {slot} of group {group}: {Describe(stop.InnerException!)} {Stopped} "
                 + $"Start it with a release of the app that decodes the command, and it continues from there. {ByHand} "
-                + $"Only if no release can decode it, set paxos.log.skip-undecodable = [\"{group}:{slot}\"] on all nodes. "
-                + "That loses the command.",
+                + "Only if no release can decode it, and no node has applied it, start all nodes, also those that are down, with this "
+                + $"release and paxos.log.skip-undecodable = [\"{group}:{slot}\"]. That loses the command, and may change the effects of "
+                + "later ones.",
             StopReason.VersionUnknown =>
                 $"At slot {slot}, group {group} uses version {stop.Version} of its state machine, but the NewestVersion of this node is "
                 + $"{log.NewestVersion}. {Stopped} A version that is in force cannot be rolled back. Start the node with a release and a "

@@ -128,21 +128,26 @@ public sealed class ChangedSettingsSpec
         Assert.Equal("tea, cup", await cluster.ItemsAsync("c"));
     });
 
-    [Fact]
-    public Task A_setting_that_was_changed_with_the_upgrade_is_reported_and_can_be_taken_back() => VirtualTime.RunAsync(async () =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_setting_that_was_changed_with_the_upgrade_is_reported_and_can_be_taken_back(bool copiesFile) =>
+        VirtualTime.RunAsync(async () =>
     {
-        const string Advice = "restore the old settings, move its file assumed-settings to another directory";
+        const string Advice = "copy that of a node whose settings were unchanged";
         await using var cluster = await StartWithOldRulesAsync("", App);
         // An earlier release has no such file.
         await cluster.CrashAsync("c");
         File.Delete(FileOf(cluster, "c"));
         cluster.Start("c", ShortSessions);
         await cluster.UntilAsync(() => cluster.Names.All(node => cluster.Lines(node, Advice).Count > 0), "all nodes warn");
-        await cluster.StoppedAsync("c");
+        Assert.Contains("a lost file assumed-settings", await cluster.StoppedAsync("c"), StringComparison.Ordinal);
 
         await cluster.CrashAsync("c");
         File.Delete(FileOf(cluster, "c"));
-        await cluster.Start("c").ReadyAsync();
+        if (copiesFile)
+            File.Copy(FileOf(cluster, "a"), FileOf(cluster, "c"));
+        await cluster.Start("c", copiesFile ? ShortSessions : "").ReadyAsync();
         Assert.Equal("tea, cup", await cluster.ItemsAsync("c"));
     });
 
