@@ -21,9 +21,9 @@ public sealed class ChangedSettingsTests
         var changed = cluster.DataOf("changed.conf");
         await File.WriteAllTextAsync(changed, After);
         await cluster.InitializeAsync();
-        await ProcessCluster.RunAsync(cluster.Endpoint("a"), "put", "before-the-pause", "1");
+        await ProcessCluster.RunAsync(cluster.Endpoint("a"), "set", "before-the-pause", "1");
         await Task.Delay(Pause);
-        await ProcessCluster.RunAsync(cluster.Endpoint("a"), "put", "after-the-pause", "2");
+        await ProcessCluster.RunAsync(cluster.Endpoint("a"), "set", "after-the-pause", "2");
         await using var counters = new Counters(cluster, "changed");
         await counters.MoreAnswersAsync(30);
 
