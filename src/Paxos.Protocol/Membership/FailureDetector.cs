@@ -82,36 +82,6 @@ internal sealed record Connectivity(ImmutableSortedDictionary<NodeId, Pong> Hear
             shared = Math.Min(shared, node == self ? Rules : Heard.TryGetValue(node, out var pong) ? pong.Rules : 0);
         return shared;
     }
-
-    public int OwnVersionOf(GroupId group) => Find(Versions, group) ?? 0;
-
-    /// <summary>
-    /// Returns the newest version of a state machine that this node and all these nodes support, or 0 if one of them is not heard. A node
-    /// that does not host the state machine does not count.
-    /// </summary>
-    public int VersionOf(GroupId group, NodeId self, ReadOnlySpan<NodeId> nodes)
-    {
-        var shared = OwnVersionOf(group);
-        foreach (var node in nodes)
-        {
-            if (node == self)
-                continue;
-            // An earlier release does not say what it hosts.
-            var tells = Heard.TryGetValue(node, out var pong) && pong.Rules >= Log.LogRules.MachinesHaveVersions;
-            shared = tells ? Math.Min(shared, Find(pong!.Versions, group) ?? shared) : 0;
-        }
-        return shared;
-    }
-
-    private static int? Find(EquatableArray<MachineVersion> versions, GroupId group)
-    {
-        foreach (var version in versions.AsSpan())
-        {
-            if (version.Group == group)
-                return version.Newest;
-        }
-        return null;
-    }
 }
 
 /// <summary>
