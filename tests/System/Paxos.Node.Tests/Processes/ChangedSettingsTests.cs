@@ -6,10 +6,11 @@ namespace Paxos.Node.Tests.Processes;
 [Collection(OneClusterAtATime.Name)]
 public sealed class ChangedSettingsTests
 {
-    private const string Before = "paxos.log.session-timeout = 60s";
+    private const string NoSnapshots = "paxos.log { snapshot-every-slots = 10000000, snapshot-soonest-slots = 10000000 }\n";
+    private const string Before = NoSnapshots + "paxos.log.session-timeout = 60s";
 
     // A replay with this value ends the sessions during the pause, and refuses all their later writes.
-    private const string After = "paxos.log.session-timeout = 3s";
+    private const string After = NoSnapshots + "paxos.log.session-timeout = 3s";
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(4);
 
