@@ -42,7 +42,7 @@ internal sealed class AssumedSettingsFile(string directory, DurableFile files)
         Content = new Value(bytes);
     }
 
-    /// <summary>Returns the settings for the older entries of a group. Any thread may call it.</summary>
+    /// <summary>Returns the settings for a group's entries from before log rules 10. Any thread may call it.</summary>
     public ReplicatedSettings For(GroupId group, ReplicatedSettings own) => For(groups, group, own);
 
     /// <summary>Takes the values of a peer, if the bytes are such a file. Call this only before the node becomes a member.</summary>

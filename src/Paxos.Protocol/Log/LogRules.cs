@@ -86,10 +86,10 @@ internal static class LogRules
     /// <summary>Every member decodes transactions with more than 128 items in a list.</summary>
     public const ulong TransactionsMayBeLong = 9;
 
-    /// <summary><see cref="Command.UseSettings"/> has an effect, and snapshots have the settings in force.</summary>
+    /// <summary>Replicas apply <see cref="Command.UseSettings"/>, and snapshots record the current settings.</summary>
     public const ulong SettingsAreReplicated = 10;
 
-    /// <summary><see cref="Command.UseVersion"/> has an effect, and snapshots have the version in force.</summary>
+    /// <summary>Replicas apply <see cref="Command.UseVersion"/>, and snapshots record the current version.</summary>
     public const ulong MachinesHaveVersions = 10;
 
     /// <summary>A replica stops before a command that it cannot decode, instead of recording a failure.</summary>

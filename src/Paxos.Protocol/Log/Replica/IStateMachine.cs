@@ -78,7 +78,7 @@ internal interface IStateMachine
     /// </summary>
     Value Settings { get => default; set { } }
 
-    /// <summary>The highest version that this code can behave as. Every state machine begins at version 0.</summary>
+    /// <summary>The highest version that this code supports. Every state machine begins at version 0.</summary>
     int NewestVersion => 0;
 
     /// <summary>Called for each version in turn: at the entry that brings it, or before <see cref="Restore"/>.</summary>
