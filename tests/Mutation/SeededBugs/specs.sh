@@ -44,7 +44,8 @@ run() { # BUG PROJECT FILTER
   for assembly in "$work/$1/"*.dll; do
     if [ -e "$copy/${assembly##*/}" ]; then rm "$copy/${assembly##*/}" && cp "$assembly" "$copy/"; fi
   done
-  timeout "$patience" dotnet test "$copy/$name.dll" --settings tests/tests.runsettings --filter "$3" >"$log" 2>&1
+  # One failed case of a theory finds the bug. Each further case could wait for its own timeout, and use up the patience.
+  timeout "$patience" dotnet test "$copy/$name.dll" --settings tests/tests.runsettings --filter "$3" -- xUnit.StopOnFail=true >"$log" 2>&1
   status=$?
   if [ $status -eq 124 ]; then echo "hung"
   elif grep -q '^Failed! ' "$log"; then echo "failed"
@@ -63,11 +64,12 @@ for project in $projects; do
 done
 
 try() { # BUG
-  local project spec result began=$SECONDS
+  local project spec result message began=$SECONDS
   read -r project spec <"$work/$1/spec"
   result=$(run "$1" "$project" "FullyQualifiedName~.$spec")
   if [ "$result" = failed ]; then
-    echo "found: $1, in $((SECONDS - began)) s: $(grep -A 1 -m 1 'Error Message:' "$work/$1/log" | tail -1 | sed 's/^ *//' | cut -c 1-100)"
+    message=$(grep --text -A 1 -m 1 'Error Message:' "$work/$1/log" | tail -1 | sed 's/^ *//' | cut -c 1-100)
+    echo "found: $1, in $((SECONDS - began)) s: $message"
   else
     echo "NOT FOUND: $1 ($spec $result)"
   fi
