@@ -70,8 +70,9 @@ await() {
   exit 2
 }
 
+# Only an ensemble needs this. Its zoo.cfg is no sign of that, because ZooKeeper moves the lines "server.N" to another file.
 keep_awake() { # I
-  ! grep -q '^server' "$dir/$1/zoo.cfg" || python3 -B "$here/pings.py" "127.0.0.1:$((BASE + $1))" >>"$dir/$1/log" 2>&1 </dev/null
+  [[ ! -d $dir/2 ]] || python3 -B "$here/pings.py" "127.0.0.1:$((BASE + $1))" >>"$dir/$1/log" 2>&1 </dev/null
 }
 
 # A process id that an earlier run has recorded may belong to another program by now.
