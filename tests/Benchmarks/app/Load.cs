@@ -19,8 +19,20 @@ internal static class Load
             ? akka
             : akka.AddStartup((system, _) => system.Scheduler.Advanced.ScheduleOnce(TimeSpan.FromDays(1), () => { }));
 
-    /// <summary>Returns the latency of each operation in milliseconds.</summary>
-    public static async Task<float[]> RunAsync(IPaxos paxos, string op, int callers, int total)
+    /// <summary>Answers with the latency of each operation in milliseconds, or with the reason why one has failed.</summary>
+    public static async Task<IResult> RunAsync(IPaxos paxos, string op, int callers, int total)
+    {
+        try
+        {
+            return Results.Ok(await MeasureAsync(paxos, op, callers, total));
+        }
+        catch (Exception e)
+        {
+            return Results.Text($"{e.GetType().Name}: {e.Message}", statusCode: StatusCodes.Status500InternalServerError);
+        }
+    }
+
+    private static async Task<float[]> MeasureAsync(IPaxos paxos, string op, int callers, int total)
     {
         Func<int, Task> call = op switch
         {

@@ -8,14 +8,18 @@ The callers are spread over the apps. A single caller runs in each app in turn, 
 import json
 import sys
 import time
+import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 
 def run(url: str) -> bytes:
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with opener.open(url, data=b"") as response:
-        return bytes(response.read())
+    try:
+        with opener.open(url, data=b"") as response:
+            return bytes(response.read())
+    except urllib.error.HTTPError as error:
+        sys.exit(f"The load {url} has failed. {error.read().decode(errors='replace')}")
 
 
 def main(op: str, callers: int, total: int, apps: list[str]) -> None:
