@@ -19,7 +19,7 @@ internal static class Load
             ? akka
             : akka.AddStartup((system, _) => system.Scheduler.Advanced.ScheduleOnce(TimeSpan.FromDays(1), () => { }));
 
-    /// <summary>Answers with the latency of each operation in milliseconds, or with the reason why one has failed.</summary>
+    /// <summary>Returns the latency of each operation in milliseconds. If one fails, returns HTTP 500 with the error.</summary>
     public static async Task<IResult> RunAsync(IPaxos paxos, string op, int callers, int total)
     {
         try

@@ -70,7 +70,8 @@ await() {
   exit 2
 }
 
-# Only an ensemble needs this. Its zoo.cfg is no sign of that, because ZooKeeper moves the lines "server.N" to another file.
+# Pings a server if it belongs to an ensemble. The folder of a second server shows that.
+# Do not look for the lines "server.N" in zoo.cfg, because ZooKeeper moves them to another file when it starts.
 keep_awake() { # I
   [[ ! -d $dir/2 ]] || python3 -B "$here/pings.py" "127.0.0.1:$((BASE + $1))" >>"$dir/$1/log" 2>&1 </dev/null
 }

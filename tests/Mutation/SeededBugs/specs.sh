@@ -44,7 +44,7 @@ run() { # BUG PROJECT FILTER
   for assembly in "$work/$1/"*.dll; do
     if [ -e "$copy/${assembly##*/}" ]; then rm "$copy/${assembly##*/}" && cp "$assembly" "$copy/"; fi
   done
-  # One failed case of a theory finds the bug. Each further case could wait for its own timeout, and use up the patience.
+  # The first failure shows that the spec finds the bug. More failing cases could exceed the time limit, and look like a hang.
   timeout "$patience" dotnet test "$copy/$name.dll" --settings tests/tests.runsettings --filter "$3" -- xUnit.StopOnFail=true >"$log" 2>&1
   status=$?
   if [ $status -eq 124 ]; then echo "hung"
