@@ -37,6 +37,16 @@ internal sealed class AddressClaims(ActorSystem system)
             throw new AuthenticationException($"another process has its address {host}:{port}");
     }
 
+    /// <summary>Returns the connections that the system with this address has opened.</summary>
+    public List<Connection> ConnectionsFrom(Address other)
+    {
+        lock (gate)
+        {
+            var named = claims.Where(claim => (claim.Value.Host, claim.Value.Port) == (other.Host, other.Port));
+            return [.. named.Select(claim => claim.Key).Where(connection => connection.Client is not null)];
+        }
+    }
+
     public void Forget(Connection connection)
     {
         lock (gate)

@@ -59,6 +59,9 @@ internal sealed class Connection : AssociationHandle, IFlushable
     /// <summary>False if the other side or an <see cref="AddressQuery"/> has opened the connection.</summary>
     public bool IsOpenedByAkka { get; set; }
 
+    /// <summary>True if the other side has opened the connection, and Akka.Remote has begun to read it.</summary>
+    public bool IsReadByAkka { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Does the TLS handshake that the other side has begun. If it fails, the connection is closed.</summary>
     public bool TryAccept()
     {

@@ -20,6 +20,7 @@ internal sealed class HandoffWatch(SocketTransport transport) : UntypedActor
         {
             case AssociatedEvent { IsInbound: true, RemoteAddress: var other }:
                 unread[other] = transport.ConnectionsTo(other);
+                transport.Claims.ConnectionsFrom(other).ForEach(connection => connection.IsReadByAkka = true);
                 break;
             case DisassociatedEvent { IsInbound: true, RemoteAddress: var other } when unread.Remove(other, out var connections):
                 connections.ForEach(connection => connection.Close());

@@ -30,6 +30,7 @@ internal sealed class SocketTransport : Transport
     // Null: no connection uses TLS.
     private readonly Tls? tls;
     private readonly bool opensTls;
+    private readonly bool usesIncoming;
     private readonly LogThrottle failures;
     private readonly PeriodicTimer certificateChecks = new(CertificateCheckInterval);
     private readonly ConnectionLimit limit;
@@ -60,6 +61,7 @@ internal sealed class SocketTransport : Transport
             Warn);
         var tlsSettings = new TlsSettings(system, config);
         opensTls = tlsSettings.IsOn;
+        usesIncoming = system.Settings.Config.GetBoolean("akka.remote.use-passive-connections", true);
         handshakeTimeout = tlsSettings.HandshakeTimeout;
         // As with DotNetty's transport.
         SchemeIdentifier = opensTls && !tlsSettings.KeepsAddresses ? "ssl.tcp" : "tcp";
@@ -116,16 +118,30 @@ internal sealed class SocketTransport : Transport
 
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
-        var connection = await AssociateAsync(remoteAddress, ip: null).ConfigureAwait(false);
-        connection.IsOpenedByAkka = true;
-        return connection;
+        var readOnly = ReadOnlyFrom(remoteAddress);
+        try
+        {
+            var isUrgent = readOnly.Count > 0 && PeerLink.ConnectTimeout < settings.ConnectTimeout;
+            var timeout = isUrgent ? PeerLink.ConnectTimeout : (TimeSpan?)null;
+            var connection = await AssociateAsync(remoteAddress, ip: null, timeout).ConfigureAwait(false);
+            connection.IsOpenedByAkka = true;
+            return connection;
+        }
+        catch (InvalidAssociationException)
+        {
+            // A system behind NAT can be reached only on its own connection. Akka.Remote writes to that only if it has no writer when the
+            // connection arrives. This failure ends the writer, so the other system must connect again.
+            ReadOnlyFrom(remoteAddress).ForEach(connection => connection.Close());
+            throw;
+        }
     }
 
     /// <exception cref="SocketException">The host is unknown.</exception>
     public async Task<IPAddress> FindAsync(Address remote) => Reachable(await ResolveAsync(remote.Host!).ConfigureAwait(false));
 
     /// <param name="ip">Null: the host is looked up.</param>
-    public async Task<Connection> AssociateAsync(Address remoteAddress, IPAddress? ip)
+    /// <param name="timeout">Null: that of the settings.</param>
+    public async Task<Connection> AssociateAsync(Address remoteAddress, IPAddress? ip, TimeSpan? timeout = null)
     {
         try
         {
@@ -134,7 +150,7 @@ internal sealed class SocketTransport : Transport
             limit.AddNode(target.Address);
             // The calls block, so they need a thread of their own.
             return await Task.Factory.StartNew(
-                () => Open(Connect(target), remoteAddress, client: null),
+                () => Open(Connect(target, timeout ?? settings.ConnectTimeout), remoteAddress, client: null),
                 CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
         }
         catch (AuthenticationException e)
@@ -183,6 +199,10 @@ internal sealed class SocketTransport : Transport
         failures.Warn($"A connection {which} has failed, because {reason.TrimEnd('.')}.", key);
     }
 
+    // Akka.Remote asks for a connection only if it does not write to those that it reads.
+    private List<Connection> ReadOnlyFrom(Address other) =>
+        usesIncoming ? Claims.ConnectionsFrom(other).FindAll(connection => connection.IsReadByAkka) : [];
+
     // Not with Akka's scheduler, whose only thread must not wait for files.
     private async Task CheckCertificatesAsync(Credentials credentials)
     {
@@ -204,10 +224,10 @@ internal sealed class SocketTransport : Transport
     private void Warn(string warning) => Log.Warning("{0}", warning);
 
     // Not ConnectAsync, because after one asynchronous call on a socket, .NET wakes another thread for each later packet.
-    private Socket Connect(IPEndPoint target)
+    private static Socket Connect(IPEndPoint target, TimeSpan within)
     {
         var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        using var timeout = new CancellationTokenSource(settings.ConnectTimeout);
+        using var timeout = new CancellationTokenSource(within);
         using var late = timeout.Token.Register(socket.Dispose);
         try
         {
