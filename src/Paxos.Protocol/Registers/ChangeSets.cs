@@ -6,6 +6,8 @@ namespace Paxos.Protocol.Registers;
 /// <summary>The changes of a transaction, in the order of its steps.</summary>
 internal sealed class TransactionChanges(List<(string Topic, Value Notification)> changes) : INotificationSet
 {
+    private const int MaxSorted = 1024;
+
     // Each watcher asks, so a long transaction must not cost each of them a pass over all its changes.
     private readonly (string[] Topics, int[] Indexes)? sorted = changes.Count > RegisterCommand.Transaction.MaxItems ? Sort(changes) : null;
 
@@ -13,13 +15,15 @@ internal sealed class TransactionChanges(List<(string Topic, Value Notification)
 
     public long SizeBytes { get; } = changes.Sum(change => StoredRegister.SizeOf(change.Topic.Length, change.Notification.Bytes.Length));
 
-    public IEnumerable<(string Topic, Value Notification)> About(string topicOrPrefix, bool isPrefix) =>
-        sorted is null
+    public IEnumerable<(string Topic, Value Notification)> About(string topicOrPrefix, bool isPrefix)
+    {
+        var matches = sorted?.Indexes.Skip(FirstFrom(sorted.Value.Topics, topicOrPrefix))
+            .TakeWhile(index => Matches(changes[index].Topic, topicOrPrefix, isPrefix));
+        // A slow watcher would keep its own sorted copy of many matches. A filter needs no memory.
+        return matches is null || matches.Skip(MaxSorted).Any()
             ? changes.Where(change => Matches(change.Topic, topicOrPrefix, isPrefix))
-            : sorted.Value.Indexes.Skip(FirstFrom(sorted.Value.Topics, topicOrPrefix))
-                .TakeWhile(index => Matches(changes[index].Topic, topicOrPrefix, isPrefix))
-                .Order()
-                .Select(index => changes[index]);
+            : matches.Order().Select(index => changes[index]);
+    }
 
     private static bool Matches(string topic, string topicOrPrefix, bool isPrefix) =>
         isPrefix ? topic.StartsWith(topicOrPrefix, StringComparison.Ordinal) : topic == topicOrPrefix;

@@ -19,11 +19,15 @@ MEDIUM = {f'medium-{i}/value': (64, 256)[i % 4 == 0] * KIB for i in range(160)}
 ZNODES = {f'/soak-{i}': 512 * KIB for i in range(5)}
 REGISTERS = LARGE | MEDIUM
 
+# One transaction rewrites this table of 3 MiB.
+TABLE = json.dumps({'then': [{'op': 'put', 'key': f'table/{i}', 'text': 'x' * 50} for i in range(10_000)]}).encode()
+
 KINDS = [
     'writes', 'reads', 'conditional writes', 'failed conditions', 'repeated writes with an idempotency key', 'writes with a time to live',
     'fenced writes', 'transactions that read a large value', 'transactions that read a large value and write', 'refusals at the quota',
     'prefix deletes', 'lists', 'sessions', 'locks', 'decisions', 'watch events', 'writes of znodes', 'reads of znodes', 'events of znodes',
     'unread values', 'unread pages', 'unread transactions', 'unread watches', 'unread replies of ZooKeeper',
+    'long transactions', 'unread long transactions',
 ]
 
 
@@ -97,7 +101,7 @@ class Loads:
         return [
             *[(self.overwrite, 0)] * 4, (self.conditional, 0.1), (self.keyed, 0.1), (self.small, 0.1), (self.transact, 0.1),
             (self.fill, 5), (self.list, 1), (self.session, 1), (self.lock, 10), (self.decide, 0.3), (self.watch, 1), (self.znodes, 0.5),
-            (self.slow_readers, 4), (self.slow_watchers, 1), (self.slow_zookeeper, 4),
+            (self.slow_readers, 4), (self.slow_watchers, 1), (self.slow_zookeeper, 4), (self.watched_table, 5),
         ]
 
     def put(self, node, key, headers=None, expected=(200, 201), value=None):
@@ -227,6 +231,17 @@ class Loads:
     def slow_watchers(self, node):
         requests = [('GET', f'/v1/registers?prefix={group_of(key)}/&watch=true') for key in LARGE]
         self.leave_unread(node, 'unread watches', 3 * requests, seconds=15)
+
+    def watched_table(self, node):
+        """Each watcher stops reading at another version of the table, and would keep that version and the next ones in memory."""
+        with contextlib.ExitStack() as stack:
+            clients = []
+            while len(clients) < 70 and not self.ending.wait(0.2):
+                clients.append(stack.enter_context(begin(node, 'GET', '/v1/registers?prefix=table/&watch=true')))
+                with contextlib.suppress(Unavailable):
+                    node.call('POST', '/v1/transactions', TABLE)
+                    self.done.count('long transactions', written=len(TABLE))
+                self.done.count('unread long transactions', b'table/' in peek(clients[-1]))
 
     def leave_unread(self, node, kind, requests, seconds):
         with contextlib.ExitStack() as stack:

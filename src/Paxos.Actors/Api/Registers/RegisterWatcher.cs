@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Limits;
 using Paxos.Actors.Log;
 using Paxos.Protocol;
@@ -15,8 +16,17 @@ internal sealed class RegisterWatcher(string keyOrPrefix, bool isPrefix, ulong? 
     private const long MaxSharedBytes = 16 * 1024 * 1024;
 
     // Only the first event of a revision is in the buffer, so the buffer never ends inside a transaction. This holds the others.
-    private readonly ConcurrentDictionary<ulong, (IEnumerable<RegisterEvent> Events, int Bytes, long SharedBytes)> remainingByRevision =
-        new(concurrencyLevel: 1, capacity: 1);
+    private readonly ConcurrentDictionary<ulong, Remainder> remainingByRevision = new(concurrencyLevel: 1, capacity: 1);
+
+    // The caller's thread holds it while it takes an event, because an actor may drop what it reads.
+    private readonly Lock gate = new();
+    private bool isDropped;
+
+    // True if the caller has a part of a reset or of a revision.
+    private bool isInside;
+
+    // Of the reset or the revision that the caller is reading.
+    private Pin? pin;
 
     // The caller's thread reads the rows of a reset, because copying them into the buffer would block an actor.
     private IReadOnlyList<RegisterRow> rows = [];
@@ -37,10 +47,11 @@ internal sealed class RegisterWatcher(string keyOrPrefix, bool isPrefix, ulong? 
     {
         // As many events may wait as there are rows to read. Otherwise steady writes would reset a large prefix again and again.
         var more = current.Count + 1;
+        using var beginning = gate.EnterScope();
         if (current.Count == 0)
             Begin(new RegisterEvent(RegisterEventKind.Reset, revision, TopicOrPrefix, null, 0), more);
         else if (IsPrefix)
-            (rows, rowsRevision) = (current, revision);
+            (rows, rowsRevision, pin) = (current, revision, Pins?.Add(this));
         else
             Begin(ToReset(current[0], revision), more);
         // After this event, the caller can go on at another node. The event also wakes the caller.
@@ -50,10 +61,41 @@ internal sealed class RegisterWatcher(string keyOrPrefix, bool isPrefix, ulong? 
 
     protected override int ValueBytesOf(RegisterEvent item) => item.HasMore ? remainingByRevision[item.Version].Bytes : item.Value?.Length ?? 0;
 
+    public override void Drop()
+    {
+        lock (gate)
+        {
+            (isDropped, rows, nextRow, remaining) = (true, [], 0, null);
+            while (base.TryTake(out _))
+                continue;
+            foreach (var held in remainingByRevision.Values.Select(each => each.Pin).Append(pin))
+                held?.IsReleased = true;
+            remainingByRevision.Clear();
+        }
+        End();
+    }
+
     protected override bool TryTake([MaybeNullWhen(false)] out RegisterEvent next)
     {
+        lock (gate)
+        {
+            // A reset must not follow a part of another one, or of a transaction, because the caller could take them for one.
+            if (isDropped && isInside)
+                throw new NotAppliedException(
+                    NotAppliedReason.Overloaded, "The watch has ended, because it was read too slowly. Watch again.");
+            next = default;
+            if (isDropped || !(TryTakeRow(out next) || TryTakeChange(out next)))
+                return false;
+            isInside = next.HasMore || (IsPrefix && next.Kind == RegisterEventKind.Reset);
+            return true;
+        }
+    }
+
+    private bool TryTakeRow([MaybeNullWhen(false)] out RegisterEvent next)
+    {
+        next = default;
         if (nextRow == rows.Count)
-            return TryTakeChange(out next);
+            return false;
         next = ToReset(rows[nextRow++], rowsRevision);
         // The rows may keep a frozen view of the whole store in memory.
         if (nextRow == rows.Count)
@@ -68,8 +110,10 @@ internal sealed class RegisterWatcher(string keyOrPrefix, bool isPrefix, ulong? 
             next = remaining.Current;
             return true;
         }
+        pin?.IsReleased = true;
         var isTaken = base.TryTake(out next);
-        remaining = next is { HasMore: true } && remainingByRevision.TryRemove(next.Version, out var others) ? others.Events.GetEnumerator() : null;
+        var others = next is { HasMore: true } && remainingByRevision.TryRemove(next.Version, out var found) ? found : null;
+        (remaining, pin) = (others?.Events.GetEnumerator(), others?.Pin);
         return isTaken;
     }
 
@@ -81,18 +125,27 @@ internal sealed class RegisterWatcher(string keyOrPrefix, bool isPrefix, ulong? 
         // A node that lags behind repeats changes that the caller has seen.
         if (notified.Index <= After)
             return true;
+        if (isDropped)
+            return false;
         if (notified.Set is not { } set)
             return !IsAbout(notified.Topic) || Add(ToEvent(notified.Index, notified.Topic, notified.Notification, hasMore: false));
         var all = EventsOf(notified.Index, set);
         var first = all.Take(INotificationSet.MaxEager).ToList();
-        // The caller's thread reads a large set. All watchers share its memory, so their common buffer does not count it.
+        // The caller's thread reads a large set. All watchers share its memory, so it counts as a pin.
         var isLarge = first is [.., { HasMore: true }];
         if (isLarge && remainingByRevision.Values.Sum(waiting => waiting.SharedBytes) > MaxSharedBytes)
             return false;
         var bytes = first.Sum(each => EventBytes + (each.Value?.Length ?? 0));
-        if (first.Count > 1)
-            remainingByRevision[notified.Index] = ((isLarge ? all : first).Skip(1), bytes, isLarge ? set.SizeBytes : 0);
-        return first.Count == 0 || Add(first[0]);
+        if (first.Count <= 1)
+            return first.Count == 0 || Add(first[0]);
+        var others = remainingByRevision[notified.Index] = isLarge
+            ? new Remainder(all.Skip(1), bytes, set.SizeBytes, Pins?.Add(this))
+            : new Remainder(first.Skip(1), bytes, SharedBytes: 0, Pin: null);
+        if (Add(first[0]))
+            return true;
+        remainingByRevision.TryRemove(notified.Index, out _);
+        others.Pin?.IsReleased = true;
+        return false;
     }
 
     private IEnumerable<RegisterEvent> EventsOf(ulong revision, INotificationSet set)
@@ -114,4 +167,7 @@ internal sealed class RegisterWatcher(string keyOrPrefix, bool isPrefix, ulong? 
     }
 
     public override bool Progress(ulong index) => index < After || Add(new RegisterEvent(RegisterEventKind.Progress, index, TopicOrPrefix, null, 0));
+
+    /// <summary>The events of a revision after its first one.</summary>
+    private sealed record Remainder(IEnumerable<RegisterEvent> Events, int Bytes, long SharedBytes, Pin? Pin);
 }

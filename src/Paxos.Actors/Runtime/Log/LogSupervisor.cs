@@ -33,7 +33,9 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         this.published = published;
         this.client = client;
         self = log.Group.Node.Self.Id;
-        watches = Context.ActorOf(WatchesActor.Props(log.Settings, log.Group.Node.Board.Memory.HistoryBytes), "watches");
+        var node = log.Group.Node;
+        watches = Context.ActorOf(
+            WatchesActor.Props(log.Settings, node.Board.Memory.HistoryBytes, node.Settings.Buffers.Watches), "watches");
     }
 
     private IActorRef Learner => children[Role.Learner].Child ?? ActorRefs.Nobody;

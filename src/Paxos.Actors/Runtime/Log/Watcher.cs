@@ -12,6 +12,9 @@ internal abstract class Watcher(string topicOrPrefix, bool isPrefix, ulong? afte
 
     public ulong? After => after;
 
+    /// <summary>Set before the watch begins. Null: nobody counts what the watcher pins.</summary>
+    public WatchPins? Pins { get; set; }
+
     public abstract bool IsClosed { get; }
 
     /// <summary>
@@ -26,6 +29,9 @@ internal abstract class Watcher(string topicOrPrefix, bool isPrefix, ulong? afte
     public abstract bool Progress(ulong index);
 
     public abstract void End(Exception? reason = null);
+
+    /// <summary>Ends the watch, and releases all its pins at once, although the caller has not read them.</summary>
+    public virtual void Drop() => End();
 
     protected bool IsAbout(string topic) => isPrefix ? topic.StartsWith(topicOrPrefix, StringComparison.Ordinal) : topic == topicOrPrefix;
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Paxos.Actors.Limits;
 using Paxos.Actors.Settings;
 using Paxos.Protocol.Log;
 
@@ -25,7 +26,8 @@ internal sealed record ProgressHere(ulong Index) : INoSerializationVerificationN
 
 /// <summary>Passes the learner's notifications to the watchers, and keeps the latest ones for new watches.</summary>
 /// <param name="maxBytes">This group's share of the memory for the history.</param>
-internal sealed class WatchesActor(LogSection settings, long maxBytes) : UntypedActor, IWithTimers
+/// <param name="memory">Limits the bytes that wait for all watchers of the node. Null: there is no such limit.</param>
+internal sealed class WatchesActor(LogSection settings, long maxBytes, SharedBuffer? memory) : UntypedActor, IWithTimers
 {
     // The objects of a notification in the history.
     private const int ItemBytes = 128;
@@ -33,6 +35,7 @@ internal sealed class WatchesActor(LogSection settings, long maxBytes) : Untyped
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(200);
 
     private readonly Watchers watchers = new();
+    private readonly WatchPins pins = new(memory);
 
     private readonly HashSet<Watcher> waiting = [];
     private readonly Queue<Notified> history = new();
@@ -47,6 +50,7 @@ internal sealed class WatchesActor(LogSection settings, long maxBytes) : Untyped
     protected override void PostStop()
     {
         watchers.End();
+        pins.Close();
         foreach (var watcher in waiting)
             watcher.End();
     }
@@ -74,9 +78,11 @@ internal sealed class WatchesActor(LogSection settings, long maxBytes) : Untyped
                 Ask(again.Watcher);
                 break;
             case AskProgress when watchers.Count == 0:
+                pins.Trim();
                 Timers.Cancel(AskProgress.Instance);
                 break;
             case AskProgress:
+                pins.Trim();
                 Context.Parent.Tell(message);
                 break;
             // A restarted learner first applies commands whose notifications the watchers already have.
@@ -112,9 +118,11 @@ internal sealed class WatchesActor(LogSection settings, long maxBytes) : Untyped
             through = item.Index;
             history.Enqueue(item);
             historyBytes += SizeOf(item);
+            pins.OnChange(ItemBytes + SizeOf(item));
             if (watchers.Count > 0)
                 watchers.Offer(item);
         }
+        pins.Trim();
         while (history.Count > settings.WatchHistoryEvents
             || historyBytes > settings.WatchHistoryBytes
             || historyBytes + ((long)history.Count * ItemBytes) > maxBytes)
@@ -130,6 +138,7 @@ internal sealed class WatchesActor(LogSection settings, long maxBytes) : Untyped
 
     private void OnWatch(Watcher watcher)
     {
+        watcher.Pins = pins;
         if (watcher.After is not { } after || after < wholeAfter)
         {
             waiting.Add(watcher);
@@ -179,6 +188,6 @@ internal sealed class WatchesActor(LogSection settings, long maxBytes) : Untyped
 
     private sealed record AskAgain(Watcher Watcher) : INoSerializationVerificationNeeded;
 
-    public static Props Props(LogSection settings, long maxBytes = long.MaxValue) =>
-        Akka.Actor.Props.Create(() => new WatchesActor(settings, maxBytes));
+    public static Props Props(LogSection settings, long maxBytes = long.MaxValue, SharedBuffer? memory = null) =>
+        Akka.Actor.Props.Create(() => new WatchesActor(settings, maxBytes, memory));
 }

@@ -12,6 +12,10 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
     public const string Fences = "/v1/fences";
     public const int DefaultTimeoutSeconds = 15;
 
+    // The objects of one check or step, with its result. The reserve of a connection covers those of a short transaction.
+    private const int ItemBytes = 256;
+    private const int FreeItems = 3 * RegisterTransaction.MaxItems;
+
     private static readonly RequestInputs Keyed = new([], RepeatHeaders.WithKey);
     private static readonly RequestInputs OfPrefix = Keyed with { Parameters = ["prefix", "all"] };
 
@@ -59,11 +63,13 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
         var transaction = TransactionDocument.Parse(body, warnings.Add);
         warnings.ForEach(warning => RequestInputs.Warn(context, warning));
         var (key, memory) = (RegisterInputs.IdempotencyKey(context), RequestMemory.Of(context));
+        // The items of a long transaction, and their results, need several times the memory of their text.
+        var itemBytes = ItemBytes * Math.Max(0, transaction.If.Count + transaction.Then.Count + transaction.Else.Count - FreeItems);
         // A refusal says that nothing was applied, so the answer needs its room before the transaction is proposed.
-        if (await TransactionReads.EstimateAsync(registers, transaction, context.RequestAborted) is > 0 and var expected)
+        if (itemBytes + await TransactionReads.EstimateAsync(registers, transaction, context.RequestAborted) is > 0 and var expected)
             memory.Reserve(body.Length + expected);
         var result = await StoreOf(context).TransactAsync(transaction, key, context.RequestAborted);
-        var readBytes = result.Results.Sum(found => found.Value?.Length ?? 0);
+        var readBytes = itemBytes + result.Results.Sum(found => found.Value?.Length ?? 0);
         if ((result.Succeeded ? transaction.Then : transaction.Else).Any(step => step.IsWrite))
             memory.ReserveForApplied(readBytes);
         else
