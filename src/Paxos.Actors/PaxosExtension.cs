@@ -125,6 +125,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
 
     internal DecisionBoard DecisionBoard => node.Board.Decisions;
 
+    internal DamageBoard Damage => node.Board.Damage;
+
     internal LogGroups Logs => node.Board.Logs;
 
     internal GroupsMemory Memory => node.Board.Memory;
@@ -218,13 +220,36 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// <exception cref="NotAppliedException">The node cannot reach a quorum.</exception>
     public async Task BackupAsync(Stream destination, CancellationToken ct = default)
     {
+        var (writer, omitted) = NewBackup(directory.KnownGroups());
+        await writer.WriteAsync(lists.AllAsync(ct), destination, ct).ConfigureAwait(false);
+        if (omitted.Count > 0)
+            Logger.Warning(
+                "The backup lacks these groups, because this node does not host them, or they have not begun: {0}.",
+                string.Join(", ", omitted));
+    }
+
+    /// <summary>
+    /// Writes a backup of what this node has in memory and in its open files, after its files were deleted or replaced. It needs no quorum,
+    /// so it is marked as <see cref="BackupSummary.IsPossiblyIncomplete"/>. Call it before the process ends.
+    /// </summary>
+    /// <param name="destination">Written to synchronously.</param>
+    /// <exception cref="NotAppliedException">The node has not stopped for that reason.</exception>
+    public async Task BackupLastCopyAsync(Stream destination, CancellationToken ct = default)
+    {
+        var last = node.Board.LastCopy
+            ?? throw new NotAppliedException(
+                NotAppliedReason.NotMember, "This node has not lost its files, so it makes only ordinary backups.");
+        await NewBackup(known: []).Writer.WriteAsync(last, destination, ct).ConfigureAwait(false);
+    }
+
+    /// <param name="known">Groups that exist, although this node and its peers may not host them.</param>
+    private (BackupWriter Writer, List<string> Omitted) NewBackup(IEnumerable<string> known)
+    {
         var members = node.Board.Logs.Membership.State.InForce?.Configuration;
         var elsewhere = node.Board.GroupsOfPeers.Where(peer => members?.Names(peer.Key) == true).SelectMany(peer => peer.Value);
         List<LogGroup> open = [.. node.Board.Logs.Open];
-        List<string> omitted = [.. elsewhere.Union(directory.KnownGroups()).Except(open.Select(log => log.Group.ToString())).Order(StringComparer.Ordinal)];
-        await new BackupWriter(Settings, open, omitted).WriteAsync(lists.AllAsync(ct), destination, ct).ConfigureAwait(false);
-        if (omitted.Count > 0)
-            Logger.Warning("The backup lacks these groups, because this node does not host them, or they have not begun: {0}.", string.Join(", ", omitted));
+        List<string> omitted = [.. elsewhere.Union(known).Except(open.Select(log => log.Group.ToString())).Order(StringComparer.Ordinal)];
+        return (new BackupWriter(Settings, open, omitted), omitted);
     }
 
     /// <summary>Returns true if all members know the parts of large ZooKeeper requests.</summary>

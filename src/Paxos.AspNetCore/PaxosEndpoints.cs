@@ -31,7 +31,7 @@ public static class PaxosEndpoints
         var routes = app.MapGroup(Prefix).ExcludeFromDescription();
         new StatusRoutes(() => Node().Status).Map(routes);
         new MemberRoutes(() => Node().Members, () => Node().Status, new AuditLog(line => Log().Info("{0}", line))).Map(routes);
-        new BackupRoute((stream, ct) => Node().BackupAsync(stream, ct)).Map(routes);
+        new BackupRoute((stream, ct) => Node().BackupAsync(stream, ct), (stream, ct) => Node().BackupLastCopyAsync(stream, ct)).Map(routes);
         routes.Map("/v1/{**rest}", Problem.NotFound("An app serves only the status, the members, self-healing and backups.").WriteAsync);
         new PolicyGuard(policy, bug => Log().Error(bug, "A request below {0} has failed.", Prefix)).Apply(routes);
         return routes;

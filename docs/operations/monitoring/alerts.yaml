@@ -184,7 +184,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} has little or no room for decisions"
-          description: "New decisions are refused when a voter's free space reaches its reserve. Enlarge the volume."
+          description: "New decisions are refused when no quorum has free space above its reserve. Enlarge the volume."
 
       - alert: PaxosQuotaAlmostReached
         expr: |
@@ -204,6 +204,15 @@ groups:
         annotations:
           summary: "Group {{ $labels.paxos_group }} of cluster {{ $labels.paxos_cluster }} forgets idempotency keys early"
           description: "A write that a caller repeats may be applied twice. Raise paxos.log.idempotency-max-bytes on all nodes."
+
+      # Most damage is repaired within seconds.
+      - alert: PaxosStorageDamaged
+        expr: max by (job, namespace, paxos_cluster, paxos_node) (last_over_time(paxos_storage_damaged_files[2m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} has damage that it cannot repair"
+          description: "'paxos status' names the file and the remedy. Act while the other nodes are healthy, and before you restart this one."
 
       - alert: PaxosSnapshotFails
         expr: max by (job, namespace, paxos_cluster, paxos_node, paxos_group) (increase(paxos_snapshot_failures_total[1h])) > 0

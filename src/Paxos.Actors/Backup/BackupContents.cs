@@ -23,6 +23,12 @@ internal sealed record BackupContents(string Cluster, string Protocol, KeyLayout
     /// <summary>Has the <see cref="Lineage.Id"/>, if the cluster has one. Earlier versions ignore this entry too.</summary>
     public const string LineageEntry = "lineage.txt";
 
+    /// <summary>Marks a backup that a node wrote without a quorum. Earlier versions ignore this entry too.</summary>
+    public const string IncompleteEntry = "possibly-incomplete.txt";
+
+    public const string IncompleteWarning =
+        "the backup is possibly incomplete. Its node had lost its files and had no quorum, so it may lack acknowledged writes.";
+
     public static string EntryOf(string group) => $"groups/{group}";
 
     private const string FirstLine = "paxos backup, format 1";

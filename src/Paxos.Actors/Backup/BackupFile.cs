@@ -25,6 +25,8 @@ internal sealed class BackupFile : IDisposable
     /// <summary>The groups that the node did not host.</summary>
     public IReadOnlyList<string> Omitted { get; }
 
+    public bool IsPossiblyIncomplete => archive.GetEntry(BackupContents.IncompleteEntry) is not null;
+
     /// <summary>The <see cref="Lineage.Id"/>. Null: the backup has none.</summary>
     public ulong? ClusterId { get; }
 

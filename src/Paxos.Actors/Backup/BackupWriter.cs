@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using Paxos.Actors.Decisions;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
@@ -14,14 +15,41 @@ namespace Paxos.Actors.Backups;
 /// moment after the call, so the copy has everything that was acknowledged before the call. The decisions come last, so the copy also has
 /// each decision that was acknowledged before one of its writes began.
 /// </summary>
-/// <param name="omitted">The groups of the cluster that this node does not host.</param>
-internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGroup> groups, IReadOnlyList<string> omitted)
+/// <param name="elsewhere">The groups of the cluster that this node does not host.</param>
+internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGroup> groups, IReadOnlyList<string> elsewhere)
 {
     /// <param name="all">Begins to read the decisions when it is enumerated.</param>
     /// <param name="destination">Gets nothing if the cluster cannot be read.</param>
     public async Task WriteAsync(IAsyncEnumerable<Decision.Decided> all, Stream destination, CancellationToken ct)
     {
         var copies = await Task.WhenAll(groups.Select(group => FreezeAsync(group, ct))).ConfigureAwait(false);
+        await WriteAsync(copies, all, isComplete: true, destination, ct).ConfigureAwait(false);
+    }
+
+    /// <summary>Writes what this node has, without a quorum. A group whose replica was not running is omitted.</summary>
+    /// <exception cref="NotAppliedException">The node has no replica of the first group.</exception>
+    public async Task WriteAsync(LastCopy last, Stream destination, CancellationToken ct)
+    {
+        await last.Complete.WaitAsync(ct).ConfigureAwait(false);
+        var copies = new List<FrozenState>();
+        foreach (var group in groups.Select(log => log.Group))
+        {
+            if (last.Freeze(group) is (> 0 and var slot, var view))
+                copies.Add(new FrozenState(group, slot, view));
+            else if (group == GroupId.Default)
+                throw new NotAppliedException(
+                    NotAppliedReason.NotMember, "This node had not read its log when it lost its files. Ask another node.");
+        }
+        var decisions = last.Decisions().Select(row => new Decision.Decided(row.Name, row.Value.ToString()));
+        await WriteAsync(copies, decisions.ToAsyncEnumerable(), isComplete: false, destination, ct).ConfigureAwait(false);
+    }
+
+    private async Task WriteAsync(
+        IReadOnlyList<FrozenState> copies, IAsyncEnumerable<Decision.Decided> all, bool isComplete, Stream destination,
+        CancellationToken ct)
+    {
+        List<string> omitted =
+            [.. elsewhere.Concat(groups.Select(log => log.Group).Except(copies.Select(copy => copy.Group)).Select(id => $"{id}"))];
         var decisions = all.GetAsyncEnumerator(ct);
         await using var disposal = decisions.ConfigureAwait(false);
         var hasAny = await decisions.MoveNextAsync().ConfigureAwait(false);
@@ -42,6 +70,11 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
                 {
                     using var list = archive.CreateEntry(BackupContents.OmittedEntry, CompressionLevel.NoCompression).Open();
                     list.Write(BackupContents.EncodeOmitted(omitted));
+                }
+                if (!isComplete)
+                {
+                    using var mark = archive.CreateEntry(BackupContents.IncompleteEntry, CompressionLevel.NoCompression).Open();
+                    mark.Write(ChecksummedText.Encode($"Warning: {BackupContents.IncompleteWarning}\n"));
                 }
                 if (groups[0].State.InForce?.Configuration.ClusterId is > 0 and var id)
                 {

@@ -51,7 +51,7 @@ public sealed record NodeStatus(
     /// <summary>Null: self-healing is off on this node, or the node takes no part.</summary>
     public HealingStatus? Healing { get; init; }
 
-    /// <summary>Problems with the other nodes, such as failing discovery, two nodes with one id, or a majority that has lost its disks.</summary>
+    /// <summary>Problems and their remedies, such as a damaged file, two nodes with one id, or a majority without its disks.</summary>
     public IReadOnlyList<string> Notices { get; init; } = [];
 
     /// <summary>What the node still needs to be ready, and what to do. Null if it is ready.</summary>

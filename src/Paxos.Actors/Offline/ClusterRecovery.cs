@@ -27,6 +27,7 @@ internal static class ClusterRecovery
     /// <param name="node">The name of the new cluster's first node. Null: the name of the old node.</param>
     /// <param name="cluster">The name of the new cluster. Null: the old name.</param>
     /// <param name="isPartial">True: go on without the parts that are damaged.</param>
+    /// <param name="leavesUndecided">True: the <see cref="OfflineNode.UnsureDecisions"/> are left out.</param>
     /// <param name="platform">Null: the real one.</param>
     /// <exception cref="PaxosConfigurationException">The directory of the old node cannot be used.</exception>
     /// <exception cref="InvalidDataException">A part of the old node's data is damaged.</exception>
@@ -39,6 +40,7 @@ internal static class ClusterRecovery
         bool isPartial = false,
         RestoreOptions? options = null,
         Platform? platform = null,
+        bool leavesUndecided = false,
         CancellationToken ct = default)
     {
         if (IsInside(directory, survivor))
@@ -57,7 +59,7 @@ internal static class ClusterRecovery
             var succession = (options ?? new RestoreOptions()).After(old.Succession, platform.Time);
             CopyAssumedSettings(survivor, unfinished);
             await Task.Run(() => Write(platform, old, unfinished, name, first, succession, ct), ct).ConfigureAwait(false);
-            var decisions = old.Decisions?.Read() ?? [];
+            var decisions = old.Decisions?.Read(withOpen: !leavesUndecided || old.UnsureDecisions.Count == 0) ?? [];
             var start = new ClusterStart(name, first, ProtocolsOf(old)[GroupId.Default.ToString()], old.RegisterGroups, succession, old.Members)
             {
                 HasStore = old.HasStore,

@@ -8,8 +8,8 @@ namespace Paxos.Actors.Offline;
 
 /// <summary>The decisions of a node that is not running: its store, its open instances, and its records of the old format.</summary>
 /// <remarks>
-/// A value that the node has accepted counts as decided, even if the node has not heard so. If a majority has accepted it, clients may know
-/// it. If not, any value may be decided, so this one does no harm. Without it, the new cluster could decide something else.
+/// A value that the node has only accepted may be chosen, and the last acknowledged decisions are such values. But the other voters may
+/// have chosen another one. Nothing on this disk tells the two cases apart.
 /// </remarks>
 internal sealed class OfflineDecisions
 {
@@ -43,13 +43,19 @@ internal sealed class OfflineDecisions
 
         foreach (var row in Store.Rows())
             unstored.Remove(row.Name);
+        var lost = Store.NamesOfHoles().ToHashSet(StringComparer.Ordinal);
         // A record or a row that is lost may have replaced an accepted value.
         foreach (var (name, acceptor) in unstored)
         {
-            if (acceptor.Held is null || !(acceptor.IsChosen || (isWhole && Store.Loss is null)))
-                unstored.Remove(name);
+            if (acceptor.Held is not null && (acceptor.IsChosen || (isWhole && Store.Loss is null)))
+                continue;
+            unstored.Remove(name);
+            if (acceptor.Held is not null)
+                lost.Add(name);
         }
         Count += unstored.Count;
+        Open = [.. unstored.Where(each => !each.Value.IsChosen).Select(each => each.Key).Order(StringComparer.Ordinal)];
+        Lost = [.. lost.Except(unstored.Keys).Order(StringComparer.Ordinal)];
 
         void Read(OfflineJournal? from, string role, Action<Event> take)
         {
@@ -63,8 +69,11 @@ internal sealed class OfflineDecisions
 
     public int Count { get; }
 
-    /// <summary>The number of values that the node has accepted without hearing that they are decided.</summary>
-    public int Open => unstored.Values.Count(acceptor => !acceptor.IsChosen);
+    /// <summary>The names for which the node has accepted a value without hearing that it is decided, sorted.</summary>
+    public IReadOnlyList<string> Open { get; }
+
+    /// <summary>The names that are decided, or may be, but whose values are lost, sorted.</summary>
+    public IReadOnlyList<string> Lost { get; }
 
     /// <inheritdoc cref="OldFormatDecisions.Unnamed"/>
     public int Unnamed { get; }
@@ -73,9 +82,10 @@ internal sealed class OfflineDecisions
     public IReadOnlyList<(string Id, string Damage)> Damages => damages;
 
     /// <summary>Returns all decisions. The scratch directory must still exist.</summary>
-    public IEnumerable<(string Name, string Value)> Read() => Store.Rows()
+    /// <param name="withOpen">False: the <see cref="Open"/> names are left out.</param>
+    public IEnumerable<(string Name, string Value)> Read(bool withOpen = true) => Store.Rows()
         .Select(row => (row.Name, row.Value.ToString()))
-        .Concat(unstored.Select(each => (each.Key, each.Value.Held!.Value.ToString())));
+        .Concat(unstored.Where(each => withOpen || each.Value.IsChosen).Select(each => (each.Key, each.Value.Held!.Value.ToString())));
 
     private Acceptor Of(string name) => unstored.TryGetValue(name, out var acceptor) ? acceptor : unstored[name] = new Acceptor();
 

@@ -19,18 +19,18 @@ internal sealed class OfflineJournal(IJournalReader reader) : IDisposable
     /// <summary>Opens a copy, because SQLite changes the files of a journal when it opens them.</summary>
     /// <param name="scratch">A directory for the copy. It needs as much space as the journal has.</param>
     /// <exception cref="SqliteException">The file is damaged.</exception>
-    public static OfflineJournal Open(string file, string scratch) =>
-        new(JournalTable.Open(SqliteFiles.ConnectionString(Copy(file, scratch)), mayInitialize: false));
+    public static OfflineJournal Open(string file, string scratch, bool withLog = true) =>
+        new(JournalTable.Open(SqliteFiles.ConnectionString(Copy(file, scratch, withLog)), mayInitialize: false));
 
     /// <summary>Copies a SQLite file into the directory, and returns the path of the copy.</summary>
-    public static string Copy(string file, string scratch)
+    public static string Copy(string file, string scratch, bool withLog = true)
     {
         var copy = Path.Combine(scratch, Path.GetFileName(file));
         // SQLite keeps the write-ahead log next to the target of a link.
         file = NewDirectory.RealPath(file);
         File.Copy(file, copy);
         // After a crash, the last records are only in the write-ahead log.
-        if (File.Exists($"{file}-wal"))
+        if (withLog && File.Exists($"{file}-wal"))
             File.Copy($"{file}-wal", $"{copy}-wal");
         return copy;
     }

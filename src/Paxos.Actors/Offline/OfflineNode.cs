@@ -63,6 +63,12 @@ internal sealed class OfflineNode : IDisposable
     /// <summary>False: the node has not taken over all earlier decisions, because it has no vote, or has got it only recently.</summary>
     public bool HasAllDecisions => Members is { } members && members.Voters.Contains(Identity.Member) && opened?.VoterEpoch == members.VoterEpoch;
 
+    /// <summary>The decisions that the other voters may have given another value. A sole voter is a quorum, so it has none.</summary>
+    public IReadOnlyList<string> UnsureDecisions => HasAllDecisions && Members!.Voters.Length == 1 ? [] : Decisions?.Open ?? [];
+
+    /// <summary>True if the node keeps its journal in a database, which is not checked.</summary>
+    public bool IsJournalElsewhere { get; private set; }
+
     private string StoreFile => Path.Combine(directory, DataDirectory.StoreName);
 
     private string LossOfJournal =>
@@ -144,7 +150,8 @@ internal sealed class OfflineNode : IDisposable
         }
         catch (IOException e) when (StorageFault.IsDiskFull(e))
         {
-            throw new IOException($"The file {StoreFile} is checked in a copy, and there is no space for it in {scratch}.", e);
+            throw new IOException(
+                $"The header of {StoreFile} is damaged, so it is read in a copy, and there is no space for it in {scratch}.", e);
         }
         foreach (var (id, damage) in Decisions.Damages)
         {
@@ -152,15 +159,32 @@ internal sealed class OfflineNode : IDisposable
             var file = Path.Combine(directory, isInSegments ? DataDirectory.Segments : DataDirectory.JournalName);
             Add($"The journal {file} is damaged: {id}, {damage}", StorageFault.WayBack("the journal"), "at least one decision");
         }
+        const string Harmless = "Start the node. It rewrites the file if this damage ever affects a read or a write.";
+        var wayOut = Decisions.Store.IsRepairable
+            ? "Start the node. It repairs the file with the help of the other members, and its status says if it cannot."
+            : StorageFault.WayBack("that file");
+        if (Decisions.Store.StaleLog is { } stale)
+            Add(stale, StaleLog.WayOut);
         if (Decisions.Store.Loss is { } loss)
-            Add($"The file {StoreFile} is damaged: {loss}", StorageFault.WayBack("that file"), "the decisions that cannot be read");
+            Add($"The file {StoreFile} is damaged: {loss}", wayOut, "the decisions that cannot be read");
         else if (Decisions.Store.Mistake() is { } mistake)
-            Add($"The file {StoreFile} is damaged ({mistake}), although all decisions can be read", StorageFault.WayBack("that file"));
+            Add($"The file {StoreFile} is damaged ({mistake}), although all decisions can be read", wayOut);
+        else if (Decisions.Store.MistakeInPages() is { } inPages)
+            Add($"The file {StoreFile} is damaged ({inPages}), although all decisions can be read", Harmless);
     }
 
     private OfflineJournal? OpenJournal(string file)
     {
         string mistake;
+        IsJournalElsewhere = !File.Exists(file) && File.Exists(Path.Combine(directory, DataDirectory.JournalElsewhereName));
+        if (IsJournalElsewhere)
+        {
+            problems.Add(new Problem("The node keeps its journal elsewhere, for example in PostgreSQL.", "", LossOfJournal)
+            {
+                IsDamage = false,
+            });
+            return null;
+        }
         if (new FileInfo(file) is not { Exists: true, Length: > 0 })
         {
             mistake = "is missing or empty. The node may have kept its journal elsewhere, for example in PostgreSQL";
@@ -169,7 +193,10 @@ internal sealed class OfflineNode : IDisposable
         {
             try
             {
-                return OfflineJournal.Open(file, scratch);
+                var stale = StaleLog.OfJournal(file);
+                if (stale is not null)
+                    Add(stale, StaleLog.WayOut);
+                return OfflineJournal.Open(file, scratch, withLog: stale is null);
             }
             catch (SqliteException e)
             {

@@ -6,15 +6,24 @@ using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Offline;
 
-/// <summary>Reads a copy of the store of a node that is not running. Its memory does not grow with the number of rows.</summary>
+/// <summary>
+/// Reads the store of a node that is not running, in place, because it may fill most of a volume. Its memory does not grow with the number
+/// of rows.
+/// </summary>
 internal sealed class OfflineStore
 {
-    private readonly string? copy;
+    // A store that has lost more is of no use, and nobody would read the list.
+    private const int MaxNamedHoles = 100_000;
+
+    private readonly string? source;
+    private readonly bool withLog = true;
     private readonly string? refusal;
     private readonly Incarnation owner;
     private readonly ulong head;
-    private readonly ulong indexedThrough;
+    private readonly StateRecord? record;
+    private readonly HashSet<ulong> holes = [];
 
+    /// <param name="scratch">Gets a copy only if SQLite refuses the file as a whole.</param>
     /// <param name="marked">The learner's last mark.</param>
     public OfflineStore(string file, string scratch, Incarnation owner, ulong marked)
     {
@@ -24,27 +33,33 @@ internal sealed class OfflineStore
             Loss = marked > 0 ? "it is missing or empty" : null;
             return;
         }
-        var made = OfflineJournal.Copy(file, scratch);
-        if (marked == 0)
-            SqliteFiles.EmptyIfTorn(made);
-        else if ((refusal = RefusalOf(made)) is not null)
-            StoreHeader.Repair(made);
+        if (marked == 0 && SqliteFiles.IsTorn(file))
+            return;
+        StaleLog = Storage.StaleLog.OfStore(file, owner);
+        withLog = StaleLog is null;
+        if (RefusalOf(file, marked) is { } why)
+        {
+            refusal = why;
+            StoreHeader.Repair(file = OfflineJournal.Copy(file, scratch));
+        }
         ChosenTables? tables = null;
         try
         {
-            tables = new ChosenTables(made, owner);
+            tables = Connect(file);
             if (tables.IsBlank && marked == 0)
                 return;
-            (var state, indexedThrough) = tables.ReadState();
-            (copy, head) = (made, state.Head);
+            record = tables.ReadState();
+            (source, head) = (file, record.State.Head);
             Loss = head < marked ? $"it ends with row {head}, but was durable up to row {marked}" : null;
+            IsRepairable = Loss is null && refusal is null;
         }
         catch (Exception e) when (IsDamage(e))
         {
             // Each row has a checksum of its own. But the rows under an intact state of another node may be those of another cluster.
-            (copy, Loss) = (tables is { HasIntactState: false } ? made : null, e.Message);
-            if (copy is not null)
-                head += CountRowsAfter(tables!, marked);
+            (source, Loss) = (tables is { HasIntactState: false } ? file : null, e.Message);
+            // An orderly stop leaves rows without a mark.
+            if (source is not null)
+                head += (ulong)tables!.Rows(marked, ulong.MaxValue).TakeWhile(row => row.Value is not null).Count();
         }
         finally
         {
@@ -55,50 +70,84 @@ internal sealed class OfflineStore
     /// <summary>Why rows are missing, or null. It is complete after <see cref="Rows"/> was read.</summary>
     public string? Loss { get; private set; }
 
+    /// <summary>Names a write-ahead log that was ignored, or is null.</summary>
+    public string? StaleLog { get; }
+
+    /// <summary>True if a node can open the store, and repairs its damage if each name has an intact copy.</summary>
+    public bool IsRepairable { get; }
+
     /// <summary>Returns all intact rows.</summary>
     public IEnumerable<ChosenRow> Rows()
     {
-        if (copy is null)
+        if (source is null)
             yield break;
-        using var tables = new ChosenTables(copy, owner);
-        for (var position = 0UL; position < head; position++)
+        using var tables = Connect(source);
+        foreach (var row in tables.Rows(0, head))
         {
-            using var rows = tables.Rows(position, head).GetEnumerator();
-            for (; TryNext(rows); position++)
-                yield return rows.Current;
+            if (row is { Header: { } header, Value: { } value })
+            {
+                yield return new ChosenRow(header.Name, value);
+                continue;
+            }
+            Loss ??= row.Header is null
+                ? $"row {row.Position} is missing, or does not match its checksum"
+                : $"the value in row {row.Position} does not match its checksum";
+            if (holes.Count < MaxNamedHoles)
+                holes.Add(row.Position);
         }
     }
 
-    /// <summary>Compares the index with the rows, and checks all pages. Returns the first mistake, or null.</summary>
-    public string? Mistake()
+    /// <summary>Returns the names of the damaged rows, as far as they can be read. Call it after <see cref="Rows"/> was read.</summary>
+    public IReadOnlyList<string> NamesOfHoles()
     {
-        if (copy is null || refusal is not null)
-            return refusal;
+        if (holes.Count == 0)
+            return [];
+        using var tables = Connect(source!);
+        var inRows = holes.Select(position => tables.Headers(position - 1, position).First().Header?.Name).OfType<string>().ToList();
+        var inIndex = tables.SecondCopies().Where(copy => holes.Contains(copy.Position)).Select(copy => copy.Name);
+        return [.. (inRows.Count == holes.Count ? inRows : inRows.Union(inIndex)).Order(StringComparer.Ordinal)];
+    }
+
+    /// <summary>Returns the first mistake that a node would find outside the rows, or null.</summary>
+    public string? Mistake() => refusal ?? Check(tables =>
+    {
+        var index = new StoreIndex(new Lock(), ChosenStore.MaxRecentBytes);
+        index.Load(tables, record!, _ => { });
+        _ = index.Check(tables, () => head).Sum();
+        return null;
+    });
+
+    /// <summary>Returns the first mistake in SQLite's own bookkeeping, such as its list of free pages, or null.</summary>
+    public string? MistakeInPages() =>
+        Check(tables =>
+            SqliteFiles.Ask(tables.Connection, "PRAGMA integrity_check(1)") as string is not "ok" and var mistake ? mistake : null);
+
+    private string? Check(Func<ChosenTables, string?> check)
+    {
+        if (source is null || record is null)
+            return null;
         try
         {
-            using var tables = new ChosenTables(copy, owner);
-            var indexed = tables.IndexFrom("").Where(entry => entry.Position <= indexedThrough);
-            if (Sum(indexed) != Sum(tables.Headers(0, indexedThrough).Select(header => (header.Name, header.Position))))
-                return "its index does not match its rows";
-            return SqliteFiles.Ask(tables.Connection, "PRAGMA integrity_check(1)") as string is not "ok" and var mistake ? mistake : null;
+            using var tables = Connect(source);
+            return check(tables);
         }
         catch (Exception e) when (IsDamage(e))
         {
             return e.Message;
         }
-
-        static long Sum(IEnumerable<(string, ulong)> entries) => entries.Sum(entry => (long)entry.GetHashCode());
     }
 
+    private ChosenTables Connect(string file) => new(SqliteFiles.ConnectReadOnly(file, withLog), owner);
+
     // Returns why a node could not open the file at all, or null.
-    private string? RefusalOf(string file)
+    private string? RefusalOf(string file, ulong marked)
     {
         if (!StoreHeader.IsIntact(file))
-            return StoreHeader.Mistake;
+            return marked > 0 ? StoreHeader.Mistake : null;
         try
         {
-            using var tables = new ChosenTables(file, owner);
-            return tables.IsBlank ? "it has no tables" : null;
+            using var tables = Connect(file);
+            return tables.IsBlank && marked > 0 ? "it has no tables" : null;
         }
         catch (SqliteException e)
         {
@@ -107,27 +156,4 @@ internal sealed class OfflineStore
     }
 
     private static bool IsDamage(Exception failure) => failure is DamagedRecordException or SqliteException;
-
-    // An orderly stop leaves rows without a mark.
-    private ulong CountRowsAfter(ChosenTables tables, ulong position)
-    {
-        using var rows = tables.Rows(position, ulong.MaxValue).GetEnumerator();
-        var count = 0UL;
-        while (TryNext(rows))
-            count++;
-        return count;
-    }
-
-    private bool TryNext(IEnumerator<ChosenRow> rows)
-    {
-        try
-        {
-            return rows.MoveNext();
-        }
-        catch (Exception e) when (IsDamage(e))
-        {
-            Loss ??= e.Message;
-            return false;
-        }
-    }
 }

@@ -98,7 +98,11 @@ public static class PaxosBackup
     }
 
     private static BackupSummary Summary(BackupFile backup) =>
-        new(backup.Contents.Cluster, backup.Contents.Groups.Count, backup.Contents.Decisions) { OmittedGroups = new([.. backup.Omitted]) };
+        new(backup.Contents.Cluster, backup.Contents.Groups.Count, backup.Contents.Decisions)
+        {
+            OmittedGroups = new([.. backup.Omitted]),
+            IsPossiblyIncomplete = backup.IsPossiblyIncomplete,
+        };
 
     private static InvalidDataException Unusable(string file, InvalidDataException e) =>
         new($"The backup {file} cannot be used: {e.Message.TrimEnd('.')}. Nothing was changed.", e);
@@ -111,4 +115,7 @@ public sealed record BackupSummary(string Cluster, int Groups, int Decisions)
 {
     /// <summary>The groups of the cluster that are missing, because the backup's node did not host them, or they had not begun.</summary>
     public EquatableArray<string> OmittedGroups { get; init; }
+
+    /// <summary>True if <see cref="PaxosExtension.BackupLastCopyAsync"/> wrote the backup. It may then lack acknowledged writes.</summary>
+    public bool IsPossiblyIncomplete { get; init; }
 }

@@ -50,6 +50,9 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         Context.ActorOf(QuarantineWatch.Props(node), "quarantine");
         if (node.Journal.Schema is { } schema)
             Context.ActorOf(JournalWatch.Props(node, schema), "journal");
+        Context.ActorOf(FileWatch.Props(node, directory), "files");
+        if (node.Settings.Scrub.IsOn)
+            Context.ActorOf(ScrubActor.Props(node, directory), "scrub");
         members = Context.ActorOf(MembersActor.Props(node, logs), "members");
         if (node.Settings.Healing is { } policy)
             healer = Context.ActorOf(HealerActor.Props(node, policy, members), "healer");
@@ -73,6 +76,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     protected override void PostStop()
     {
         hosted.CloseFiles();
+        node.Board.LastCopy?.Dispose();
         foreach (var log in logs.All)
             log.Dispose();
     }
@@ -155,6 +159,19 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
                 break;
             case ChangeCall or TransferCall or PauseCall or ChangeRefused:
                 members.Forward(message);
+                break;
+            case SnapshotDamaged damaged:
+                Open.GetValueOrDefault(damaged.Group)?.Supervisor.Tell(damaged);
+                break;
+            case RenewRecords { Of: var id }:
+                (id.IsOfLog ? Open.GetValueOrDefault(new GroupId(id.Group))?.Supervisor : roles)?.Tell(message);
+                break;
+            case FileLost lost:
+                KeepLastCopy(lost.Path);
+                break;
+            // A role may meet the loss before the watch does.
+            case Damaged when directory.FindLostFile() is { } file:
+                KeepLastCopy(file);
                 break;
             case Damaged damaged:
                 StopTakingPart(NodeState.Failed, damaged.Reason);
@@ -285,6 +302,16 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     {
         if (latestEpoch > Configuration.FirstEpoch && Open.TryGetValue(logs.Membership.Group, out var log))
             rosterKeeper.Tell(new RosterNeeded(log));
+    }
+
+    private void KeepLastCopy(string lostFile)
+    {
+        if (node.Board.State == NodeState.Running)
+        {
+            var keepers = Open.Values.Select(open => open.Supervisor).Append(roles);
+            node.Board.LastCopy = new LastCopy { Complete = Task.WhenAll([.. keepers.Select(actor => actor.WatchAsync())]) };
+        }
+        StopTakingPart(NodeState.Failed, LastCopy.Advice(lostFile));
     }
 
     // This is final, because a node that voted without its full memory could break its promises.

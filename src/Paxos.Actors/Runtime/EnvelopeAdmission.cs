@@ -40,6 +40,8 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
         // The sender of a heartbeat may know newer members, or must be told that it is not a member.
         if (envelope.Message is Heartbeat)
             return null;
+        if (node.Board.Rivals is { IsEmpty: false } rivals && rivals.Contains(envelope.Process))
+            return "another process with the same data is the member";
         if (envelope.To != node.Self)
         {
             return $"they are for node {envelope.To.Id} ({envelope.To.Incarnation}), "

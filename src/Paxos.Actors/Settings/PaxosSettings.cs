@@ -85,6 +85,7 @@ public sealed class PaxosSettings
         PageNames = read.AtLeastOne("decisions.page-names");
         MaxLoaded = read.AtLeastOne("decisions.max-loaded");
         DiskReserveBytes = read.BytesOrAuto("decisions.disk-reserve-bytes");
+        Scrub = ScrubSettings.Read(read);
         BackoffMin = read.Duration("backoff.min");
         BackoffMax = read.Duration("backoff.max");
         JournalPlugin = read.Text("journal-plugin");
@@ -123,6 +124,8 @@ public sealed class PaxosSettings
     public bool AutoJoin { get; }
 
     internal TimeSpan FoundAfter { get; }
+
+    internal ScrubSettings Scrub { get; }
 
     /// <summary>Null: discovery is off.</summary>
     internal DiscoverySettings? Discovery { get; }

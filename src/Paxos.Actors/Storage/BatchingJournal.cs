@@ -6,6 +6,9 @@ using Paxos.Actors.Platforms;
 
 namespace Paxos.Actors.Storage;
 
+/// <summary>The sender gets a <see cref="FileLost"/>, or no answer.</summary>
+internal sealed record FindLostFiles : INoSerializationVerificationNeeded;
+
 /// <summary>A journal plugin in which the events that several actors write at the same time share one commit and one sync.</summary>
 /// <remarks>
 /// <see cref="CommitNow"/> arrives behind all writes that are already in the mailbox, so they share a commit. Reads and deletions also
@@ -125,6 +128,10 @@ internal abstract class BatchingJournal<TStore> : AsyncWriteJournal
             case Work work:
                 work.Run();
                 break;
+            case FindLostFiles:
+                if (store?.FindLostFile() is { } lost)
+                    Sender.Tell(new FileLost(lost));
+                return true;
             default:
                 return false;
         }

@@ -26,6 +26,9 @@ internal sealed class DataDirectory : IDisposable
     public const string StoreName = "decisions.db";
     public const string AddressesName = "addresses";
 
+    /// <summary>This file says that the journal is not missing, but in a database or with another plugin.</summary>
+    public const string JournalElsewhereName = "journal-elsewhere";
+
     private const string ClusterSeenName = "cluster-seen";
 
     private readonly Lock gate = new();
@@ -34,6 +37,7 @@ internal sealed class DataDirectory : IDisposable
     private readonly DurableFile files;
     private readonly Platform platform;
     private DirectoryLock? held;
+    private HeldFiles? journal;
 
     private DataDirectory(string path, DurableFile files, IReadOnlyDictionary<string, string> protocols, Platform platform)
     {
@@ -73,6 +77,46 @@ internal sealed class DataDirectory : IDisposable
     public string SnapshotDirectory => Path.Combine(path, Snapshots);
 
     public string SegmentDirectory => Path.Combine(path, Segments);
+
+    /// <inheritdoc cref="ChosenStore.LostFile"/>
+    public Func<string?>? LostStore { private get; set; }
+
+    /// <summary>Returns a file that was deleted or replaced, or null. Each journal looks for its other files itself.</summary>
+    public string? FindLostFile() => HeldFiles.IsGone(identityFile) ? identityFile : journal?.FindLost() ?? LostStore?.Invoke();
+
+    /// <summary>Called when the node has found its journal.</summary>
+    public void NoteJournal(bool isHere)
+    {
+        journal = isHere ? new HeldFiles(JournalFile) : null;
+        var marker = Path.Combine(path, JournalElsewhereName);
+        // Only 'paxos doctor' needs the marker, so a full disk must not stop the start.
+        if (isHere == File.Exists(marker))
+            CleanUp.Try(isHere ? () => File.Delete(marker) : () => files.Replace(marker, "This node's journal is elsewhere.\n"u8));
+    }
+
+    /// <summary>Checks the small files that only a start reads. Returns each path, and whether the file is intact.</summary>
+    public IReadOnlyList<(string Path, bool IsIntact)> CheckSmallFiles() =>
+    [
+        (identityFile, IsIdentityIntact()),
+        (Path.Combine(path, RegisterGroupsFile.Name), RegisterGroupsFile.Read(path) is not null),
+        (Path.Combine(path, ProtocolsFile.Name), ProtocolsFile.Read(path) is not null),
+        (Path.Combine(path, AssumedSettingsFile.Name), !AssumedSettingsFile.IsDamaged(path)),
+    ];
+
+    /// <summary>Returns the remedy for damage to one of the small files.</summary>
+    public static string WayOutFor(string file) => Path.GetFileName(file) == IdentityName
+        ? "The node writes it again."
+        : "Restore it from any copy, or copy it from another node of this cluster.";
+
+    /// <summary>Writes the identity again. Returns false for another file, which the node does not have in memory.</summary>
+    public bool TryRepair(string file)
+    {
+        if (file != identityFile)
+            return false;
+        lock (gate)
+            files.Replace(identityFile, IdentityFile.Encode(Identity, IsFormed, HasStore));
+        return true;
+    }
 
     /// <summary>Returns the size of the journal's files, or null if the journal is elsewhere.</summary>
     public long? JournalBytes() => new FileInfo(JournalFile) is { Exists: true } file ? file.Length + SegmentFiles.BytesIn(SegmentDirectory) : null;
@@ -140,6 +184,15 @@ internal sealed class DataDirectory : IDisposable
     }
 
     public void Dispose() => held?.Dispose();
+
+    private bool IsIdentityIntact()
+    {
+        lock (gate)
+        {
+            var bytes = File.ReadAllBytes(identityFile);
+            return IdentityFile.Decode(bytes) == (Identity, IsFormed) && IdentityFile.HasStore(bytes) == HasStore;
+        }
+    }
 
     private void Mark(bool isFormed, bool hasStore)
     {

@@ -15,6 +15,9 @@ internal interface IJournalReader : IDisposable
 /// <summary>The files of a <see cref="BatchingJournal{TStore}"/>. Each change is atomic, and durable when its method returns.</summary>
 internal interface IJournalStore : IJournalReader
 {
+    /// <summary>Returns a file that was deleted or replaced while the store is open, or null.</summary>
+    string? FindLostFile();
+
     void Insert(List<PendingWrite> writes);
 
     /// <summary>Deletes the oldest records up to <paramref name="to"/>. Their numbers are never used again.</summary>

@@ -27,6 +27,9 @@ internal sealed class JournalNumber(string name, ulong? start, PostgresSchema? s
     /// <summary>The plugin and the name of the journal of the logs. Null: their records are in the same journal as all others.</summary>
     public (string Plugin, string Name)? OfLogs { get; init; }
 
+    /// <summary>True if <see cref="Plugin"/> is a <see cref="BatchingJournal{TStore}"/> with a file in the data directory.</summary>
+    public bool IsOurPlugin { get; init; }
+
     public PostgresSchema? Schema { get; } = schema;
 
     /// <summary>Null: the journal does not use the connection pool of SQLite.</summary>

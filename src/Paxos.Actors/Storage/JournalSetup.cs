@@ -31,7 +31,12 @@ internal static class JournalSetup
         var isOurFile = (isOurPlugin || plugin.GetString("provider-name", "").StartsWith("SQLite", StringComparison.Ordinal))
             && string.IsNullOrEmpty(plugin.GetString("connection-string", ""));
         if (!isOurFile)
+        {
             SegmentSetup.RefuseSegments(directory, path);
+            if (!File.Exists(directory.JournalFile)
+                && (!directory.IsFormed || !string.IsNullOrEmpty(plugin.GetString("connection-string", ""))))
+                directory.NoteJournal(isHere: false);
+        }
         if (plugin.GetString("provider-name", "").StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal)
             && !string.IsNullOrEmpty(plugin.GetString("connection-string", "")))
         {
@@ -51,6 +56,7 @@ internal static class JournalSetup
         }
         var file = directory.JournalFile;
         SqliteFiles.Prepare(file, mayCreate: !directory.IsFormed);
+        directory.NoteJournal(isHere: true);
         // Events in a table with another name are not counted.
         var isDefaultTable = plugin.GetString("table-mapping", "default") is "default"
             && plugin.GetString("default.journal.table-name", "journal") is "journal";
@@ -74,6 +80,7 @@ internal static class JournalSetup
         return new JournalNumber(file, isDefaultTable ? SqliteFiles.HighestOrdering(file) + (inSegments ?? 0) : null)
         {
             Plugin = path,
+            IsOurPlugin = isOurPlugin,
             OfLogs = inSegments is null ? null : (SegmentJournal.Section, directory.SegmentDirectory),
             Pool = isPooled ? new PooledSqlite(SqliteFiles.ConnectionString(file), file) : null,
             End = isDefaultTable && !isOurPlugin ? SqliteFiles.With(file, connection => SqliteEnd.Begin(file, owner, connection)) : null,

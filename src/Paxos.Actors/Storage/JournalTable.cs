@@ -91,6 +91,9 @@ internal sealed class JournalTable : IJournalStore
     /// <summary>Hears of each commit of new rows, and is disposed with the table.</summary>
     public SqliteEnd? End { get; set; }
 
+    /// <summary>Null: the file is not the journal in a node's data directory.</summary>
+    public HeldFiles? Held { get; set; }
+
     /// <summary>For statements on the whole file.</summary>
     public SqliteConnection Connection => connection;
 
@@ -152,7 +155,11 @@ internal sealed class JournalTable : IJournalStore
         using var reader = command.ExecuteReader();
         var ids = new List<string>();
         while (reader.Read())
-            ids.Add(reader.GetString(0));
+        {
+            // A damaged index may lead to no row. The check of the pages reports that.
+            if (!reader.IsDBNull(0))
+                ids.Add(reader.GetString(0));
+        }
         return ids;
     }
 
@@ -231,6 +238,8 @@ internal sealed class JournalTable : IJournalStore
             return false;
         }
     }
+
+    public string? FindLostFile() => Held?.FindLost();
 
     public void Dispose()
     {

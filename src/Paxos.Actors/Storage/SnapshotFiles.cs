@@ -20,6 +20,7 @@ internal sealed class SnapshotFiles : IDisposable
     public static readonly Ballot BallotOfBackup = new(1, default);
 
     private const int Kept = 2;
+    private const int ScrubBytes = 16 * 1024;
     private const string Extension = ".snapshot";
     private const string Unfinished = ".new";
 
@@ -249,10 +250,7 @@ internal sealed class SnapshotFiles : IDisposable
     {
         try
         {
-            using var stream = new SnapshotReader(Open(path));
-            if (stream.Header.Cluster != cluster || stream.Header.Group != group || stream.Header.Slot != slot)
-                return new InvalidDataException($"it belongs to slot {stream.Header.Slot} of group '{stream.Header.Group}' of cluster '{stream.Header.Cluster}'");
-            stream.CopyTo(Stream.Null);
+            _ = Scrub(path, cluster, group, slot).Sum();
             return null;
         }
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException)
@@ -261,9 +259,37 @@ internal sealed class SnapshotFiles : IDisposable
         }
     }
 
+    /// <summary>Reads the whole file. Returns 0 when it is open, and then the size of each part.</summary>
+    /// <exception cref="InvalidDataException">It is not the intact snapshot of this slot.</exception>
+    public static IEnumerable<long> Scrub(string path, string cluster, GroupId group, ulong slot)
+    {
+        using var file = Open(path);
+        yield return 0;
+        using var stream = new SnapshotReader(file);
+        if (stream.Header.Cluster != cluster || stream.Header.Group != group || stream.Header.Slot != slot)
+            throw new InvalidDataException(
+                $"it belongs to slot {stream.Header.Slot} of group '{stream.Header.Group}' of cluster '{stream.Header.Cluster}'");
+        var buffer = new byte[ScrubBytes];
+        while (stream.Read(buffer) is > 0 and var count)
+            yield return count;
+    }
+
+    /// <summary>Creates the folder again if it was deleted. A data directory that is gone stays so.</summary>
+    public void RestoreDirectory()
+    {
+        if (!Directory.Exists(directory) && File.Exists(Path.Combine(Path.GetDirectoryName(directory)!, DataDirectory.IdentityName)))
+            files.CreateDirectory(directory);
+    }
+
+    /// <summary>Deletes a damaged snapshot that a newer one has replaced.</summary>
+    public void Delete(ulong slot) => File.Delete(PathOf(slot));
+
+    public static string PathOf(string directory, GroupId group, ulong slot) =>
+        Path.Combine(directory, string.Create(CultureInfo.InvariantCulture, $"{group}-{slot}{Extension}"));
+
     public static FileStream Open(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
-    private string PathOf(ulong slot) => Path.Combine(directory, string.Create(CultureInfo.InvariantCulture, $"{group}-{slot}{Extension}"));
+    private string PathOf(ulong slot) => PathOf(directory, group, slot);
 
     // The newest first. Files of a group "stock-eu" match the pattern of "stock" too, but have no number in that place.
     private List<ulong> Slots(string extension = Extension)

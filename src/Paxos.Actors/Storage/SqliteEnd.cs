@@ -40,7 +40,8 @@ internal sealed class SqliteEnd(string journal, ulong owner, bool hasSegments, u
     }
 
     /// <summary>Returns a sentence that says which durable rows the journal has lost, or null.</summary>
-    public static string? Loss(string journal, Incarnation owner, SqliteConnection connection)
+    /// <param name="owner">Null: the owner is not checked.</param>
+    public static string? Loss(string journal, Incarnation? owner, SqliteConnection connection)
     {
         Span<byte> found = stackalloc byte[Bytes];
         try
@@ -54,7 +55,7 @@ internal sealed class SqliteEnd(string journal, ulong owner, bool hasSegments, u
             return null;
         }
         return EndRecord.Decode(found, Magic, count: 3) is [var writer, var segments, var durable]
-            && (writer, segments) == ((ulong)owner.Number, SqliteFiles.HasSegments(connection) ? 1UL : 0)
+            && (writer, segments) == ((ulong?)owner?.Number ?? writer, SqliteFiles.HasSegments(connection) ? 1UL : 0)
             && SqliteFiles.HighestOrdering(connection) is var highest && highest < durable
             ? $"The journal {journal} is damaged, or is an older copy: it ends with row {highest}, but it was durable up to row {durable}."
             : null;

@@ -47,6 +47,8 @@ internal static class SqliteFiles
             // SQLite gives the write-ahead log the mode of this file.
             else
                 PrivateFiles.Open(file, FileMode.OpenOrCreate).Dispose();
+            if (isThere && StaleLog.OfJournal(file) is { } stale)
+                throw new PaxosConfigurationException(StaleLog.Advice(stale));
             Open(file, isThere, mayCreate);
             // Opens a new connection, as the journal does.
             CheckFresh(file);
@@ -65,14 +67,14 @@ internal static class SqliteFiles
     /// </summary>
     public static void EmptyIfTorn(string file)
     {
-        // SQLite begins the write-ahead log only when the first page is durable.
-        if (new FileInfo(file) is { Exists: true, Length: > 0 and <= PageBytes }
-            && new FileInfo($"{file}-wal") is not { Exists: true, Length: > 0 }
-            && !File.ReadAllBytes(file).AsSpan().ContainsAnyExcept((byte)0))
-        {
+        if (IsTorn(file))
             File.OpenHandle(file, FileMode.Truncate, FileAccess.Write).Dispose();
-        }
     }
+
+    // SQLite begins the write-ahead log only when the first page is durable.
+    public static bool IsTorn(string file) => new FileInfo(file) is { Exists: true, Length: > 0 and <= PageBytes }
+        && new FileInfo($"{file}-wal") is not { Exists: true, Length: > 0 }
+        && !File.ReadAllBytes(file).AsSpan().ContainsAnyExcept((byte)0);
 
     public static void MakeJournal(string file)
     {
@@ -232,6 +234,32 @@ internal static class SqliteFiles
 
     /// <summary>Opens a connection to a file that exists.</summary>
     public static SqliteConnection Connect(string file) => Connect(Builder(file, SqliteOpenMode.ReadWrite));
+
+    /// <summary>Opens a file that no node uses, without a lock, and without a change to any file.</summary>
+    /// <param name="withLog">False: the write-ahead log is ignored.</param>
+    public static SqliteConnection ConnectReadOnly(string file, bool withLog = true)
+    {
+        file = NewDirectory.RealPath(file);
+        withLog &= new FileInfo($"{file}-wal") is { Exists: true, Length: > 0 };
+        var path = string.Join('/', file.Split(Path.DirectorySeparatorChar).Select(Uri.EscapeDataString)).TrimStart('/');
+        var options = !withLog ? "immutable=1" : OperatingSystem.IsWindows() ? "vfs=win32-none" : "vfs=unix-none";
+        var source =
+            new SqliteConnectionStringBuilder { DataSource = $"file:/{path}?{options}", Mode = SqliteOpenMode.ReadOnly, Pooling = false };
+        var connection = new SqliteConnection(source.ToString());
+        try
+        {
+            connection.Open();
+            SQLitePCL.raw.sqlite3_db_config(connection.Handle, SQLitePCL.raw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, out _);
+            // In this mode, SQLite keeps the index of the log in memory, and needs no file for it.
+            Ask(connection, "PRAGMA locking_mode = EXCLUSIVE");
+            return connection;
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
+    }
 
     // Without a pool, because each connection must have default settings.
     private static SqliteConnection Connect(SqliteConnectionStringBuilder builder)

@@ -32,6 +32,7 @@ internal sealed class SqliteJournal : BatchingJournal<JournalTable>
             {
                 var file = new SqliteConnectionStringBuilder(settings.ConnectionString).DataSource;
                 table.End = SqliteEnd.Begin(file, ulong.Parse(owner, CultureInfo.InvariantCulture), table.Connection);
+                table.Held = HeldFiles.OfSqlite(file);
             }
             return table;
         }

@@ -14,6 +14,7 @@ internal static class EnvelopeFormat
     {
         var proto = ToPart(envelope);
         (proto.Cluster, proto.From, proto.To, proto.TakesBundles) = (envelope.Cluster, envelope.From.ToProto(), envelope.To.ToProto(), envelope.TakesBundles);
+        proto.Process = envelope.Process;
         foreach (var next in envelope.More ?? [])
             proto.More.Add(ToPart(next));
         return proto;
@@ -26,13 +27,13 @@ internal static class EnvelopeFormat
     public static NodeEnvelope FromProto(Proto.Envelope proto)
     {
         var (from, to) = (proto.From.FromProto(), proto.To.FromProto());
-        var first = FromPart(proto, proto.Cluster, from, to);
+        var first = FromPart(proto, proto, from, to);
         if (proto.More.Count == 0)
             return proto.TakesBundles ? first with { TakesBundles = true } : first;
         // NodeRule checks only the outer sender against the certificate, so a part's own sender must never be read.
         var more = new NodeEnvelope[proto.More.Count];
         for (var i = 0; i < more.Length; i++)
-            more[i] = FromPart(proto.More[i], proto.Cluster, from, to);
+            more[i] = FromPart(proto.More[i], proto, from, to);
         return first with { More = more };
     }
 
@@ -110,7 +111,7 @@ internal static class EnvelopeFormat
         return proto;
     }
 
-    private static NodeEnvelope FromPart(Proto.Envelope proto, string cluster, Member from, Member to)
+    private static NodeEnvelope FromPart(Proto.Envelope proto, Proto.Envelope outer, Member from, Member to)
     {
         Message message = proto.MessageCase switch
         {
@@ -137,8 +138,9 @@ internal static class EnvelopeFormat
             _ => LogFormat.TryRead(proto) ?? ReadOfProtocol(proto) ?? ConnectivityFormat.TryRead(proto)
                 ?? throw new FormatException("the envelope holds no message that this version knows"),
         };
-        return new NodeEnvelope(cluster, new GroupId(proto.Group), proto.Epoch, from, to, proto.Name, message)
+        return new NodeEnvelope(outer.Cluster, new GroupId(proto.Group), proto.Epoch, from, to, proto.Name, message)
         {
+            Process = outer.Process,
             TraceParent = proto.TraceParent is "" ? null : proto.TraceParent,
         };
     }

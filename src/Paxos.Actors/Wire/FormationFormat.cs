@@ -38,6 +38,7 @@ internal static class FormationFormat
             MemoryBytes = heartbeat.MemoryBytes,
             Removed = heartbeat.Removed?.ToProto() ?? ByteString.Empty,
             AssumedSettings = UnsafeByteOperations.UnsafeWrap(heartbeat.AssumedSettings.Bytes),
+            Obstacle = heartbeat.Obstacle ?? "",
             Current = hello.Current is { } current ? UnsafeByteOperations.UnsafeWrap(current.Encode().Bytes) : ByteString.Empty,
         };
         if (heartbeat.StoredThrough is { } position)
@@ -76,7 +77,8 @@ internal static class FormationFormat
         proto.HasStoredThrough ? proto.StoredThrough : null,
         proto.HasRoomBytes ? proto.RoomBytes : null,
         proto.Removed.IsEmpty ? null : proto.Removed.ToIncarnation(),
-        new Value(proto.AssumedSettings.Memory));
+        new Value(proto.AssumedSettings.Memory),
+        proto.Obstacle is "" ? null : proto.Obstacle);
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {

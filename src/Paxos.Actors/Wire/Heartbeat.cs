@@ -17,6 +17,7 @@ namespace Paxos.Actors.Wire;
 /// <param name="RoomBytes">The sender's free space above its reserve. Null: it is unknown.</param>
 /// <param name="Removed">The receiver's incarnation, if the sender knows that an operator has removed it.</param>
 /// <param name="AssumedSettings">The content of the sender's file of that name, for a new member. Empty: it has none.</param>
+/// <param name="Obstacle">See <see cref="Protocol.SingleDecree.StoreCondition.Obstacle"/>.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -35,4 +36,5 @@ internal sealed record Heartbeat(
     ulong? StoredThrough = null,
     long? RoomBytes = null,
     Incarnation? Removed = null,
-    Value AssumedSettings = default) : Message;
+    Value AssumedSettings = default,
+    string? Obstacle = null) : Message;

@@ -20,6 +20,9 @@ public sealed record NodeEnvelope(string Cluster, GroupId Group, uint Epoch, Mem
     /// <summary>The messages that follow in the same frame, with the same cluster, sender and receiver. Null: there are none.</summary>
     internal IReadOnlyList<NodeEnvelope>? More { get; init; }
 
+    /// <summary>The sender's <see cref="Hello.Process"/>. 0: it is unknown.</summary>
+    internal ulong Process { get; init; }
+
     /// <summary>In a heartbeat: the sender understands <see cref="More"/>.</summary>
     internal bool TakesBundles { get; init; }
 

@@ -26,4 +26,7 @@ internal enum Rule
 
     /// <summary>The permission to administer everything.</summary>
     Admin,
+
+    /// <summary>Like <see cref="Admin"/>, for a node that has stopped and cannot ask whether the user was removed.</summary>
+    LastKnownAdmin,
 }

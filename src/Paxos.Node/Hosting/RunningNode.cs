@@ -73,6 +73,7 @@ internal sealed class RunningNode : IAsyncDisposable
                 ZooKeeper = admin,
                 Activity = activity,
                 Backup = paxos.BackupAsync,
+                LastCopy = paxos.BackupLastCopyAsync,
                 Users = users,
                 Https = configuration.IsHttps ? ServerCertificates.Of("HTTPS", system, log) : null,
                 Hosts = configuration.HttpHosts,

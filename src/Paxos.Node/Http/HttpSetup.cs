@@ -25,6 +25,9 @@ internal sealed record HttpSetup(HostPort Listen, IDecisions Decisions, IRegiste
     /// <summary>Writes a backup to a stream.</summary>
     public Func<Stream, CancellationToken, Task>? Backup { get; init; }
 
+    /// <summary>Writes the backup of a node that has lost its files. Null: <see cref="Backup"/> does.</summary>
+    public Func<Stream, CancellationToken, Task>? LastCopy { get; init; }
+
     /// <summary>Null: everybody may do everything.</summary>
     public UserDirectory? Users { get; init; }
 

@@ -18,6 +18,9 @@ internal interface IMembershipView
 
     /// <summary>Returns true if the voters of this configuration have taken over the decisions.</summary>
     bool HaveDecisionsMoved(Configuration configuration);
+
+    /// <inheritdoc cref="SingleDecree.DecisionHandover.WhyHarmful"/>
+    string? WhyHarmful(Configuration current, Configuration next) => null;
 }
 
 /// <summary>The change is made, and the cluster can lose a node again. After a transfer: the other node leads.</summary>
@@ -197,7 +200,14 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
         }
         try
         {
-            request.Next = request.Change!(inForce);
+            var next = request.Change!(inForce);
+            // Most damage is repaired within the patience.
+            if (view.WhyHarmful(inForce, next) is { } harm)
+            {
+                Wait(request, harm, now, effects);
+                return false;
+            }
+            request.Next = next;
             return true;
         }
         catch (ArgumentException e)

@@ -9,6 +9,7 @@ internal sealed class Attendance(NodeId self, HealingPolicy policy)
 {
     private readonly List<Applicant> applicants = [];
     private Dictionary<Member, (bool IsHeard, TimeSpan Since)> members = [];
+    private Dictionary<Member, TimeSpan> fullSince = [];
     private ulong? lastLookMs;
 
     // The time during which this process has run and looked. Its own pause must not count as the silence of others.
@@ -25,6 +26,14 @@ internal sealed class Attendance(NodeId self, HealingPolicy policy)
     public bool IsStable(Applicant applicant) => applicant.LastHeard - applicant.FirstHeard >= policy.StableAfter;
 
     public TimeSpan SilenceOf(Member member) => IsHeard(member) ? TimeSpan.Zero : clock - members[member].Since;
+
+    /// <summary>Returns for how long the member has been heard with a full disk, or null.</summary>
+    public TimeSpan? FullFor(Member member) => fullSince.TryGetValue(member, out var since) ? clock - since : null;
+
+    /// <summary>Call it after <see cref="Look"/>.</summary>
+    public void LookAtDisks(Predicate<Member> isFull) => fullSince = members.Keys
+        .Where(member => IsHeard(member) && isFull(member))
+        .ToDictionary(member => member, member => fullSince.GetValueOrDefault(member, clock));
 
     public void OnApplicant(Member from, string address, bool hasData)
     {

@@ -25,6 +25,9 @@ internal sealed class Healer(Member self, HealingPolicy policy, Func<Member, str
     /// <summary>The steps that have failed to make the configuration with this epoch.</summary>
     private readonly record struct Failures(uint Epoch, int Count, string? Last);
 
+    /// <summary>Returns true if a member has no room for new decisions.</summary>
+    public Predicate<Member> IsFull { get; init; } = _ => false;
+
     /// <summary>What self-healing waits for, and what an operator can do.</summary>
     public IReadOnlyList<string> Waits { get; private set; } = [];
 
@@ -41,6 +44,7 @@ internal sealed class Healer(Member self, HealingPolicy policy, Func<Member, str
     {
         var hearsQuorum = current.Names(self) && current.IsQuorumHeard(self.Id, connectivity.Hears);
         attendance.Look(current, connectivity, hearsQuorum, nowMs);
+        attendance.LookAtDisks(IsFull);
         var obstacle = current.Healing.IsPaused ? "An operator has paused it. 'paxos healing resume' ends the pause."
             : !hearsQuorum ? "This node hears no quorum of the voters."
             : WhyUnsupported(current, rules);

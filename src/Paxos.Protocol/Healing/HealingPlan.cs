@@ -17,7 +17,7 @@ internal sealed class HealingPlan
     // The learners that may get a seat.
     private readonly List<Member> spares;
 
-    // The spares that could vote now.
+    // The spares that could vote now. Full ones come last: they are better than a dead voter, because they can vote in the logs.
     private readonly List<Member> ready = [];
     private readonly List<HealingStep> steps = [];
     private readonly List<string> waits = [];
@@ -27,7 +27,7 @@ internal sealed class HealingPlan
         (this.current, this.attendance, this.policy) = (current, attendance, policy);
         seated = [.. current.Voters, .. current.Learners.Where(learner => current.Joining.Contains(learner.Id))];
         spares = [.. current.Learners.Except(seated).Where(learner => !policy.FixedLearners.Contains(learner.Id))];
-        foreach (var spare in spares.Where(spare => attendance.IsHeardFor(spare, policy.StableAfter)))
+        foreach (var spare in spares.Where(spare => attendance.IsHeardFor(spare, policy.StableAfter)).OrderBy(IsFull))
         {
             if (whyUnfit(spare) is { } why)
                 waits.Add(why);
@@ -106,6 +106,8 @@ internal sealed class HealingPlan
     {
         foreach (var silent in seated.Where(member => !attendance.IsHeard(member)))
             BeginExchange(silent);
+        foreach (var full in seated.Where(IsFull))
+            ExchangeFull(full);
         if (MissingSeats == 0)
             return;
         if (ready.Count < SparesToGrow(seated.Count))
@@ -132,10 +134,20 @@ internal sealed class HealingPlan
         OfferSuccessors(silent, $"has been silent for {Silence(silent)}");
     }
 
-    // The successor gets its vote first, so the number of voters does not fall.
-    private void OfferSuccessors(Member outgoing, string why)
+    private void ExchangeFull(Member full)
     {
-        foreach (var spare in ready)
+        if (!StaysFull(full))
+            waits.Add($"The disk of node {full.Id} is full. Another node takes its place after {Text(policy.EvictAfter)}.");
+        else if (ready.TrueForAll(IsFull) || seated.Count >= Configuration.MaxVoters)
+            waits.Add($"The disk of node {full.Id} is full, but no learner can take its place. Free some space, or start another node.");
+        else
+            OfferSuccessors(full, $"has had a full disk for {Text(attendance.FullFor(full)!.Value)}", needsRoom: true);
+    }
+
+    // The successor gets its vote first, so the number of voters does not fall.
+    private void OfferSuccessors(Member outgoing, string why, bool needsRoom = false)
+    {
+        foreach (var spare in ready.Where(spare => !needsRoom || !IsFull(spare)))
         {
             var next = current.Promote(spare.Id);
             Offer(spare.Id, next.With(next.Healing with { Outgoing = outgoing.Id }), $"Learner {spare.Id} takes the place of {outgoing.Id}, which {why}.");
@@ -144,7 +156,7 @@ internal sealed class HealingPlan
 
     private void AdmitLearners(List<Applicant> applicants)
     {
-        var vacant = MissingSeats + seated.Count(member => IsGone(member) && member.Id != current.Healing.Outgoing);
+        var vacant = MissingSeats + seated.Count(member => (IsGone(member) || StaysFull(member)) && member.Id != current.Healing.Outgoing);
         var newcomers = applicants.FindAll(applicant => current.Find(applicant.Member.Id) is null);
         if (newcomers is not [var (member, address, hasData, _, _), ..])
             return;
@@ -155,6 +167,10 @@ internal sealed class HealingPlan
     }
 
     private bool IsGone(Member member) => attendance.SilenceOf(member) >= policy.EvictAfter;
+
+    private bool IsFull(Member member) => attendance.FullFor(member) is not null;
+
+    private bool StaysFull(Member member) => attendance.FullFor(member) >= policy.EvictAfter;
 
     private void Evict(Member member, string reason)
     {

@@ -26,9 +26,11 @@ internal sealed class JournalWitness(Identity self, ulong process, ulong began, 
     public string? Hear(Member from, Hello hello, ulong journal)
     {
         var last = HasHeard(from) ? heard[from.Id] : default;
-        // Another process that began with fewer events runs on an old copy of the disk, or its Hello is late.
-        if (hello.Process == last.Process || hello.Began >= last.Journal)
-            heard[from.Id] = new Heard(from.Incarnation, Math.Max(last.Journal, hello.Journal), hello.Process);
+        // Another process that began with fewer events runs on an old copy of the disk, or its Hello is late. A copy may have heard
+        // a copy of this node, so what it remembers proves nothing.
+        if (hello.Process != last.Process && hello.Began < last.Journal)
+            return null;
+        heard[from.Id] = new Heard(from.Incarnation, Math.Max(last.Journal, hello.Journal), hello.Process);
         if (hello.Heard is not { } mine || mine.Incarnation != self.Incarnation)
             return null;
         // If the peer heard the number from an earlier process, this process must have begun with at least that many events.

@@ -52,7 +52,7 @@ internal sealed class LoneRoleActor(NodeRoles role, GroupContext group, DataDire
                 break;
             case Decision.Request { Name: RoleHarness.Name } request when role == NodeRoles.Proposer:
                 callers.Add(Sender);
-                child.Tell(new Call((ulong)callers.Count - 1, CallTimeout, request));
+                child.Tell(new Call((ulong)callers.Count - 1, CallTimeout, request, IsForProposer: true));
                 break;
             case CallEnded ended:
                 callers[(int)ended.Id].Tell(ended.Response);

@@ -8,6 +8,13 @@ internal sealed record StoreContents(EquatableArray<ChosenRow> Rows, StoreState 
 {
     public static readonly StoreContents Empty = new(default, StoreState.Empty);
 
+    /// <summary>The names whose rows have lost their values, sorted. <see cref="Rows"/> keeps those values for the invariants.</summary>
+    public EquatableArray<string> Holes { get; init; }
+
+    /// <summary>Returns the store after a row has lost its value.</summary>
+    public StoreContents Rot(string name) =>
+        PositionOf(name) == 0 ? this : this with { Holes = new([.. Holes.Union([name]).Order(StringComparer.Ordinal)]) };
+
     /// <summary>Returns the position of the name's row, or 0.</summary>
     public int PositionOf(string name)
     {
@@ -31,20 +38,38 @@ internal sealed class MemoryChosenStore : IChosenStore, IKnownValues
 
     public ulong Marked { get; set; }
 
-    public Value? Find(string name) => Contents.PositionOf(name) is > 0 and var position ? Contents.Rows[position - 1].Value : null;
+    public IReadOnlyList<string> Holes => Contents.Holes;
+
+    public Lookup Find(string name) => Holes.Contains(name) ? Lookup.Damaged
+        : Contents.PositionOf(name) is > 0 and var position ? new Lookup(Contents.Rows[position - 1].Value)
+        : default;
 
     public bool IsMarked(string name) => Contents.PositionOf(name) is > 0 and var position && (ulong)position <= Marked;
 
-    public Presence Compare(ChosenRow row) =>
-        Find(row.Name) is not { } value ? Presence.Absent : value == row.Value ? Presence.Same : Presence.Different;
+    public Presence Compare(ChosenRow row) => Find(row.Name) switch
+    {
+        { IsDamaged: true } => Presence.Hole,
+        { Chosen: { } value } => value == row.Value ? Presence.Same : Presence.Different,
+        _ => Presence.Absent,
+    };
 
-    public void Append(IReadOnlyList<ChosenRow> rows, StoreState next) => Contents = new(new([.. Contents.Rows, .. rows]), next);
+    public void Append(IReadOnlyList<ChosenRow> rows, StoreState next) =>
+        Contents = Contents with { Rows = new([.. Contents.Rows, .. rows]), State = next };
+
+    public void Fill(IReadOnlyList<ChosenRow> rows) => Contents = Contents with
+    {
+        Rows = new([.. Contents.Rows.Select(old => rows.FirstOrDefault(row => row.Name == old.Name, old))]),
+        Holes = new([.. Holes.Except(rows.Select(row => row.Name))]),
+    };
 
     public IReadOnlyList<ChosenRow> ReadAfter(ulong position, int bytes)
     {
         var rows = new List<ChosenRow>();
-        for (var index = (int)position; index < Contents.Rows.Count && bytes > 0; bytes -= rows[^1].Bytes)
-            rows.Add(Contents.Rows[index++]);
+        foreach (var row in Contents.Rows.Skip((int)position).TakeWhile(row => bytes > 0 && !Holes.Contains(row.Name)))
+        {
+            rows.Add(row);
+            bytes -= row.Bytes;
+        }
         return rows;
     }
 }

@@ -139,6 +139,10 @@ public sealed record SimulationOptions
     [JsonInclude]
     internal TimeSpan? StoreFrom { get; init; }
 
+    /// <summary>True: rows of the stores lose their values.</summary>
+    [JsonInclude]
+    internal bool Rots { get; init; }
+
     /// <summary>True: nodes come and go, and only self-healing changes the members. <see cref="NewVersionFrom"/> must be zero.</summary>
     public bool Heals { get; init; }
 
@@ -253,6 +257,7 @@ public sealed record SimulationOptions
             NewVersionFrom = TimeSpan.Zero,
             StoreFrom = TimeSpan.FromMilliseconds(seed % 2 == 0 ? 0 : new Random(unchecked(~seed * 191)).Next(500, 4000)),
             Deciders = Math.Max(drawn.Deciders, 2),
+            Rots = seed % 3 == 0,
         };
     }
 

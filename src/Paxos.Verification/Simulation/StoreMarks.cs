@@ -17,10 +17,12 @@ internal static class StoreMarks
     public const string VoteHeld = "a vote waited for its epoch";
     public const string Lagged = "a joining node lacked decisions";
     public const string Imported = "an accepted value was imported from the old format";
+    public const string Rotted = "a row lost its value";
+    public const string HoleRead = "a hole needed a read";
 
     public static readonly string[] All =
     [
         Answered, FloorRaised, Abandoned, HandedOverAgain, HalfCompacted, Unmarked, RowsLost, Replicated, Inferred, SecondPage, AwaitedRows,
-        PageRepeated, VoteHeld, Lagged, Imported,
+        PageRepeated, VoteHeld, Lagged, Imported, Rotted, HoleRead,
     ];
 }

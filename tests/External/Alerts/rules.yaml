@@ -191,6 +191,20 @@ tests:
           - { labels: '{alertname="PaxosReplicasDiffer", paxos_cluster="shop", paxos_group="default"}', value: 1 }
       - expr: count by (alertname, paxos_cluster, paxos_group) (ALERTS{alertstate="firing"})
         eval_time: 21m
+  - name: one node repairs its damage, and another cannot
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x60'
+      - series: 'paxos_storage_damaged_files{paxos_cluster="shop", paxos_node="a"}'
+        values: '0x9 1 0x40'
+      - series: 'paxos_storage_damaged_files{paxos_cluster="shop", paxos_node="b"}'
+        values: '0x9 1x40'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_node) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - { labels: '{alertname="PaxosStorageDamaged", paxos_node="b"}', value: 1 }
   - name: little memory
     interval: 1m
     input_series:

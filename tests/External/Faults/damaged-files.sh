@@ -137,7 +137,7 @@ for ((try = 0; try < tries; try++)); do
   esac
   [[ $found == harmless || $found == refused* && $found != *without* ]] || begin_anew
   [[ -z ${VERBOSE:-} ]] || echo "$column, $where: $found"
-  # The files that the node has served from are now the last good files, except for a damaged snapshot, which the node does not repair.
+  # The files that the node has served from are now the last good files, except for a damaged snapshot that it has not repaired yet.
   if [[ $found == harmless ]]; then
     rm -rf "$work/whole"
     cp -r "$work/c" "$work/whole"

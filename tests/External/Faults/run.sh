@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs all fault tests in this folder. This takes about ten minutes on two cores.
+# Runs all fault tests in this folder. This takes about 15 minutes on two cores.
 # usage: [CONFIG=FILE] run.sh [TRIES=40]
 #   CONFIG  more settings for the nodes. Use sql-journal.conf to test Akka.Persistence.Sql, and raft.conf to test Raft.
 #   TRIES   the number of tries of damaged-files.sh
@@ -23,6 +23,7 @@ run "Full disks" "$faults/full-disk.sh"
 run "Disks that fail" "$faults/bad-disk.sh"
 run "Syncs that fail" "$faults/failed-syncs.sh"
 run "Damaged files" "$faults/damaged-files.sh" "${1:-40}"
+run "Rotting bits" "$faults/rot.sh"
 run "A wiped disk" "$faults/wiped-disk.sh"
 run "Leases in a cluster that splits" "$faults/leases.sh" 1
 printf '\n%s UTC, load %s\n' "$(date -u '+%F %R')" "$(cut -d' ' -f1-3 /proc/loadavg)"

@@ -31,6 +31,9 @@ internal sealed class AcceptorActor(GroupContext group, KnownValues known)
     private bool isCheckpointing;
     private bool isCrowded;
 
+    // If the learner cannot keep up or has no room, this node is like a slow one for new names. Its open instances still close.
+    private bool MayOpen => instances.ChosenBytes < Node.Settings.Buffers.DecisionsOpen && !Node.Board.Decisions.IsFull;
+
     public static Props Props(GroupContext group, KnownValues known) => Akka.Actor.Props.Create(() => new AcceptorActor(group, known));
 
     protected override void Recover(Event @event)
@@ -58,8 +61,11 @@ internal sealed class AcceptorActor(GroupContext group, KnownValues known)
                 var open = instances.NamesWithValues.Where(list.Range.Contains).ToList();
                 Effects.Send(delivery.From, new NamesListed(list.Id, new([.. list.Range.Merge(open, known.StoredNames(list.Range))])));
                 break;
-            // If the learner cannot keep up, this node is like a slow one. Its open instances still close.
-            case Delivery delivery when instances.ChosenBytes < Node.Settings.Buffers.DecisionsOpen || instances.IsOpen(delivery.Name):
+            case Delivery { Message: Prepare or Accept } delivery when !MayOpen && !instances.IsOpen(delivery.Name):
+                if (known.TryFind(delivery.Name) is { } value)
+                    group.Send(delivery.From, delivery.Name, new Chosen(value));
+                break;
+            case Delivery delivery:
                 instances.On(delivery.From, delivery.Name, delivery.Message, Effects);
                 CarryOut(new InstanceHost(this, group, delivery.Name));
                 break;
@@ -76,6 +82,9 @@ internal sealed class AcceptorActor(GroupContext group, KnownValues known)
             case TakeInstances take:
                 instances.Take(take.Items, epoch: uint.MaxValue, Effects);
                 Effects.Tell(new Answered(Sender, take));
+                break;
+            case RenewRecords when !isCheckpointing:
+                Checkpoint();
                 break;
             case Due due when due == Due.Flush:
                 Flush();

@@ -6,8 +6,8 @@ using Paxos.Protocol.SingleDecree;
 namespace Paxos.Actors.SingleDecree;
 
 /// <summary>
-/// Keeps the learner from filling its disk with decisions that were made without this node. A call is refused only for the disks of the
-/// voters that are up, so a node that catches up must stop by itself.
+/// Keeps the learner from filling its disk with decisions that were made without this node. A call is refused only if no quorum has
+/// room, so each node must stop by itself.
 /// </summary>
 internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
 {
@@ -44,7 +44,7 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
         return notice is null;
     }
 
-    /// <summary>Counts the rows that a page has added to the store.</summary>
+    /// <summary>Counts the rows that a page or a commit has added to the store.</summary>
     public void Count(long bytes) => excessBytes = IsReached ? excessBytes + bytes : 0;
 
     // An estimate: all stores have about the same rows, and the page is a sample of them.

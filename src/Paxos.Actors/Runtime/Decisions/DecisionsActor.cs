@@ -29,7 +29,11 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
     private readonly Predicate<NodeId> hears = node.Board.IsHeard;
     private readonly Dictionary<ulong, Pending> pending = [];
     private readonly HashSet<Caller.Remote> handedOn = [];
+
+    // The holes for which a read is in progress.
+    private readonly HashSet<string> repairing = new(StringComparer.Ordinal);
     private GroupOpened? open;
+    private ProposerChoice? proposers;
     private long pendingBytes;
 
     // Random, so that a late answer from before a restart matches no new call.
@@ -52,6 +56,9 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
             case Relayed { Told: Abandoned instance } when pending.Count <= node.Settings.MaxInFlight / 2
                 && pendingBytes <= node.Settings.Buffers.DecisionsInFlight / 2:
                 Propose(new Decision.Decide(instance.Name, instance.Value.ToString()), node.Settings.OperationTimeout, new Caller.Nobody());
+                break;
+            case Relayed { Told: ReadWanted hole } when repairing.Add(hole.Name):
+                Propose(new Decision.Read(hole.Name), node.Settings.OperationTimeout, new Caller.Nobody());
                 break;
             case Delivery { Message: Forward forward } delivery:
                 OnForward(forward, new Caller.Remote(delivery.From, forward.Id));
@@ -112,12 +119,13 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
     private void Propose(Decision.Request request, TimeSpan timeout, Caller caller, Decision.Failed? ifUndecided = null)
     {
         var id = unchecked(++lastCall);
-        var call = new Pending(request, caller, Now + timeout, new DecisionCall(HasProposer, turn++), ifUndecided);
+        var hasProposer = Proposers.IncludesSelf;
+        var call = new Pending(request, caller, Now + timeout, new DecisionCall(hasProposer, turn++), ifUndecided);
         pending.Add(id, call);
         pendingBytes += SizeOf(request);
         Timers.StartSingleTimer(id, new Due(id), timeout);
-        open!.Roles.Tell(new Call(id, timeout, request));
-        if (caller is not Caller.Remote && DecisionCall.NeedsOthers(open.Group.Configuration, node.Self.Id, HasProposer))
+        open!.Roles.Tell(new Call(id, timeout, request, hasProposer));
+        if (caller is not Caller.Remote && DecisionCall.NeedsOthers(open.Group.Configuration, node.Self.Id, hasProposer))
             HandOn(id, call);
     }
 
@@ -133,7 +141,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         var left = call.Deadline - Now;
         if (left <= TimeSpan.Zero)
             return;
-        if (call.Judge.HandOn(OtherProposers()) is { } proposer)
+        if (call.Judge.HandOn([.. Proposers.Others.Where(node.Board.IsHeard)]) is { } proposer)
             open!.Group.Send(proposer, "", new Forward(id, left, call.Request));
         Timers.StartSingleTimer((id, nameof(Again)), new Again(id), node.Settings.HeartbeatInterval);
     }
@@ -192,16 +200,9 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
     private static int SizeOf(Decision.Request request) =>
         (request.Name.Length + (request is Decision.Decide decide ? decide.Value.Length : 0)) * sizeof(char);
 
-    private bool HasProposer => node.Settings.Self.Roles.HasFlag(NodeRoles.Proposer);
-
-    // A voter that is not in this node's settings has the default roles.
-    private List<NodeId> OtherProposers()
-    {
-        var members = node.Settings.Members;
-        return members.Values.Where(member => member.Roles.HasFlag(NodeRoles.Proposer)).Select(member => member.Id)
-            .Concat(open!.Group.Configuration.Voters.Select(voter => voter.Id).Where(voter => !members.ContainsKey(voter)))
-            .Where(id => id != node.Self.Id && node.Board.IsHeard(id)).ToList();
-    }
+    private ProposerChoice Proposers => ReferenceEquals(proposers?.Configuration, open!.Group.Configuration)
+        ? proposers
+        : proposers = new ProposerChoice(node.Settings, open.Group.Configuration);
 
     private void End(ulong call, Decision.Response response)
     {
@@ -215,6 +216,10 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
             open!.Roles.Tell(new CallEnded(call, response));
         if (response is Decision.Undecided && ended.IfUndecided is { } refusal)
             response = refusal;
+        if (ended.Caller is Caller.Nobody)
+            repairing.Remove(ended.Request.Name);
+        else if (response is Decision.Failed failed && node.Board.Decisions.Known?.IsHole(failed.Name) == true)
+            response = failed with { Message = $"{failed.Message} This node has lost the value of '{failed.Name}'. See its status." };
         Reply(ended.Caller, response);
     }
 

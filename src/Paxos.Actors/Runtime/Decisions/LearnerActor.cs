@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Roles;
@@ -13,6 +14,7 @@ namespace Paxos.Actors.SingleDecree;
 /// Hosts the learner of all decisions. It writes the chosen values to the store, and its marks to the journal. It waits for the disk, so
 /// it has a dispatcher of its own.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of it.")]
 internal sealed class LearnerActor(GroupContext group, DataDirectory directory, ChosenStore store, KnownValues known)
     : CompactingRoleActor(group.Node, group.PersistenceId(RoleNames.Learner, "")), IHost
 {
@@ -21,7 +23,11 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
 
     private readonly StoreLearner learner = new(group.Node.Self, store, group.Node.Settings.DecisionPageBytes, group.Node.Board.IsHeard);
     private readonly CopyLimit limit = new(group, Context.GetLogger());
+    private readonly HoleRepair repair = new(store);
+    private readonly StoreUpkeep upkeep = new(group.Node, store, Context.GetLogger());
+    private TimeSpan untilRewrite;
     private bool isOpen;
+    private bool isRenewing;
 
     private DecisionBoard Board => Node.Board.Decisions;
 
@@ -40,6 +46,10 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         store.Open(mayCreate: LastSequenceNr == 0);
         isOpen = true;
         learner.Start(Effects);
+        if (store.Index.LacksNames)
+            Self.Tell(new Due.Upgrade());
+        if (Node.Settings.Scrub.IsOn)
+            Timers.StartSingleTimer(new Due.Scrub(), new Due.Scrub(), PacedScrub.FirstDelay);
         foreach (var voter in group.Configuration.Voters)
         {
             if (Board.Announced.TryGetValue(voter.Id, out var announced))
@@ -56,13 +66,16 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
     protected override void Noted(Event @event)
     {
         base.Noted(@event);
-        if (@event is StoreMarked)
-            KeepLastEvent();
+        if (@event is not StoreMarked)
+            return;
+        KeepLastEvent(isUrgent: isRenewing);
+        isRenewing = false;
     }
 
     // After an orderly restart, the node knows what it knew before. The next start writes the mark.
     protected override void PostStop()
     {
+        upkeep.Dispose();
         try
         {
             if (isOpen && Node.Board.Refusal is null)
@@ -79,8 +92,25 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
     {
         switch (message)
         {
-            case CommitDue:
+            case Due.Commit:
                 Commit();
+                break;
+            // Until this commit, the newest names of an earlier version's store have only one copy.
+            case Due.Upgrade when limit.HasRoom:
+                store.Append([], store.State);
+                break;
+            case Due.Scrub:
+                Timers.StartSingleTimer(new Due.Scrub(), new Due.Scrub(), upkeep.Scrub());
+                break;
+            case Due.Rewrite when store.Damage is not null:
+                untilRewrite = upkeep.Rewrite();
+                break;
+            case Due.Repair:
+                repair.OnRetry(Effects);
+                break;
+            case RenewRecords:
+                isRenewing = true;
+                Effects.Persist(new StoreMarked(store.State.Head));
                 break;
             case StoreAnnounced { Head: var (voter, position) } when group.Configuration.Voters.Contains(voter):
                 learner.Hear(voter, position, Effects);
@@ -103,7 +133,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
 
     private void TakePage(NodeId from, Rows page)
     {
-        if (!limit.AdmitsPage(page, store.State.Head))
+        if (store.Damage is not null || !limit.AdmitsPage(page, store.State.Head))
             return;
         learner.On(from, page, Effects);
         limit.Count(Effects.OfType<RowsMarked>().SelectMany(marked => marked.Items).Sum(row => row.Bytes));
@@ -112,12 +142,20 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
     private void Commit()
     {
         var rows = known.Waiting();
-        if (rows.Count == 0)
+        if (rows.Count == 0 || store.Damage is not null)
             return;
-        if (IsVoter || (limit.HasRoom && (!IsJoining || learner.WantsValues(group.Configuration))))
+        if (limit.HasRoom && (!IsJoining || learner.WantsValues(group.Configuration)))
+        {
             learner.Learn(rows, Effects);
+            limit.Count(rows.Sum(row => row.Bytes));
+        }
         else
-            Board.Trouble = null; // No value waits for the store any more, so no mark would end the trouble.
+        {
+            // A repair needs no room. No other value waits for the store any more, so no mark would end the trouble.
+            if (rows.IntersectBy(store.Holes, row => row.Name).ToList() is [_, ..] repairs)
+                learner.Learn(repairs, Effects);
+            Board.Trouble = null;
+        }
         known.Remove(rows);
     }
 
@@ -127,18 +165,45 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         {
             step();
         }
+        catch (RewriteNeededException)
+        {
+            // The step has changed nothing, and its sender repeats it.
+        }
         catch (Exception e)
         {
             OnStoreFailed(e);
             return;
         }
+        repair.Continue(Effects);
         CarryOut(this);
-        Board.Lags = learner.Lags(group.Configuration);
+        if (!isOpen)
+            return;
+        upkeep.Publish();
+        (Board.Lags, Board.IsFull) = (learner.Lags(group.Configuration), !limit.HasRoom);
+        ScheduleWork();
+    }
+
+    private void ScheduleWork()
+    {
+        if (store.Damage is not null)
+        {
+            Schedule(new Due.Rewrite(), untilRewrite);
+            return;
+        }
+        var hasHoles = store.Holes.Count > 0;
+        if (hasHoles)
+            Schedule(new Due.Repair(), Node.Settings.Retry.Max);
         // A node without a vote commits at once, because it has no acceptor whose syncs would have to wait.
-        if (known.IsCommitDue || (known.HasWaiting && !IsVoter))
-            Self.Tell(CommitDue.Instance);
-        else if (known.HasWaiting && !Timers.IsTimerActive(CommitDue.Instance))
-            Timers.StartSingleTimer(CommitDue.Instance, CommitDue.Instance, CommitDelay);
+        if (known.IsCommitDue || (known.HasWaiting && (hasHoles || !IsVoter)))
+            Self.Tell(new Due.Commit());
+        else if (known.HasWaiting)
+            Schedule(new Due.Commit(), CommitDelay);
+    }
+
+    private void Schedule(Due work, TimeSpan delay)
+    {
+        if (!Timers.IsTimerActive(work))
+            Timers.StartSingleTimer(work, work, delay);
     }
 
     // Nobody knows what a failed commit has left in the file. The next actor syncs it, and reads it again.
@@ -167,6 +232,10 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
                 isOpen = false;
                 known.ReportDamage($"it ends with row {lost.Head}, but was durable up to row {lost.Marked}. It may be an older copy");
                 return;
+            case ValueWanted wanted:
+                foreach (var member in group.Configuration.Everyone.Where(member => member != Node.Self.Id))
+                    group.Send(member, wanted.Name, new Learn());
+                return;
             case Answered answered:
                 answered.To.Tell(answered.Answer);
                 return;
@@ -179,8 +248,16 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         Context.Parent.Tell(new Relayed(told));
     }
 
-    private sealed record CommitDue : INoSerializationVerificationNeeded
+    private abstract record Due : INoSerializationVerificationNeeded
     {
-        public static readonly CommitDue Instance = new();
+        public sealed record Commit : Due;
+
+        public sealed record Upgrade : Due;
+
+        public sealed record Scrub : Due;
+
+        public sealed record Rewrite : Due;
+
+        public sealed record Repair : Due;
     }
 }

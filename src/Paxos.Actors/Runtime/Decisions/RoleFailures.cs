@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
+using Paxos.Actors.Storage;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.SingleDecree;
@@ -17,7 +18,9 @@ internal sealed class RoleFailures(KnownValues known, ILoggingAdapter log) : One
             return Directive.Resume;
         }
         // The state of a failed role may be ahead of its journal, so a new actor reads the journal.
-        if (exception is not InvariantException || !known.ReportIfFatal(exception))
+        if (exception is RewriteNeededException)
+            log.Info("The {0} waits until the store is rewritten.", child.Path.Name);
+        else if (exception is not InvariantException || !known.ReportIfFatal(exception))
             log.Error(exception, "A role failed and starts again from its journal.");
         return Directive.Stop;
     }

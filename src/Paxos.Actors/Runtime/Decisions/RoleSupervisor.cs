@@ -44,7 +44,12 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
         (this.group, this.directory) = (group, directory);
         var loadedBytes = Settings.Buffers.DecisionsLoaded;
         var batchBytes = Math.Clamp(loadedBytes / 4, 1, MaxBatchBytes);
-        store = new ChosenStore(directory.StoreFile, group.Node.Self.Incarnation, Math.Min(loadedBytes / 2, ChosenStore.MaxRecentBytes));
+        var self = Self;
+        store = new ChosenStore(directory.StoreFile, group.Node.Self.Incarnation, Math.Min(loadedBytes / 2, ChosenStore.MaxRecentBytes))
+        {
+            OnDamage = () => self.Tell(ValuesWait.Instance, ActorRefs.NoSender),
+        };
+        directory.LostStore = () => store.LostFile;
         known = new KnownValues(store, Self, (Settings.MaxLoaded, batchBytes), 2 * Settings.Buffers.DecisionsOpen);
         held = new HeldRequests(Math.Min(Settings.Buffers.DecisionsOpen / 2, 16 * MaxBatchBytes));
     }
@@ -64,7 +69,13 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
         StartRoles();
     }
 
-    protected override void PostStop() => store.Dispose();
+    protected override void PostStop()
+    {
+        if (group.Node.Board.LastCopy is { } copy)
+            copy.Keep(store, Board.Known);
+        else
+            store.Dispose();
+    }
 
     protected override SupervisorStrategy SupervisorStrategy() => new RoleFailures(known, log);
 
@@ -86,10 +97,10 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
             case Relayed relayed:
                 OnRelayed(relayed);
                 break;
-            case ValuesWait or StoreAnnounced or TakeInstances { By: Role.Learner }:
+            case ValuesWait or StoreAnnounced or TakeInstances { By: Role.Learner } or RenewRecords { Of.Role: RoleNames.Learner }:
                 learner?.Child?.Forward(message);
                 break;
-            case TakeInstances:
+            case TakeInstances or RenewRecords:
                 acceptor?.Child?.Forward(message);
                 break;
             case VotesIn now:
@@ -112,6 +123,10 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
             case Terminated terminated when !listers.Remove(terminated.ActorRef):
                 OnStopped(terminated.ActorRef);
                 break;
+            // The acceptor cannot read its journal without the index.
+            case SupervisedRole down when down == acceptor && store.Damage is not null:
+                Timers.StartSingleTimer(down, down, Settings.BackoffMin);
+                break;
             case SupervisedRole down:
                 Start(down);
                 break;
@@ -123,7 +138,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
 
     private void OnCall(Call call)
     {
-        if (Has(NodeRoles.Proposer))
+        if (call.IsForProposer)
         {
             proposer ??= Start(RoleNames.Proposer, ProposerActor.Props(group));
             if (proposer.Child is { } running)
@@ -131,7 +146,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
             else
                 Sender.Tell(new CallEnded(call.Id, Unavailable(call)));
         }
-        if (group.Configuration.HasStore && Has(NodeRoles.Learner) && !(Has(NodeRoles.Proposer) && epochs is not null))
+        if (group.Configuration.HasStore && Has(NodeRoles.Learner) && !(call.IsForProposer && epochs is not null))
             (inquiries ??= Context.ActorOf(InquiryActor.Props(group), nameof(inquiries))).Forward(call);
     }
 
@@ -180,9 +195,14 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     private void OnRequest(Delivery request, uint epoch)
     {
         if (epoch == votes.Epoch && votes.HasStore && old is null && acceptor is not null)
-            acceptor.Tell(request, Self);
+        {
+            if (acceptor.Child is not null || !TryAnswer(request))
+                acceptor.Tell(request, Self);
+        }
         else if (!TryAnswer(request) && learner is not null && epoch >= Math.Max(votes.Epoch, group.Configuration.VoterEpoch))
+        {
             held.Add(request);
+        }
     }
 
     // A chosen value is no vote, so it is a valid answer in every epoch.
@@ -213,6 +233,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
                 epochs?.Child?.Tell(relayed);
                 break;
             case Abandoned when votes.HasStore && old is null:
+            case ReadWanted:
                 Context.Parent.Tell(relayed);
                 break;
         }
@@ -236,8 +257,8 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
         if (Has(NodeRoles.Acceptor) || group.Configuration.IndexOfVoter(group.Node.Self.Id) >= 0)
             epochs ??= Start(RoleNames.Epochs, EpochsActor.Props(group, directory));
         // The acceptor has dropped what the store holds, so it must not run before the learner has checked the store.
-        if (epochs is not null && Board.Known is not null)
-            acceptor ??= Start(RoleNames.Acceptor, AcceptorActor.Props(group, known));
+        if (epochs is not null && Board.Known is not null && acceptor is null)
+            OnReceive(acceptor = new SupervisedRole(RoleNames.Acceptor, AcceptorActor.Props(group, known), Settings));
         if (votes.HasStore)
             held.TakeAll().ForEach(OnDelivery);
     }

@@ -18,6 +18,7 @@ internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAda
 
     // The log must not keep the entries up to this slot. 0: it may keep all.
     private ulong discardThrough;
+    private string discarded = "";
 
     /// <summary>When the host must call <see cref="Check"/>, because a snapshot has failed or a node may be gone. Null: never.</summary>
     public TimeSpan? CheckAfter => hasFailed ? TimeSpan.FromSeconds(Math.Min(failures, MaxPauseSeconds))
@@ -42,8 +43,9 @@ internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAda
             learner.WantSnapshot(effects);
     }
 
-    /// <summary>Compacts the log through a skipped command, because a later release of the app could apply it in a replay.</summary>
-    public void OnSkipped(ulong slot) => discardThrough = slot;
+    /// <summary>Compacts the log through an applied slot, as soon as a snapshot covers it.</summary>
+    /// <param name="what">Names the entries in the log.</param>
+    public void DiscardThrough(ulong slot, string what) => (discardThrough, discarded) = (slot, what);
 
     public void Check()
     {
@@ -88,7 +90,7 @@ internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAda
         if (learner.TrimmableThrough >= discardThrough)
         {
             learner.TrimEarly(discardThrough, effects);
-            logger.Info("Group {0}: a snapshot covers the skipped commands up to slot {1}.", log.Group.Group, discardThrough);
+            logger.Info("Group {0}: a snapshot covers the {1} up to slot {2}.", log.Group.Group, discarded, discardThrough);
             discardThrough = 0;
         }
         else if (learner.DurableThrough < discardThrough && !log.Memory.IsCompacting && !hasFailed)

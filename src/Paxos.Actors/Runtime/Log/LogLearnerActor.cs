@@ -32,6 +32,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     private readonly RetryThrottle.Retrier retrier;
     private readonly SnapshotStore store;
     private readonly SnapshotKeeper snapshots;
+    private readonly SnapshotRepair repair;
     private readonly LogCompaction compaction;
     private readonly LearnerPace pace;
     private readonly LimitsReport limits;
@@ -41,6 +42,9 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     // The learner has paused within the first of these messages.
     private readonly Queue<Delivery> deliveries = new();
     private bool isPaused;
+
+    // False after a failure, because the last entry may be half applied.
+    private bool isWhole;
 
     public LogLearnerActor(LogContext log, IActorRef client, IActorRef watches)
     {
@@ -56,6 +60,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         learner = log.Protocol.CreateLearner(node.Self.Id, log.First, replica, log.Options, log.Votes);
         store = new SnapshotStore(log, Self, logger);
         snapshots = new SnapshotKeeper(learner, replica, store, Serve);
+        repair = new SnapshotRepair(log, logger);
         var self = Self;
         compaction = new LogCompaction(log, learner, logger);
         log.Memory.OnLong = () => self.Tell(Chore.Memory, ActorRefs.NoSender);
@@ -77,6 +82,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         try
         {
             Start();
+            isWhole = true;
         }
         catch (ReplicaStoppedException stop)
         {
@@ -88,6 +94,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     {
         SnapshotStore.WarmUp(replica.Freeze);
         var slot = snapshots.Start(effects);
+        log.Board.SnapshotSlot = slot;
         if (slot > 0)
             logger.Info("Group {0} goes on from the snapshot of slot {1}.", log.Group.Group, slot);
         if (InForce is { } inForce)
@@ -101,6 +108,8 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         retrier.End();
         compaction.Close();
         pace.Close();
+        if (isWhole && log.Board.State.Fault is null)
+            node.Board.LastCopy?.Keep(log.Group.Group, replica);
     }
 
     private ConfigurationApplied Applied(Configuration configuration, ulong slot) =>
@@ -110,7 +119,9 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     {
         try
         {
+            isWhole = false;
             Handle(message);
+            isWhole = true;
         }
         catch (ReplicaStoppedException stop)
         {
@@ -197,6 +208,12 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             case AskProgress:
                 watches.Tell(new ProgressHere(replica.Index));
                 return;
+            case SnapshotDamaged found when repair.OnDamaged(found, learner.AppliedThrough) && !log.Memory.IsCompacting:
+                effects.Tell(new SnapshotWanted(learner.AppliedThrough));
+                break;
+            case RenewRecords:
+                compaction.DiscardThrough(learner.AppliedThrough, "damaged records");
+                break;
             case SnapshotWritten written:
                 OnWritten(written);
                 break;
@@ -307,7 +324,8 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 break;
             case CommandSkipped m:
                 report.On(m);
-                compaction.OnSkipped(m.Slot);
+                // A later release of the app could apply the command in a replay.
+                compaction.DiscardThrough(m.Slot, "skipped commands");
                 Self.Tell(Chore.Memory);
                 break;
             case ChunkReceived:
@@ -340,6 +358,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         {
             log.Board.Counts.Snapshots.Add();
             log.Board.Counts.SnapshotBytes.Add(written.Bytes);
+            repair.OnDurable(Math.Max(written.Slot, log.Board.SnapshotSlot));
             snapshots.OnWritten(written.Slot, written.Bytes, effects);
             return;
         }
@@ -354,6 +373,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     {
         if (!snapshots.Install(effects))
             return false;
+        repair.OnDurable(replica.AppliedSlot);
         logger.Info("Group {0} was restored from another node's snapshot of slot {1}.", log.Group.Group, replica.AppliedSlot);
         return true;
     }

@@ -58,5 +58,8 @@ internal sealed record Follow(IReadOnlyList<Configuration> Configurations) : INo
 /// <summary>Another node has the log up to this slot.</summary>
 internal sealed record PeerReached(NodeId Node, ulong Slot) : INoSerializationVerificationNeeded;
 
+/// <param name="Mistake">Null: the file is missing.</param>
+internal sealed record SnapshotDamaged(GroupId Group, ulong Slot, string Path, string? Mistake) : INoSerializationVerificationNeeded;
+
 /// <param name="Fault">Why the replica cannot go on, and what to do.</param>
 internal sealed record ReplicaStopped(string Fault) : INoSerializationVerificationNeeded;

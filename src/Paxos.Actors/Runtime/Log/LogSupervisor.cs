@@ -85,7 +85,12 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
                 query.Question.Fail(new NotAppliedException(
                     NotAppliedReason.NoQuorum, "This node's learner failed and restarts in a moment. Ask again, or ask another node."));
                 break;
-            case LocalQuery or BeginWatch or AskProgress:
+            // Without a replica, the node has nothing from which to write a snapshot.
+            case SnapshotDamaged found when life.State.Fault is not null:
+                log.Group.Node.Board.Damage.Report(
+                    found.Path, $"The snapshot {found.Path} is damaged or missing. Replace the node.", logger);
+                break;
+            case LocalQuery or BeginWatch or AskProgress or SnapshotDamaged or RenewRecords:
                 Learner.Tell(message);
                 break;
             case Watch watch when life.State.Fault is { } fault:

@@ -5,6 +5,7 @@ using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors;
 
@@ -43,6 +44,11 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    // The leader gives a joining node its vote unless it lacks decisions.
+    private bool WouldStopDecisions => membership.Current.Joining.Contains(node.Self.Id)
+        && !node.Board.Disk.HasRoom(node.Self.Id)
+        && DecisionHandover.NeedsRoomOfNextVoter(membership.Current, node.Board.ConditionOf);
+
     protected override void PreStart()
     {
         // Without peers the view never changes, but the proposers must know the rules that this process supports.
@@ -57,7 +63,7 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
             Context.Parent.Tell(HeartbeatRound.Instance);
             return;
         }
-        detector.LacksDecisions = node.Board.Decisions.Lacks(membership.Current, node.Self.Id);
+        detector.LacksDecisions = node.Board.Decisions.Lacks(membership.Current, node.Self.Id) || WouldStopDecisions;
         var changed = message switch
         {
             HeartbeatRound => OnRound(),
@@ -93,8 +99,13 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
     {
         foreach (var member in membership.Listened)
         {
-            if (member.Id == to)
-                node.Transport.Send(new NodeEnvelope(node.Settings.Cluster, group, membership.Newest.Epoch, node.Self, member, "", message));
+            if (member.Id != to)
+                continue;
+            node.Transport.Send(
+                new NodeEnvelope(node.Settings.Cluster, group, membership.Newest.Epoch, node.Self, member, "", message)
+                {
+                    Process = node.Process,
+                });
         }
     }
 

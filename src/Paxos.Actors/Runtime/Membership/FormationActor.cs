@@ -23,6 +23,7 @@ internal sealed class FormationActor : JournaledActor
     private readonly SortedDictionary<NodeId, string> conflicts = [];
     private readonly PeerAddresses whereabouts;
     private readonly RecentSenders senders;
+    private readonly Incumbents incumbents;
     private readonly OwnAddressCheck ownAddress;
     private readonly PeerSearch search;
     private readonly FormationReport report;
@@ -57,9 +58,11 @@ internal sealed class FormationActor : JournaledActor
             Search = node.Settings.AutoJoin ? new ClusterSearch(node.Self) : null,
         };
         senders = new RecentSenders(node, formation);
+        incumbents = new Incumbents(
+            node.Self, node.Settings.Self.Address, (int)Math.Ceiling(node.Settings.SilentAfter / node.Settings.HeartbeatInterval));
         ownAddress = new OwnAddressCheck(node.Settings.AutoJoin && node.Remote is not null ? AddressQuery.Of(Context.System) : null, node.Settings.SilentAfter);
         search = new PeerSearch(node, senders);
-        report = new FormationReport(node, formation, search, senders, ownAddress);
+        report = new FormationReport(node, formation, search, senders, ownAddress, incumbents);
         rejoin = new RejoinWatch(node, directory, formation);
     }
 
@@ -117,6 +120,7 @@ internal sealed class FormationActor : JournaledActor
     private void OnBeat()
     {
         senders.ForgetSilent();
+        incumbents.OnBeat();
         SaveAssumedSettings();
         Node.Board.Disk.Measure(Log);
         Node.Status.Votes.Observe();
@@ -166,7 +170,7 @@ internal sealed class FormationActor : JournaledActor
     private void OnHeartbeat(Member from, Heartbeat heartbeat)
     {
         // This node now has the old address of another node, and has received its own heartbeat.
-        if (heartbeat.Hello.Process == Node.Process)
+        if (heartbeat.Hello.Process == Node.Process || IsOfCopy(from, heartbeat))
             return;
         formation.LookForCluster(from, heartbeat.Hello);
         if (formation.IsOfEarlierCluster(heartbeat.Hello))
@@ -187,6 +191,16 @@ internal sealed class FormationActor : JournaledActor
             Say(from.Id, hello);
         else if (heartbeat.WantsAnswer)
             SayAt(heartbeat.Address, from.Id, HeartbeatFor(from.Id, hello) with { ReachedAt = heartbeat.SentTo });
+    }
+
+    private bool IsOfCopy(Member from, Heartbeat heartbeat)
+    {
+        var isAdmitted = incumbents.Admits(
+            new Sighting(from, heartbeat.Hello, heartbeat.Address, heartbeat.Addresses),
+            isMember: from != Node.Self && formation.Listened.Contains(from),
+            whereabouts.LastAddressOf(from.Id));
+        Node.Board.Rivals = incumbents.Rivals;
+        return !isAdmitted;
     }
 
     /// <summary>Returns true if the messages for the sender's id go to the sender from here on.</summary>
@@ -211,6 +225,7 @@ internal sealed class FormationActor : JournaledActor
             Node.Board.MemoryOfVoters.Hear(from, heartbeat.MemoryBytes);
             Node.Board.GroupsOfPeers[from] = heartbeat.Protocols?.Keys ?? [];
             Node.Board.Disk.Hear(from.Id, heartbeat.RoomBytes);
+            Node.Board.Decisions.ObstaclesOfPeers[from.Id] = heartbeat.Obstacle;
             if (directory.AssumedSettings.WarningAbout(from.Id, heartbeat.AssumedSettings) is { } warning)
                 Warn(warning);
             if (heartbeat.StoredThrough is { } position)
@@ -415,7 +430,8 @@ internal sealed class FormationActor : JournaledActor
         StoredThrough: Node.Board.Decisions.Known?.Marked,
         RoomBytes: Node.Board.Disk.RoomBytes,
         Removed: formation.Stranger(peer) is { } stranger && Node.Board.Removed.Contains(stranger) ? stranger.Incarnation : null,
-        AssumedSettings: directory.AssumedSettings.Content);
+        AssumedSettings: directory.AssumedSettings.Content,
+        Obstacle: Node.Board.Decisions.Obstacle);
 
     private sealed record Beat : INoSerializationVerificationNeeded
     {

@@ -7,7 +7,7 @@ namespace Paxos.Actors.Members;
 
 /// <summary>Tells the operator what the <see cref="Formation"/> of this node waits for, and what to do.</summary>
 internal sealed class FormationReport(
-    NodeContext node, Formation formation, PeerSearch search, RecentSenders senders, OwnAddressCheck ownAddress)
+    NodeContext node, Formation formation, PeerSearch search, RecentSenders senders, OwnAddressCheck ownAddress, Incumbents incumbents)
 {
     // Most problems of a start end by themselves within this many heartbeats.
     private const int BeatsUntilLogged = 10;
@@ -42,6 +42,8 @@ internal sealed class FormationReport(
             yield return lost;
         foreach (var same in senders.Twins)
             yield return $"The nodes at {string.Join(" and ", same.Select(twin => twin.Address).Order(StringComparer.Ordinal))} have the same id {same.Key}.";
+        foreach (var rival in incumbents.Notices)
+            yield return rival;
         foreach (var why in senders.All.Select(sender => sender.WhyUnrelated).OfType<string>().Order(StringComparer.Ordinal))
             yield return why;
     }

@@ -19,7 +19,11 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
     private const int MaxChanges = 10;
 
     private readonly ILoggingAdapter log = Context.GetLogger();
-    private readonly Healer healer = new(node.Self, policy, learner => WhyUnfit(node, learner));
+    private readonly Healer healer = new(node.Self, policy, learner => WhyUnfit(node, learner))
+    {
+        IsFull = member => !node.Board.Disk.HasRoom(member.Id),
+    };
+
     private IReadOnlyList<HealingChange> changes = [];
 
     // The waits that were logged since the last change, or since all was well.

@@ -9,6 +9,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Groups;
 using Paxos.Protocol.Healing;
 using Paxos.Protocol.Members;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Members;
 
@@ -161,6 +162,9 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
         public bool WasRemoved => node.Board.State == NodeState.Refused;
 
         public bool HaveDecisionsMoved(Configuration configuration) => node.Board.DecisionsHaveMoved(configuration, node.Self);
+
+        public string? WhyHarmful(Configuration current, Configuration next) =>
+            DecisionHandover.WhyHarmful(current, next, node.Board.ConditionOf);
     }
 
     public static Props Props(NodeContext node, LogGroups logs) => Akka.Actor.Props.Create(() => new MembersActor(node, logs));

@@ -25,6 +25,9 @@ internal sealed class PeerAddresses(NodeContext node, AddressFile file)
 
     public string AddressOf(NodeId peer) => places.GetValueOrDefault(peer).Address ?? "";
 
+    /// <summary>Returns the address that the peer has given itself last, also before a restart of this node, or null.</summary>
+    public string? LastAddressOf(NodeId peer) => last.GetValueOrDefault(peer);
+
     public string ReachedBy(NodeId peer) => node.Board.IsHeard(peer) ? reachedAt.GetValueOrDefault(peer, "") : "";
 
     public void Hear(NodeId from, Heartbeat heartbeat)

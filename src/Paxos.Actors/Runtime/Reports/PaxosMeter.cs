@@ -115,6 +115,13 @@ internal sealed class PaxosMeter : IDisposable
         meter.CreateObservableGauge(
             "paxos.decisions.disk_room", RoomForDecisions, "By", "The free space above that reserve, on the disk of the store.");
         meter.CreateObservableGauge(
+            "paxos.storage.damaged_files", () => OfNode(board.Damage.Notices.Count), "{file}",
+            "Files with damage that this node has not repaired yet. The status has the remedy.");
+        meter.CreateObservableCounter(
+            "paxos.storage.repairs", () => OfNode(board.Damage.Repairs.Value), "{repair}", "How often this node has repaired a file.");
+        meter.CreateObservableCounter(
+            "paxos.storage.scrubbed", () => OfNode(board.Damage.ScrubbedBytes.Value), "By", "Bytes that the scrub has read.");
+        meter.CreateObservableGauge(
             "paxos.node.running", () => OfNode(board.State == NodeState.Running ? 1 : 0), null,
             "1 while the node takes part.");
         meter.CreateObservableGauge(

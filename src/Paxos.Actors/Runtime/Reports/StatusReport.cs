@@ -32,7 +32,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             Healing = now.State == NodeState.Running ? board.Healing : null,
             Notices = now.State is NodeState.Refused or NodeState.Failed
                 ? []
-                : [.. board.Notices, .. NoticesOfDecisions(), .. Logs.All.SelectMany(NoticesOf)],
+                : [.. board.Notices, .. board.Damage.Notices, .. NoticesOfDecisions(), .. Logs.All.SelectMany(NoticesOf)],
         };
 
         // A removed member is listed as long as a group still needs it.

@@ -22,9 +22,10 @@ internal abstract class CompactingRoleActor(NodeContext node, string persistence
     protected void KeepFrom(ulong record) => Write(new JournalKept(keptFrom = record));
 
     /// <summary>For a role whose last event is its whole state. Call it when that event is durable.</summary>
-    protected void KeepLastEvent()
+    /// <param name="isUrgent">False: the earlier records stay until there are many.</param>
+    protected void KeepLastEvent(bool isUrgent = false)
     {
-        if (KeptRecords >= RecordsOfLastEvent)
+        if (isUrgent || KeptRecords >= RecordsOfLastEvent)
             KeepFrom((ulong)LastSequenceNr);
     }
 

@@ -67,6 +67,7 @@ internal sealed class GroupContext
         Node.Transport.Send(new NodeEnvelope(Node.Settings.Cluster, Group, now.Newest.Epoch, Node.Self, member.Value, name, message)
         {
             TraceParent = traceParent,
+            Process = Node.Process,
         });
     }
 

@@ -17,7 +17,7 @@ internal sealed record Delivery(NodeId From, string Name, Message Message, Incar
 }
 
 /// <summary>A client's call for the proposer, or for the learner if the node has no proposer.</summary>
-internal sealed record Call(ulong Id, TimeSpan Timeout, Decision.Request Request) : INoSerializationVerificationNeeded;
+internal sealed record Call(ulong Id, TimeSpan Timeout, Decision.Request Request, bool IsForProposer) : INoSerializationVerificationNeeded;
 
 internal sealed record CallEnded(ulong Id, Decision.Response Response) : INoSerializationVerificationNeeded;
 
@@ -26,6 +26,9 @@ internal sealed record LetGo : INoSerializationVerificationNeeded
 {
     public static readonly LetGo Instance = new();
 }
+
+/// <summary>Asks a role to write its state again, so that its earlier records are deleted. One of them is damaged.</summary>
+internal sealed record RenewRecords(PersistenceId Of) : INoSerializationVerificationNeeded;
 
 /// <summary>A heartbeat has said how many rows the store of another node has.</summary>
 internal sealed record StoreAnnounced(Cursor Head) : INoSerializationVerificationNeeded;

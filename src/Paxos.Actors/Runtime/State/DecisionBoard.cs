@@ -7,6 +7,9 @@ namespace Paxos.Actors.State;
 /// <summary>Publishes what the actors of decisions know to the other threads of the node. It decides nothing.</summary>
 internal sealed class DecisionBoard
 {
+    // Fewer rows are copied within a moment.
+    private const ulong FarBehindRows = 1000;
+
     private volatile KnownValues? known;
     private volatile bool hasStore;
     private volatile bool lags = true;
@@ -16,6 +19,8 @@ internal sealed class DecisionBoard
     private volatile string? trouble;
     private volatile string? importNotice;
     private volatile string? copyNotice;
+    private volatile string? damage;
+    private volatile bool isFull;
     private long openBytes;
 
     /// <summary>Null until the learner has checked the store against its last mark.</summary>
@@ -43,6 +48,21 @@ internal sealed class DecisionBoard
 
     /// <summary>What the replication of the other stores waits for, or null.</summary>
     public string? CopyNotice { get => copyNotice; set => copyNotice = value; }
+
+    /// <summary>The damage in the store, with its remedy, or null.</summary>
+    public string? Damage { get => damage; set => damage = value; }
+
+    /// <summary>True if the store takes no more rows. The acceptor then opens no instances, but answers reads.</summary>
+    public bool IsFull { get => isFull; set => isFull = value; }
+
+    /// <inheritdoc cref="StoreCondition.Obstacle"/>
+    public string? Obstacle => !hasStore ? null
+        : damage ?? (lags ? copyNotice : null) ?? (IsFarBehind ? "It is still copying them. Try again when it has caught up." : null);
+
+    /// <summary>The <see cref="Obstacle"/> in the last heartbeat of each node.</summary>
+    public ConcurrentDictionary<NodeId, string?> ObstaclesOfPeers { get; } = new();
+
+    private bool IsFarBehind => lags && known is { Marked: var own } && Announced.Values.Any(head => head.Position > own + FarBehindRows);
 
     public string? Notice => ImportNotice ?? CopyNotice;
 

@@ -5,8 +5,8 @@ using Paxos.Protocol;
 namespace Paxos.Actors.State;
 
 /// <summary>
-/// Keeps decisions from filling the disks, because they cannot be deleted. The room of a node is its free space above its reserve, and the
-/// voter with the least room counts. Any thread may use it.
+/// Keeps decisions from filling the disks, because they cannot be deleted. The room of a node is its free space above its reserve. A new
+/// decision needs a quorum with room. Any thread may use it.
 /// </summary>
 /// <param name="setBytes">Null: the reserve depends on the size of the volume.</param>
 /// <param name="measure">Returns null if the space is unknown. Then there is no limit.</param>
@@ -49,6 +49,9 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
         }
     }
 
+    /// <summary>True while the store takes no commits until there is room to rewrite it. The node then counts as full.</summary>
+    public bool AwaitsRoom { get; set; }
+
     /// <summary>True if the room that is left must be kept for new decisions.</summary>
     public bool IsNear => LevelOf(RoomBytes) != Level.Ample;
 
@@ -60,7 +63,7 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
         _ => null,
     };
 
-    private string Figures => $"The node takes no new decisions with less than {Bytes / (1024 * 1024)} MiB of free space.";
+    private string Figures => $"With less than {Bytes / (1024 * 1024)} MiB of free space, new decisions need a quorum of other voters.";
 
     /// <summary>Measures the free space, and logs if it has passed a threshold.</summary>
     public void Measure(ILoggingAdapter log)
@@ -71,7 +74,7 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
             var total = space?.TotalBytes ?? 0;
             Bytes = setBytes ?? Math.Min(total / 2, Math.Clamp(total / 10, MinAutoBytes, MaxAutoBytes));
             var room = space?.FreeBytes - Bytes;
-            Hear(self, room);
+            Hear(self, AwaitsRoom ? Math.Min(room ?? 0, 0) : room);
             var before = level;
             // The level falls only with a margin, so that compaction does not flood the log.
             level = (Level)Math.Clamp((int)level, (int)LevelOf(room), (int)LevelOf(room - (Bytes / 16)));
@@ -82,6 +85,16 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
         }
     }
 
+    /// <summary>Returns true if a file of this size leaves at least half of the reserve.</summary>
+    public bool Fits(long bytes) => measure() is not { } space || space.FreeBytes - bytes >= Bytes / 2;
+
+    /// <summary>Returns true unless the node's disk is known to have reached its reserve.</summary>
+    public bool HasRoom(NodeId node)
+    {
+        lock (gate)
+            return rooms.GetValueOrDefault(node) is not { Bytes: <= 0 };
+    }
+
     /// <param name="roomBytes">Null: the node does not know, or has an earlier version.</param>
     public void Hear(NodeId node, long? roomBytes)
     {
@@ -89,7 +102,7 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
             rooms[node] = new Room(roomBytes, admittedBytes);
     }
 
-    /// <summary>Counts a new decision, or returns a voter that has no room for it.</summary>
+    /// <summary>Counts a new decision, or returns a full voter without which there is no quorum.</summary>
     /// <param name="pendingBytes">The calls in progress, which a measurement may have missed.</param>
     /// <param name="hears">A voter that is down does not count.</param>
     public NodeId? Admit(long bytes, long pendingBytes, Configuration configuration, Predicate<NodeId> hears, ILoggingAdapter log)
@@ -98,15 +111,18 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
         {
             if (!rooms.TryGetValue(self, out var own) || admittedBytes - own.AdmittedBytes >= MeasureAfterBytes)
                 Measure(log);
+            var (full, withRoom) = ((NodeId?)null, 0);
             foreach (var (id, _) in configuration.Voters.AsSpan())
             {
-                if (rooms.TryGetValue(id, out var room)
-                    && room.Bytes <= Math.Max(pendingBytes, admittedBytes - room.AdmittedBytes)
-                    && (id == self || hears(id)))
-                {
-                    return id;
-                }
+                if (id != self && !hears(id))
+                    continue;
+                if (rooms.TryGetValue(id, out var room) && room.Bytes <= Math.Max(pendingBytes, admittedBytes - room.AdmittedBytes))
+                    full ??= id;
+                else
+                    withRoom++;
             }
+            if (full is not null && withRoom < Math.Max(configuration.Rule.Phase1, configuration.Rule.Phase2))
+                return full;
             admittedBytes += bytes;
             return null;
         }

@@ -5,7 +5,7 @@ using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.State;
 
-/// <summary>Tells the learner that values wait for a commit.</summary>
+/// <summary>Wakes the learner, because values wait for a commit, or because the store has found damage.</summary>
 internal sealed record ValuesWait : INoSerializationVerificationNeeded
 {
     public static readonly ValuesWait Instance = new();
@@ -72,12 +72,12 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
             waitingBytes -= rows.Sum(row => waiting.Remove(row.Name) ? row.Bytes : 0L);
     }
 
-    public Value? Find(string name)
+    public Lookup Find(string name)
     {
         lock (gate)
         {
             if (waiting.TryGetValue(name, out var value))
-                return value;
+                return new Lookup(value);
         }
         return Read(static (store, name) => store.Find(name), name);
     }
@@ -87,7 +87,7 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
     {
         try
         {
-            return Find(name);
+            return Find(name).Chosen;
         }
         catch (IOException)
         {
@@ -100,11 +100,29 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
     /// <inheritdoc cref="ChosenStore.Names"/>
     public List<string> StoredNames(NameRange range) => Read(static (store, range) => store.Names(range), range);
 
+    /// <summary>Returns true if this node has found that it has lost the value of this name.</summary>
+    public bool IsHole(string name) => store.Holes.Contains(name);
+
+    /// <summary>Returns all values that can be read, in no order. The learner must have stopped.</summary>
+    public IEnumerable<ChosenRow> All()
+    {
+        var unstored = Waiting().ToDictionary(row => row.Name, StringComparer.Ordinal);
+        foreach (var row in store.IntactRows())
+        {
+            unstored.Remove(row.Name);
+            yield return row;
+        }
+        foreach (var row in unstored.Values)
+            yield return row;
+    }
+
     /// <summary>Stops the node if no retry can cure the failure, and then returns true.</summary>
     public bool ReportIfFatal(Exception failure)
     {
         if (failure is InvariantException { Invariant: Assertion.Agreement })
             supervisor.Tell(new Damaged($"{failure.Message} A voter must have lost data. Keep the data directories of all nodes."));
+        else if (failure is StaleLogException)
+            supervisor.Tell(new Damaged(StaleLog.Advice(failure.Message)));
         else if (ChosenTables.IsDamage(failure))
             ReportDamage(failure.Message);
         else
@@ -122,9 +140,9 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
         {
             return read(store, argument);
         }
-        catch (Exception e) when (ReportIfFatal(e) || e is System.Data.Common.DbException)
+        catch (System.Data.Common.DbException e)
         {
-            // Without the inner exception, which the caller would take for damage to its own journal.
+            // Without the inner exception, which the caller would take for a fault of its own journal.
             throw new IOException($"{store.Path} cannot be read: {e.Message}");
         }
     }

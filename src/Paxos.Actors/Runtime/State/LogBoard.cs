@@ -44,6 +44,12 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     /// <summary>A problem that does not go away by itself, or null.</summary>
     public string? Problem => State.Fault ?? trouble;
 
+    /// <summary>The slot of the newest durable snapshot, or 0.</summary>
+    public ulong SnapshotSlot { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>The paths of the snapshots that wait for their repair, by slot. Only the learner uses it.</summary>
+    public SortedDictionary<ulong, string> DamagedSnapshots { get; } = [];
+
     public LogCounts Counts { get; } = new();
 
     public ulong Chosen { get => Volatile.Read(ref chosen); set => Volatile.Write(ref chosen, value); }

@@ -53,6 +53,14 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     public DecisionBoard Decisions { get; } = new();
 
+    public DamageBoard Damage { get; } = new();
+
+    /// <summary>Null unless the node has stopped because its files are gone.</summary>
+    public LastCopy? LastCopy { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>The processes that use the data of a member which is heard elsewhere. Their messages are dropped.</summary>
+    public ImmutableHashSet<ulong> Rivals { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
     public DiskReserve Disk { get; init; } = new(settings.Node, settings.DiskReserveBytes, measure: () => null);
 
     public void Host(LogGroups groups)
@@ -114,6 +122,12 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
             : heard.TryGetValue(voter.Id, out var known) && known.Incarnation == voter.Incarnation ? known.OpenEpoch
             : 0;
     }
+
+    /// <summary>Returns null if the member is silent.</summary>
+    public StoreCondition? ConditionOf(Member member) =>
+        member.Id == Self ? new StoreCondition(Disk.HasRoom(Self), Decisions.Obstacle)
+        : IsHeard(member.Id) ? new StoreCondition(Disk.HasRoom(member.Id), Decisions.ObstaclesOfPeers.GetValueOrDefault(member.Id))
+        : null;
 
     public void Hear(Member peer, string? http, string address, uint open, bool isLagging = false) =>
         heard[peer.Id] = new Heard(peer.Incarnation, time.GetTimestamp(), http, address, open, isLagging);

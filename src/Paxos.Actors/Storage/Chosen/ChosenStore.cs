@@ -4,132 +4,247 @@ using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Storage;
 
+/// <summary>The store cannot do this before <see cref="StoreRewrite"/> has repaired it.</summary>
+internal sealed class RewriteNeededException(string message) : IOException(message);
+
 /// <summary>
 /// The file with a node's chosen decisions. Any thread may look up and list names. Only the learner uses the other members, and it must
-/// call <see cref="Open"/> again after any failure.
+/// call <see cref="Open"/> again after any failure except a <see cref="RewriteNeededException"/>.
 /// </summary>
 /// <remarks>
-/// A random name would cost a page of the index in each commit. So the newest names are indexed only in memory, and are merged into the
-/// buckets in sorted passes. Invariant: every row's name is in <see cref="RecentNames"/> or in its bucket.
+/// Each name is stored twice, in its row and in the <see cref="StoreIndex"/>. So a damaged row is a hole, which is filled in place. All
+/// other damage needs a <see cref="StoreRewrite"/>. Until then, the store answers what it can prove, and takes no commits.
 /// </remarks>
-/// <param name="recentBytes">A pass begins when the names in memory have this size.</param>
+/// <param name="recentBytes">The names that are indexed only in memory have about this size.</param>
 internal sealed class ChosenStore(string file, Incarnation owner, long recentBytes = ChosenStore.MaxRecentBytes) : IChosenStore, IDisposable
 {
     /// <summary>About 70,000 short names.</summary>
     public const long MaxRecentBytes = 12 * 1024 * 1024;
 
-    private const int CacheKiB = 8 * 1024;
-    private const int KeptLogBytes = 8 * 1024 * 1024;
+    /// <summary>Limits the memory of the names. The scrub finds further holes when these are filled.</summary>
+    public const int MaxHoles = 2000;
 
-    // Guards the reader and changes to the recent names. A commit does not hold it, so no lookup waits for a sync.
+    // Guards the reader, the holes and changes to the index. A commit does not hold it, so no lookup waits for a sync.
     private readonly Lock gate = new();
+    private readonly SortedDictionary<ulong, string> holes = [];
     private ChosenTables? reader;
     private ChosenTables? writer;
-    private RecentNames recent = new();
-    private ulong indexedThrough;
-    private Pass? pass;
+    private StoreIndex? index;
+    private volatile HeldFiles? held;
+    private volatile string? damage;
 
     public string Path => file;
 
+    public Incarnation Owner => owner;
+
+    public long RecentBytes => recentBytes;
+
     public StoreState State { get; private set; } = StoreState.Empty;
 
-    private ChosenTables Reader => reader ?? throw new IOException($"{file} is closed.");
+    /// <summary>Called on any thread when a hole or other <see cref="Damage"/> is found.</summary>
+    public Action? OnDamage { get; init; }
 
-    private ChosenTables Writer => writer ?? throw new IOException($"{file} is closed.");
+    /// <summary>Why the store needs a rewrite, or null.</summary>
+    public string? Damage => damage;
+
+    public IReadOnlyList<string> Holes
+    {
+        get
+        {
+            lock (gate)
+                return holes.Count == 0 ? [] : [.. holes.Values];
+        }
+    }
+
+    /// <inheritdoc cref="StateRecord.ScrubbedThrough"/>
+    public ulong ScrubbedThrough { get; set; }
+
+    /// <summary>The learner's connection.</summary>
+    public ChosenTables Tables => writer ?? throw Closed();
+
+    public StoreIndex Index => index ?? throw Closed();
+
+    /// <summary>A file that was deleted or replaced while it is open, or null. Any thread may read it.</summary>
+    /// <remarks>A rewrite may replace the files during the check.</remarks>
+    public string? LostFile => held is { } files && files.FindLost() is { } path && files == held ? path : null;
+
+    private ChosenTables Reader => reader ?? throw Closed();
 
     /// <summary>Opens the file, and makes all its rows durable.</summary>
     /// <param name="mayCreate">False: the node has stored decisions before, so a missing file is damage.</param>
     public void Open(bool mayCreate)
     {
+        ThrowIfLost();
+        held = null;
         writer?.Dispose();
         writer = null;
-        if (!mayCreate && new FileInfo(file) is not { Exists: true, Length: > 0 })
-            throw new DamagedRecordException("it is missing or empty, although this node has stored decisions in it");
-        if (!mayCreate && reader is null && !StoreHeader.IsIntact(file))
-            throw new DamagedRecordException(StoreHeader.Mistake);
-        if (mayCreate && reader is null)
-            SqliteFiles.EmptyIfTorn(file);
-        if (!File.Exists(file))
-            PrivateFiles.Open(file, FileMode.CreateNew).Dispose();
+        if (reader is null)
+            CheckFile(mayCreate);
         writer = new ChosenTables(file, owner);
-        if (SqliteFiles.Ask(writer.Connection, "PRAGMA page_size = 4096; PRAGMA journal_mode = WAL") is not "wal")
-            throw new IOException($"{file} cannot have a write-ahead log. Put the data directory on a local disk.");
-        SqliteFiles.Ask(
-            writer.Connection, $"PRAGMA synchronous = FULL; PRAGMA cache_size = -{CacheKiB}; PRAGMA journal_size_limit = {KeptLogBytes}");
-        SqliteFiles.SyncLog(writer.Connection);
+        writer.PrepareForWriting();
         if (mayCreate && writer.IsBlank)
             writer.Create();
         SqliteFiles.SyncName(writer.Connection);
 
-        (State, indexedThrough) = writer.ReadState();
-        var loaded = new RecentNames();
-        foreach (var header in writer.Headers(indexedThrough, State.Head))
-            loaded.Add(header);
+        var record = writer.ReadState();
+        (State, ScrubbedThrough) = (record.State, record.ScrubbedThrough);
+        var (loaded, found) = (new StoreIndex(gate, recentBytes), (string?)null);
+        try
+        {
+            loaded.Load(writer, record, hole => AddHole(hole.Position, hole.Name));
+        }
+        catch (Exception e) when (ChosenTables.IsDamage(e))
+        {
+            found = e.Message;
+        }
         lock (gate)
-            (reader, recent, pass) = (reader ?? new ChosenTables(file, owner), loaded, null);
+        {
+            // The load reads only a part of the file, so it does not disprove damage that was found before.
+            (reader, index, damage) = (reader ?? new ChosenTables(file, owner), loaded, damage ?? found);
+            // The first read opens the write-ahead log by its name, which is too late after a deletion.
+            reader.ReadState();
+        }
+        held = HeldFiles.OfSqlite(file);
     }
 
     /// <summary>Returns the position of the name's row, or 0.</summary>
     public ulong PositionOf(string name)
     {
         lock (gate)
-            return recent.Find(name)?.Position ?? Reader.PositionOf(name);
+            return Guard(static (store, name) => store.Index.PositionOf(store.Reader, name), name);
     }
 
-    public Value? Find(string name)
+    public Lookup Find(string name)
     {
-        lock (gate)
-            return PositionOf(name) is > 0 and var position ? Reader.ValueAt(position, name) : null;
+        try
+        {
+            lock (gate)
+                return Guard(static (store, name) => store.Find(store.Reader, name), name);
+        }
+        catch (RewriteNeededException)
+        {
+            return Lookup.Damaged;
+        }
     }
 
-    /// <summary>Returns the first names in the range, up to one more than its limit.</summary>
+    /// <inheritdoc cref="StoreIndex.Names"/>
     public List<string> Names(NameRange range)
     {
         lock (gate)
+            return Guard(static (store, range) => store.Index.Names(store.Reader, range), range);
+    }
+
+    /// <summary>Returns all intact rows. Any thread may call it after the learner has stopped.</summary>
+    public IEnumerable<ChosenRow> IntactRows()
+    {
+        const int RowsAtOnce = 64;
+        for (var after = 0UL; after < State.Head; after += RowsAtOnce)
         {
-            var unindexed = range.Page(recent.From(range.First).Select(header => header.Name));
-            return range.Merge(unindexed, range.Page(Reader.IndexFrom(range.First).Select(entry => entry.Name)));
+            List<StoredRow> rows;
+            lock (gate)
+                rows = [.. Reader.Rows(after, Math.Min(after + RowsAtOnce, State.Head))];
+            foreach (var row in rows.Where(row => row.Value is not null))
+                yield return new ChosenRow(row.Header!.Value.Name, row.Value!.Value);
         }
     }
 
     public Presence Compare(ChosenRow row)
     {
-        if (recent.Find(row.Name) is { } header)
-            return header.Digest == ChosenTables.DigestOf(row.Value) ? Presence.Same : Presence.Different;
-        if (Writer.PositionOf(row.Name) is not (> 0 and var position))
-            return Presence.Absent;
-        return Writer.ValueAt(position, row.Name) == row.Value ? Presence.Same : Presence.Different;
+        if (Index.FindRecent(row.Name) is { } header && header.Digest == ChosenTables.DigestOf(row.Value) && !IsHole(header.Position))
+            return Presence.Same;
+        return Guard(static (store, name) => store.Find(store.Tables, name), row.Name) switch
+        {
+            { IsDamaged: true } => Presence.Hole,
+            { Chosen: { } value } => value == row.Value ? Presence.Same : Presence.Different,
+            _ => Presence.Absent,
+        };
     }
 
     public IReadOnlyList<ChosenRow> ReadAfter(ulong position, int bytes)
     {
-        var rows = new List<ChosenRow>();
-        foreach (var row in Writer.Rows(position, State.Head))
+        var (rows, damaged) = (new List<ChosenRow>(), new List<StoredRow>());
+        foreach (var row in Tables.Rows(position, State.Head))
         {
-            rows.Add(row);
-            if ((bytes -= row.Bytes) <= 0)
+            if (row is not { Header: { } header, Value: { } value })
+            {
+                damaged.Add(row);
+                break;
+            }
+            rows.Add(new ChosenRow(header.Name, value));
+            if ((bytes -= rows[^1].Bytes) <= 0)
                 break;
         }
+        NoteDamaged(damaged);
         return rows;
     }
 
-    public void Append(IReadOnlyList<ChosenRow> rows, StoreState next)
+    public void Append(IReadOnlyList<ChosenRow> rows, StoreState next) => Transact(() =>
     {
-        Writer.Begin();
-        List<RowHeader> added = [.. rows.Select((row, index) => Writer.Write(State.Head + (ulong)index + 1, row))];
-        // Each commit merges more than it adds, so a pass ends, and no single commit is long.
-        var merged = Merge(bytes: 3L * added.Sum(header => RecentNames.BytesOf(header.Name)));
-        Writer.Commit(next, indexedThrough);
+        Index.Commit(Tables, [.. rows.Select((row, at) => Tables.Write(State.Head + (ulong)at + 1, row))], next, ScrubbedThrough);
         State = next;
+    });
+
+    public void Fill(IReadOnlyList<ChosenRow> rows)
+    {
+        // SQLite skips a write if its cache has the same bytes, although the disk does not.
+        Tables.DropCache();
+        Transact(() =>
+        {
+            List<RowHeader> filled = [.. rows.Select(row => Tables.Replace(Index.PositionOf(Tables, row.Name), row.Name, row.Value))];
+            Tables.Commit();
+            lock (gate)
+                filled.ForEach(header => holes.Remove(header.Position));
+        });
+    }
+
+    /// <summary>Turns rows that cannot be read into holes. This may read the whole index, to find their names.</summary>
+    public void NoteDamaged(IReadOnlyList<StoredRow> rows)
+    {
+        var unnamed = new HashSet<ulong>();
+        foreach (var row in rows.Where(row => !IsHole(row.Position)))
+        {
+            if (!row.Exists)
+                NeedRewrite($"row {row.Position} is missing");
+            else if (row.Header is { } header)
+                AddHole(row.Position, header.Name);
+            else
+                unnamed.Add(row.Position);
+        }
+        if (unnamed.Count == 0 || damage is not null)
+            return;
+        var copies = Tables.SecondCopies().TakeWhile(_ => unnamed.Count > 0);
+        foreach (var (name, position) in copies.Where(copy => unnamed.Remove(copy.Position)))
+            AddHole(position, name);
+        if (unnamed.Count > 0)
+            NeedRewrite($"row {unnamed.Min()} does not match its checksum");
+    }
+
+    public void NeedRewrite(string why)
+    {
+        if (Interlocked.CompareExchange(ref damage, why, null) is null)
+            OnDamage?.Invoke();
+    }
+
+    /// <summary>Closes the file, lets the caller replace it, and opens the new one.</summary>
+    /// <param name="known">The first holes of the new file.</param>
+    public void Reopen(Action replace, IReadOnlyList<RowHeader> known)
+    {
+        ThrowIfLost();
+        Dispose();
+        replace();
         lock (gate)
         {
-            added.ForEach(recent.Add);
-            merged.ForEach(recent.Remove);
+            holes.Clear();
+            damage = null;
         }
+        Open(mayCreate: false);
+        foreach (var hole in known)
+            AddHole(hole.Position, hole.Name);
     }
 
     public void Dispose()
     {
+        held = null;
         lock (gate)
         {
             reader?.Dispose();
@@ -138,40 +253,92 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
         }
     }
 
-    // Continues the pass, and returns the names that it has written to the buckets.
-    private List<RowHeader> Merge(long bytes)
+    private void CheckFile(bool mayCreate)
     {
-        if (pass is null && recent.Bytes >= recentBytes)
-            pass = new Pass(State.Head, Next: "");
-        if (pass is null || bytes == 0)
-            return [];
-        var merged = new List<RowHeader>();
-        foreach (var header in recent.From(pass.Next))
-        {
-            merged.Add(header);
-            if ((bytes -= RecentNames.BytesOf(header.Name)) <= 0)
-                break;
-        }
-        WriteToBuckets([.. merged.Select(header => new IndexEntry(NameBucket.KeyOf(header.Name), header.Position))]);
-        if (bytes > 0)
-            (indexedThrough, pass) = (pass.Through, null);
-        else
-            pass = pass with { Next = merged[^1].Name };
-        return merged;
+        if (mayCreate)
+            SqliteFiles.EmptyIfTorn(file);
+        else if (new FileInfo(file) is not { Exists: true, Length: > 0 })
+            throw new DamagedRecordException("it is missing or empty, although this node has stored decisions in it");
+        else if (!StoreHeader.IsIntact(file))
+            throw new DamagedRecordException(StoreHeader.Mistake);
+        if (!File.Exists(file))
+            PrivateFiles.Open(file, FileMode.CreateNew).Dispose();
+        else if (StaleLog.OfStore(file, owner) is { } stale)
+            throw new StaleLogException(stale);
+        StoreRewrite.DeleteUnfinished(file);
     }
 
-    private void WriteToBuckets(List<IndexEntry> sorted)
+    // The open connections may be the only way to the last copy.
+    private void ThrowIfLost()
     {
-        for (int first = 0, end = 0; first < sorted.Count; first = end)
+        if (LostFile is { } lost)
+            throw new DamagedRecordException($"{lost} was deleted or replaced");
+    }
+
+    private Lookup Find(ChosenTables tables, string name)
+    {
+        if (Index.PositionOf(tables, name) is not (> 0 and var position))
+            return default;
+        if (IsHole(position))
+            return Lookup.Damaged;
+        var row = tables.Rows(position - 1, position).First();
+        if (!row.Exists)
+            throw new DamagedRecordException($"row {position} is missing");
+        if (row.Header is { } header && header.Name != name)
+            throw new DamagedRecordException($"its index does not match row {position}");
+        if (row.Value is not null)
+            return new Lookup(row.Value);
+        AddHole(position, name);
+        return Lookup.Damaged;
+    }
+
+    private bool IsHole(ulong position)
+    {
+        lock (gate)
+            return holes.ContainsKey(position);
+    }
+
+    private void AddHole(ulong position, string name)
+    {
+        lock (gate)
         {
-            var bucket = Writer.BucketOf(sorted[first].Key.ToArray());
-            while (end < sorted.Count && bucket.Covers(sorted[end].Key.Span))
-                end++;
-            foreach (var part in bucket.With(sorted[first..end]))
-                Writer.Write(part);
+            if (holes.Count < MaxHoles && holes.TryAdd(position, name) && holes.Count == 1)
+                OnDamage?.Invoke();
         }
     }
 
-    /// <param name="Through">The last position when the pass began. At its end, the buckets have all names up to there.</param>
-    private sealed record Pass(ulong Through, string Next);
+    private void Transact(Action write)
+    {
+        // A write into a damaged structure may destroy more.
+        if (damage is not null)
+            throw RewriteNeeded();
+        try
+        {
+            Tables.Begin();
+            write();
+        }
+        catch (Exception e) when (ChosenTables.IsDamage(e))
+        {
+            NeedRewrite(e.Message);
+            Tables.RollBackIfBegun();
+            throw RewriteNeeded();
+        }
+    }
+
+    private TResult Guard<T, TResult>(Func<ChosenStore, T, TResult> read, T argument)
+    {
+        try
+        {
+            return read(this, argument);
+        }
+        catch (Exception e) when (ChosenTables.IsDamage(e))
+        {
+            NeedRewrite(e.Message);
+            throw RewriteNeeded();
+        }
+    }
+
+    private RewriteNeededException RewriteNeeded() => new($"{file} must be rewritten first.");
+
+    private IOException Closed() => damage is null ? new IOException($"{file} is closed.") : RewriteNeeded();
 }

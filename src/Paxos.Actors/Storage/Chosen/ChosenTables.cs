@@ -10,16 +10,30 @@ namespace Paxos.Actors.Storage;
 /// <param name="Digest">The hash of the value.</param>
 internal readonly record struct RowHeader(ulong Position, string Name, long Digest);
 
+/// <summary>The intact parts of a row.</summary>
+/// <param name="Exists">False: SQLite does not find the row, so a page is damaged.</param>
+internal readonly record struct StoredRow(ulong Position, bool Exists, RowHeader? Header = null, Value? Value = null);
+
+/// <param name="IndexedThrough">The buckets have the names of all rows up to this position.</param>
+/// <param name="IndexHash">The checksums of all buckets, combined by XOR. Null: an earlier version has made the last commit.</param>
+/// <param name="ScrubbedThrough">The scrub continues after this position.</param>
+internal sealed record StateRecord(StoreState State, ulong IndexedThrough, long? IndexHash, ulong ScrubbedThrough);
+
 /// <summary>
 /// Reads and writes the tables of the store on one connection. It is not thread-safe. docs/reference/formats.md has the layout.
 /// </summary>
-/// <remarks>Invariant: a read returns what was written, or throws. A row that should exist and does not is damage.</remarks>
+/// <remarks>Invariant: a read returns what was written, or reports damage. A row that should exist and does not is damage.</remarks>
 internal sealed class ChosenTables : IDisposable
 {
     private const ulong Format = 1;
+    private const int CacheKiB = 8 * 1024;
+    private const int KeptLogBytes = 8 * 1024 * 1024;
 
     // SQLite error: a statement does not fit the schema.
     private const int WrongSchema = 1;
+
+    // SQLite error: a stored length is impossible.
+    private const int TooBig = 18;
 
     // SQLite error: a position is taken.
     private const int Constraint = 19;
@@ -31,10 +45,23 @@ internal sealed class ChosenTables : IDisposable
         CREATE TABLE state (id INTEGER PRIMARY KEY, checksum INTEGER, content BLOB);
         """;
 
+    // Earlier versions ignore these. The SQL index lets a start read the checksums without the buckets.
+    private const string LayoutForRepair = """
+        CREATE TABLE IF NOT EXISTS names (last INTEGER PRIMARY KEY, checksum INTEGER, content BLOB);
+        CREATE INDEX IF NOT EXISTS bucket_checksums ON buckets (low, checksum);
+        DELETE FROM names;
+        """;
+
     private readonly Dictionary<string, SqliteCommand> commands = new(ReferenceEqualityComparer.Instance);
     private readonly Incarnation owner;
 
-    public ChosenTables(string file, Incarnation owner) => (Connection, this.owner) = (SqliteFiles.Connect(file), owner);
+    public ChosenTables(string file, Incarnation owner)
+        : this(SqliteFiles.Connect(file), owner)
+    {
+    }
+
+    /// <param name="connection">It is disposed with this object.</param>
+    public ChosenTables(SqliteConnection connection, Incarnation owner) => (Connection, this.owner) = (connection, owner);
 
     public SqliteConnection Connection { get; }
 
@@ -44,33 +71,61 @@ internal sealed class ChosenTables : IDisposable
     public bool HasIntactState { get; private set; }
 
     public static bool IsDamage(Exception failure) =>
-        StorageFault.IsDamage(failure) || failure is SqliteException { SqliteErrorCode: WrongSchema or Constraint };
+        StorageFault.IsDamage(failure) || failure is SqliteException { SqliteErrorCode: WrongSchema or TooBig or Constraint };
 
     public static long DigestOf(Value value) => Hash(value.Bytes.Span, seed: 0);
+
+    public static long ChecksumOf(NameBucket bucket) => Hash(bucket.Bytes.Span, seed: 0);
+
+    /// <summary>Makes each later commit durable, and everything that the file has already.</summary>
+    public void PrepareForWriting()
+    {
+        if (SqliteFiles.Ask(Connection, "PRAGMA page_size = 4096; PRAGMA journal_mode = WAL") is not "wal")
+            throw new IOException($"{Connection.DataSource} cannot have a write-ahead log. Put the data directory on a local disk.");
+        SqliteFiles.Ask(
+            Connection, $"PRAGMA synchronous = FULL; PRAGMA cache_size = -{CacheKiB}; PRAGMA journal_size_limit = {KeptLogBytes}");
+        SqliteFiles.SyncLog(Connection);
+    }
 
     public void Create()
     {
         Begin();
         SqliteFiles.Ask(Connection, Layout);
+        AddTablesForRepair();
         Write(NameBucket.Empty);
-        Commit(StoreState.Empty, indexedThrough: 0);
+        Commit(new StateRecord(StoreState.Empty, IndexedThrough: 0, ChecksumOf(NameBucket.Empty), ScrubbedThrough: 0));
     }
+
+    /// <summary>The table of names is empty afterwards.</summary>
+    public void AddTablesForRepair() => SqliteFiles.Ask(Connection, LayoutForRepair);
+
+    /// <summary>The next read of each page goes to the file.</summary>
+    public void DropCache() => SqliteFiles.Ask(Connection, "PRAGMA shrink_memory");
 
     public void Begin() => Command("BEGIN IMMEDIATE").ExecuteNonQuery();
 
-    /// <param name="indexedThrough">The buckets have the names of all rows up to this position.</param>
-    public void Commit(StoreState state, ulong indexedThrough)
+    public void Commit() => Command("COMMIT").ExecuteNonQuery();
+
+    public void RollBackIfBegun()
+    {
+        if (SQLitePCL.raw.sqlite3_get_autocommit(Connection.Handle) == 0)
+            Command("ROLLBACK").ExecuteNonQuery();
+    }
+
+    public void Commit(StateRecord record)
     {
         var writer = new CanonicalWriter();
         writer.Number(Format);
         writer.Incarnation(owner);
-        state.Write(writer);
-        writer.Number(indexedThrough);
+        record.State.Write(writer);
+        writer.Number(record.IndexedThrough);
+        writer.Number(unchecked((ulong)record.IndexHash!.Value));
+        writer.Number(record.ScrubbedThrough);
         Command("REPLACE INTO state VALUES (1, $1, $2)", Hash(writer.Written, seed: 0), writer.Written.ToArray()).ExecuteNonQuery();
-        Command("COMMIT").ExecuteNonQuery();
+        Commit();
     }
 
-    public (StoreState State, ulong IndexedThrough) ReadState()
+    public StateRecord ReadState()
     {
         var reader = new CanonicalReader(ReadChecked(Command("SELECT checksum, content FROM state"))
             ?? throw new DamagedRecordException("its state is missing, or does not match its checksum"));
@@ -79,74 +134,92 @@ internal sealed class ChosenTables : IDisposable
             throw new DamagedRecordException($"it has format {format}, which a newer version has written");
         if (reader.Incarnation() is var found && found != owner)
             throw new DamagedRecordException($"it belongs to incarnation {found}, and this node is incarnation {owner}");
-        return (StoreState.Read(ref reader), reader.Number());
+        var (state, indexedThrough) = (StoreState.Read(ref reader), reader.Number());
+        return reader.Remaining == 0
+            ? new StateRecord(state, indexedThrough, IndexHash: null, ScrubbedThrough: 0)
+            : new StateRecord(state, indexedThrough, unchecked((long)reader.Number()), reader.Number());
     }
 
-    public RowHeader Write(ulong position, ChosenRow row)
+    /// <summary>Parses SQLite's schema again. A connection does that only once, and would not notice later damage.</summary>
+    public void CheckSchema()
     {
-        var (name, digest) = (Encoding.UTF8.GetBytes(row.Name), DigestOf(row.Value));
-        Command(
-            "INSERT INTO chosen VALUES ($1, $2, $3, $4, $5)",
-            (long)position, name, digest, Checksum(position, name, digest), row.Value.Bytes.ToArray()).ExecuteNonQuery();
-        return new RowHeader(position, row.Name, digest);
+        SqliteFiles.Ask(Connection, "PRAGMA writable_schema = RESET");
+        SqliteFiles.Ask(Connection, "SELECT position, name, digest, checksum, value FROM chosen WHERE FALSE");
     }
+
+    public RowHeader Write(ulong position, ChosenRow row) =>
+        Write("INSERT INTO chosen VALUES ($1, $2, $3, $4, $5)", position, row.Name, row.Value);
+
+    /// <param name="value">Null: the row becomes a hole.</param>
+    public RowHeader Replace(ulong position, string name, Value? value) =>
+        Write("REPLACE INTO chosen VALUES ($1, $2, $3, $4, $5)", position, name, value);
 
     public void Write(NameBucket bucket) => Command(
         "INSERT INTO buckets VALUES ($1, $2, $3) ON CONFLICT (low) DO UPDATE SET checksum = $2, content = $3",
-        bucket.Low, Hash(bucket.Bytes.Span, seed: 0), bucket.Bytes.ToArray()).ExecuteNonQuery();
+        bucket.Low, ChecksumOf(bucket), bucket.Bytes.ToArray()).ExecuteNonQuery();
 
-    public IEnumerable<RowHeader> Headers(ulong after, ulong through)
+    /// <summary>Writes the second copy of the names of consecutive rows.</summary>
+    public void WriteNames(IReadOnlyList<RowHeader> headers)
     {
-        const string Sql = "SELECT name, digest, checksum FROM chosen WHERE position > $1 ORDER BY position";
-        using var reader = Command(Sql, (long)after).ExecuteReader();
-        while (after++ < through)
-            yield return ReadHeader(reader, after);
+        var writer = new CanonicalWriter();
+        writer.Number(headers[0].Position);
+        foreach (var header in headers)
+            writer.Text(header.Name);
+        var last = (long)headers[^1].Position;
+        Command("INSERT INTO names VALUES ($1, $2, $3)", last, Hash(writer.Written, seed: 0), writer.Written.ToArray())
+            .ExecuteNonQuery();
     }
 
-    public IEnumerable<ChosenRow> Rows(ulong after, ulong through)
-    {
-        const string Sql = "SELECT name, digest, checksum, value FROM chosen WHERE position > $1 ORDER BY position";
-        using var reader = Command(Sql, (long)after).ExecuteReader();
-        while (after++ < through)
-        {
-            var header = ReadHeader(reader, after);
-            yield return reader.GetValue(3) is byte[] bytes && new Value(bytes) is var value && DigestOf(value) == header.Digest
-                ? new ChosenRow(header.Name, value)
-                : throw new DamagedRecordException($"the value in row {after} does not match its checksum");
-        }
-    }
+    public void DeleteNames(ulong through) => Command("DELETE FROM names WHERE last <= $1", (long)through).ExecuteNonQuery();
 
-    public Value ValueAt(ulong position, string name) => Rows(position - 1, position).First() is var row && row.Name == name
-        ? row.Value
-        : throw new DamagedRecordException($"its index does not match row {position}");
+    /// <summary>Returns one item for each position, and continues past damage. The values are left out.</summary>
+    public IEnumerable<StoredRow> Headers(ulong after, ulong through) =>
+        Read("SELECT position, name, digest, checksum, NULL FROM chosen WHERE position > $1 ORDER BY position", after, through);
+
+    /// <summary>Returns one item for each position, and continues past damage.</summary>
+    public IEnumerable<StoredRow> Rows(ulong after, ulong through) =>
+        Read("SELECT position, name, digest, checksum, value FROM chosen WHERE position > $1 ORDER BY position", after, through);
+
+    /// <summary>Returns the intact entries of the table of names, in order.</summary>
+    public IEnumerable<(string Name, ulong Position)> Names() =>
+        IntactRecords("SELECT rowid, checksum, content FROM names WHERE rowid > $1 ORDER BY rowid").SelectMany(DecodeNames);
+
+    /// <summary>Returns the second copies of all names that are intact, in no order. A position may occur twice.</summary>
+    /// <remarks>An entry of a stale bucket is true too, because a row never changes its position.</remarks>
+    public IEnumerable<(string Name, ulong Position)> SecondCopies() => Names().Concat(
+        IntactRecords("SELECT rowid, checksum, content FROM buckets WHERE rowid > $1 ORDER BY rowid")
+            .SelectMany(bytes => new NameBucket(bytes).Entries())
+            .Select(entry => (NameBucket.NameOf(entry.Key.Span), entry.Position)));
 
     public NameBucket BucketOf(byte[] key)
     {
-        var bytes = ReadChecked(Command("SELECT checksum, content FROM buckets WHERE low <= $1 ORDER BY low DESC LIMIT 1", key));
+        // The index that each write uses, so that the scrub checks it too.
+        var bytes = ReadChecked(Command(
+            "SELECT checksum, content FROM buckets INDEXED BY sqlite_autoindex_buckets_1 WHERE low <= $1 ORDER BY low DESC LIMIT 1", key));
         return bytes is not null && new NameBucket(bytes) is var bucket && bucket.Covers(key)
             ? bucket
             : throw new DamagedRecordException("a part of its index is missing, or does not match its checksum");
     }
 
-    /// <summary>Returns the position that the buckets have for the name, or 0.</summary>
-    public ulong PositionOf(string name)
+    /// <summary>Returns the buckets in order, from the one with this key on. No query is open between two of them.</summary>
+    public IEnumerable<NameBucket> BucketsFrom(byte[] key)
     {
-        var key = NameBucket.KeyOf(name);
-        return BucketOf(key).Find(key);
-    }
-
-    /// <summary>Returns the entries of the buckets in order, from this name on.</summary>
-    public IEnumerable<(string Name, ulong Position)> IndexFrom(string name)
-    {
-        var key = NameBucket.KeyOf(name);
         do
         {
             var bucket = BucketOf(key);
-            foreach (var entry in bucket.Entries().Where(entry => entry.Key.Span.SequenceCompareTo(key) >= 0))
-                yield return (NameBucket.NameOf(entry.Key.Span), entry.Position);
+            yield return bucket;
             key = bucket.High;
         }
         while (key.Length > 0);
+    }
+
+    public HashSet<long> BucketChecksums()
+    {
+        var checksums = new HashSet<long>();
+        using var reader = Command("SELECT checksum FROM buckets INDEXED BY bucket_checksums ORDER BY low").ExecuteReader();
+        while (reader.Read())
+            checksums.Add(reader.GetValue(0) as long? ?? 0);
+        return checksums;
     }
 
     public void Dispose()
@@ -156,12 +229,98 @@ internal sealed class ChosenTables : IDisposable
         Connection.Dispose();
     }
 
-    private static RowHeader ReadHeader(SqliteDataReader reader, ulong position) =>
-        reader.Read()
-        && (reader.GetValue(0), reader.GetValue(1), reader.GetValue(2)) is (byte[] name, long digest, long checksum)
-        && checksum == Checksum(position, name, digest)
-            ? new RowHeader(position, Encoding.UTF8.GetString(name), digest)
-            : throw new DamagedRecordException($"row {position} is missing, or does not match its checksum");
+    private RowHeader Write(string sql, ulong position, string name, Value? value)
+    {
+        var (bytes, digest) = (Encoding.UTF8.GetBytes(name), value is { } known ? DigestOf(known) : 0);
+        Command(sql, (long)position, bytes, digest, Checksum(position, bytes, digest), value?.Bytes.ToArray() ?? (object)DBNull.Value)
+            .ExecuteNonQuery();
+        return new RowHeader(position, name, digest);
+    }
+
+    private IEnumerable<StoredRow> Read(string sql, ulong after, ulong through)
+    {
+        // A query cannot continue after a damaged page, so another one begins at the next position.
+        while (after < through)
+        {
+            using var reader = TryQuery(sql, (long)after);
+            for (var exists = true; exists && after < through;)
+            {
+                exists = TryRead(reader) && reader!.GetValue(0) is long found && found == (long)after + 1;
+                after++;
+                yield return exists ? Decode(reader!, after) : new StoredRow(after, Exists: false);
+            }
+        }
+    }
+
+    private IEnumerable<byte[]> IntactRecords(string sql)
+    {
+        // The distance doubles with each failure, because the row ids within a damaged page are unknown.
+        for (long after = 0, distance = 1; distance <= int.MaxValue; after += distance, distance *= 2)
+        {
+            using var reader = TryQuery(sql, after);
+            bool hasFailed;
+            while (TryRead(reader, out hasFailed))
+            {
+                if (reader!.GetValue(2) is not byte[] content || !Hash(content, seed: 0).Equals(reader.GetValue(1)))
+                    continue;
+                if (reader.GetValue(0) is long id && id > after)
+                    (after, distance) = (id, 1);
+                yield return content;
+            }
+            if (!hasFailed)
+                yield break;
+        }
+    }
+
+    private SqliteDataReader? TryQuery(string sql, long after)
+    {
+        try
+        {
+            return Command(sql, after).ExecuteReader();
+        }
+        catch (SqliteException e) when (IsDamage(e))
+        {
+            return null;
+        }
+    }
+
+    private static bool TryRead(SqliteDataReader? reader) => TryRead(reader, out _);
+
+    private static bool TryRead(SqliteDataReader? reader, out bool hasFailed)
+    {
+        try
+        {
+            hasFailed = reader is null;
+            return reader?.Read() == true;
+        }
+        catch (SqliteException e) when (IsDamage(e))
+        {
+            hasFailed = true;
+            return false;
+        }
+    }
+
+    private static StoredRow Decode(SqliteDataReader reader, ulong position)
+    {
+        if ((reader.GetValue(1), reader.GetValue(2), reader.GetValue(3)) is not (byte[] name, long digest, long checksum)
+            || checksum != Checksum(position, name, digest))
+        {
+            return new StoredRow(position, Exists: true);
+        }
+        var header = new RowHeader(position, Encoding.UTF8.GetString(name), digest);
+        return reader.GetValue(4) is byte[] bytes && new Value(bytes) is var value && DigestOf(value) == digest
+            ? new StoredRow(position, Exists: true, header, value)
+            : new StoredRow(position, Exists: true, header);
+    }
+
+    private static List<(string Name, ulong Position)> DecodeNames(byte[] record)
+    {
+        var names = new List<(string, ulong)>();
+        var reader = new CanonicalReader(record);
+        for (var position = reader.Number(); reader.Remaining > 0; position++)
+            names.Add((reader.Text(), position));
+        return names;
+    }
 
     private static byte[]? ReadChecked(SqliteCommand query)
     {

@@ -39,6 +39,19 @@ internal sealed class SegmentFiles(string directory) : IDisposable
             $"the file {PathOf(place.Segment)} does not have record {place.Number} of {persistenceId} at byte {place.At}");
     }
 
+    public bool IsIntact(RecordPlace place)
+    {
+        try
+        {
+            var entry = new byte[place.Length];
+            return TryRead(entry, place) && FrameEntries.Checksum(entry) == place.Checksum;
+        }
+        catch (Exception e) when (CompactionFailures.IsOfRecord(e))
+        {
+            return false;
+        }
+    }
+
     /// <summary>Returns false if the file ends before the buffer is full.</summary>
     public static bool TryFill(SafeFileHandle file, Span<byte> buffer, long at)
     {

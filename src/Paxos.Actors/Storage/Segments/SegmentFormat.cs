@@ -65,7 +65,7 @@ internal static class Frames
     // Never zero, so a frame that ends with zero was not written completely.
     public const byte EndMark = 0xFF;
 
-    private const int HeaderBytes = 16;
+    public const int HeaderBytes = 16;
 
     // A disk writes this many bytes atomically.
     private const int SectorBytes = 512;
@@ -96,6 +96,8 @@ internal static class Frames
         && BinaryPrimitives.ReadUInt64LittleEndian(bytes[8..]) == XxHash3.HashToUInt64(bytes[HeaderBytes..length], seed)
             ? length
             : null;
+
+    public static ulong ChecksumOf(ReadOnlySpan<byte> frame) => BinaryPrimitives.ReadUInt64LittleEndian(frame[8..]);
 
     public static FrameState StateOf(ReadOnlySpan<byte> frame) => new(
         BinaryPrimitives.ReadUInt64LittleEndian(frame[HeaderBytes..]),
@@ -130,7 +132,8 @@ internal static class Frames
 
     private static bool IsZero(ReadOnlySpan<byte> bytes) => !bytes.ContainsAnyExcept((byte)0);
 
-    private static int? LengthOf(ReadOnlySpan<byte> frame, long seed) =>
+    /// <summary>Returns the length that an intact header states, or null.</summary>
+    public static int? LengthOf(ReadOnlySpan<byte> frame, long seed) =>
         frame.Length >= HeaderBytes
         && BinaryPrimitives.ReadInt32LittleEndian(frame) is > EntriesAt and var length
         && BinaryPrimitives.ReadUInt32LittleEndian(frame[4..]) == (uint)XxHash3.HashToUInt64(frame[..4], seed)

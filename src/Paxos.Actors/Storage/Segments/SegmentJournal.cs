@@ -69,10 +69,34 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
             endSync = scheduler.Advanced.ScheduleOnceCancelable(EndSyncDelay, () => Later(SyncEnd, OnEndFailed));
     }
 
+    protected override bool ReceivePluginInternal(object message)
+    {
+        var sender = Sender;
+        switch (message)
+        {
+            case ListSegments:
+                Later(store => sender.Tell(new SegmentsListed(store.Ends)), _ => sender.Tell(new SegmentsListed([])));
+                return true;
+            // The sender asks again while the file exists.
+            case Evacuate damaged:
+                Later(store => Evacuate(store, damaged.Segment, sender), _ => { });
+                return true;
+            default:
+                return base.ReceivePluginInternal(message);
+        }
+    }
+
     protected override void PostStop()
     {
         endSync?.Cancel();
         base.PostStop();
+    }
+
+    private void Evacuate(SegmentStore store, long segment, IActorRef scrub)
+    {
+        if (store.Evacuate(segment) is [_, ..] needed)
+            scrub.Tell(new RecordsNeeded(needed));
+        OnDeleted(store);
     }
 
     // Another thread waits for the disk, so no commit waits for two syncs.

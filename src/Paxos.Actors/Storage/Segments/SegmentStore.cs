@@ -22,6 +22,9 @@ internal sealed class SegmentStore : IJournalStore
     private readonly Queue<int> sealedBytes;
     private SegmentWriter tail;
 
+    // The segments up to this one must be deleted, because it is damaged.
+    private long evacuatedThrough;
+
     private SegmentStore(SegmentReader contents, SegmentWriter tail, DurableEndFile endFile, int segmentBytes)
     {
         (this.contents, this.tail, EndFile, this.segmentBytes) = (contents, tail, endFile, segmentBytes);
@@ -46,10 +49,16 @@ internal sealed class SegmentStore : IJournalStore
     /// </summary>
     public bool NeedsCompaction =>
         sealedBytes.TryPeek(out var oldest)
-        && (Index.LiveBytesIn(Oldest) <= oldest / SparseShare || sealedBytes.Sum(bytes => (long)bytes) > (2 * Index.LiveBytes) + segmentBytes);
+        && (Oldest <= evacuatedThrough
+            || Index.LiveBytesIn(Oldest) <= oldest / SparseShare
+            || sealedBytes.Sum(bytes => (long)bytes) > (2 * Index.LiveBytes) + segmentBytes);
 
     /// <summary>Not null if a file before <see cref="Oldest"/> is left.</summary>
     public Exception? DeletionFailure { get; private set; }
+
+    /// <summary>The end of each segment, the oldest first. No byte before an end ever changes.</summary>
+    public IReadOnlyList<DurableEnd> Ends =>
+        [.. sealedBytes.Select((bytes, index) => new DurableEnd(tail.Header with { Number = Oldest + index }, bytes)), End];
 
     private DurableEnd End => new(tail.Header, tail.End);
 
@@ -177,6 +186,27 @@ internal sealed class SegmentStore : IJournalStore
             }
         }
     }
+
+    /// <summary>Lets the next compaction delete a damaged segment, if the damage is only in records that are deleted.</summary>
+    /// <returns>The actors that still need a damaged record in it. Empty: the segment will be deleted.</returns>
+    public List<string> Evacuate(long segment)
+    {
+        // The compaction moves the earlier segments too, and a damaged record would make it stop the node.
+        List<string> needed = [.. Ends.Select(end => end.Segment.Number).Where(number => number <= segment)
+            .SelectMany(Index.RecordsIn)
+            .Where(record => !Files.IsIntact(record.Place))
+            .Select(record => record.PersistenceId)
+            .Distinct()];
+        if (needed.Count > 0)
+            return needed;
+        if (segment == Newest)
+            BeginSegment();
+        evacuatedThrough = Math.Max(evacuatedThrough, segment);
+        return [];
+    }
+
+    public string? FindLostFile() =>
+        tail.FindLost() ?? Ends.SkipLast(1).Select(end => Files.PathOf(end.Segment.Number)).FirstOrDefault(HeldFiles.IsGone);
 
     public bool IsRefusal(Exception failure) => failure is ArgumentOutOfRangeException;
 

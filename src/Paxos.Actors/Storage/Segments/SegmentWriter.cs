@@ -16,7 +16,11 @@ internal sealed class SegmentWriter : IDisposable
 
     private readonly SafeFileHandle file;
     private readonly string path;
+    private readonly HeldFiles held;
     private int syncedBytes;
+
+    // The place and the checksum of the last frame, now and at the previous look for the file.
+    private (int At, ulong Checksum)? lastFrame, earlierFrame;
 
     // A write or a sync has failed, so the disk may have a part of a frame.
     private bool isInDoubt;
@@ -26,6 +30,7 @@ internal sealed class SegmentWriter : IDisposable
         (Header, End) = (header, end);
         path = files.PathOf(header.Number);
         file = files.Open(header.Number, FileAccess.ReadWrite);
+        held = new HeldFiles(path);
         syncedBytes = end;
     }
 
@@ -82,11 +87,33 @@ internal sealed class SegmentWriter : IDisposable
             length += Zeros.Length;
         }
         FileSync.SyncData(file, path);
-        (End, syncedBytes, isInDoubt) = (end, length, false);
+        (End, syncedBytes, isInDoubt, lastFrame) = (end, length, false, (at, Frames.ChecksumOf(frame)));
         return at;
     }
 
+    /// <summary>Returns the path if the file was deleted or replaced, or null. A copy that overwrites the file keeps its inode.</summary>
+    public string? FindLost()
+    {
+        var isOverwritten = Lacks(earlierFrame) || Lacks(lastFrame);
+        earlierFrame = lastFrame;
+        return isOverwritten ? path : held.FindLost();
+    }
+
     public void Dispose() => file.Dispose();
+
+    private bool Lacks((int At, ulong Checksum)? frame)
+    {
+        Span<byte> header = stackalloc byte[Frames.HeaderBytes];
+        try
+        {
+            return frame is var (at, checksum) && !(SegmentFiles.TryFill(file, header, at) && Frames.ChecksumOf(header) == checksum);
+        }
+        catch (IOException)
+        {
+            // The disk may be away for a moment. The writes then fail too.
+            return false;
+        }
+    }
 
     private void Write(ReadOnlySpan<byte> bytes, int at)
     {

@@ -3,7 +3,7 @@ using Paxos.Actors.Storage;
 
 namespace Paxos.Node.Client;
 
-/// <summary>Gets a backup from the first node that can make one.</summary>
+/// <summary>Gets a backup from the first node that can make one. If none can, it asks for the last copy of a node without files.</summary>
 internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints)
 {
     // A node that sends nothing for so long has stopped or is cut off.
@@ -16,10 +16,10 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
     public async Task<Outcome> FetchAsync(string path, CancellationToken ct)
     {
         var said = new List<string>();
-        var code = ExitCode.Usage;
+        var refusing = new List<Uri>();
         await foreach (var (endpoint, silent) in SideBySide.AskAsync(endpoints, node.ProbeAsync, ct))
         {
-            var answer = silent ?? await FetchAsync(endpoint, path, ct);
+            var answer = silent ?? await FetchAsync(endpoint.At(BackupRoute.Path), path, ct);
             if (answer is Answer.Settled settled)
                 return new Outcome(ExitCode.Done, settled, endpoint, said);
             var failure = (Answer.Unsettled)answer;
@@ -27,16 +27,21 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
                 return new Outcome(invalid.Code, null, endpoint, [Line(endpoint, failure)]);
             said.Add(Line(endpoint, failure));
             if (failure is not Answer.Unreachable)
-                code = ExitCode.Refused;
+                refusing.Add(endpoint);
         }
-        return new Outcome(code, null, null, said);
+        foreach (var endpoint in refusing)
+        {
+            if (await FetchAsync(endpoint.At(BackupRoute.LastCopyPath), path, ct) is Answer.Settled settled)
+                return new Outcome(ExitCode.Done, settled, endpoint, said);
+        }
+        return new Outcome(refusing.Count > 0 ? ExitCode.Refused : ExitCode.Usage, null, null, said);
     }
 
-    private async Task<Answer> FetchAsync(Uri endpoint, string path, CancellationToken ct)
+    private async Task<Answer> FetchAsync(Uri route, string path, CancellationToken ct)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
         patience.CancelAfter(Patience);
-        using var request = new HttpRequestMessage(HttpMethod.Get, endpoint.At(BackupRoute.Path));
+        using var request = new HttpRequestMessage(HttpMethod.Get, route);
         var (response, failure) = await node.OpenAsync(request, BackupRoute.ContentType, patience.Token);
         if (response is null)
             return failure!;

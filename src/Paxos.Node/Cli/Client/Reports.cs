@@ -27,7 +27,8 @@ internal sealed record WriteReport(string Key, bool Done, ulong? Version, string
 internal sealed record ImportReport(string? Snapshot, int Logs, string LastZxid, int Znodes, int Sessions, int Ephemerals, IReadOnlyList<string> Warnings);
 
 /// <param name="Groups">The number of replicated logs.</param>
-internal sealed record BackupReport(string File, string Cluster, int Groups, int Decisions, long Bytes, IReadOnlyList<string> OmittedGroups);
+internal sealed record BackupReport(
+    string File, string Cluster, int Groups, int Decisions, long Bytes, IReadOnlyList<string> OmittedGroups, bool PossiblyIncomplete);
 
 /// <param name="Formed">False: the node has never taken part in its cluster.</param>
 /// <param name="Configuration">The epoch of the newest configuration that the node knows, or null.</param>

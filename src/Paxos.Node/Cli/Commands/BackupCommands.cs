@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Paxos.Actors;
+using Paxos.Actors.Backups;
 using Paxos.Actors.Exceptions;
 using Paxos.Node.Client;
 using Paxos.Protocol;
@@ -30,8 +31,15 @@ internal static class BackupCommands
                 var outcome = await client.FetchAsync(path, ct);
                 if (outcome.Answer is not Answer.Copied { Summary: var summary })
                     return await run.FailAsync(outcome, "no complete backup was made:", "no backup was made:");
-                var report = new BackupReport(path, summary.Cluster, summary.Groups, summary.Decisions, new FileInfo(path).Length, [.. summary.OmittedGroups]);
-                await WarnOfOmittedAsync(summary, run.Error);
+                var report = new BackupReport(
+                    path,
+                    summary.Cluster,
+                    summary.Groups,
+                    summary.Decisions,
+                    new FileInfo(path).Length,
+                    [.. summary.OmittedGroups],
+                    summary.IsPossiblyIncomplete);
+                await WarnAsync(summary, run.Error);
                 await run.Output.WriteLineAsync(run.Json
                     ? JsonSerializer.Serialize(report, TerminalJson.Indented.BackupReport)
                     : string.Create(CultureInfo.InvariantCulture, $"{path}: {report.Bytes} bytes with {Describe(summary)}."));
@@ -73,7 +81,7 @@ internal static class BackupCommands
             console.Progress.Show($"restoring {file}");
             var summary = await PaxosBackup.RestoreAsync(file, data, options, new NodeId(id), cluster, protocol, ct);
             await console.Output.WriteLineAsync($"{data} has {Describe(summary)}.");
-            await WarnOfOmittedAsync(summary, console.Error);
+            await WarnAsync(summary, console.Error);
             await console.Output.WriteLineAsync(SuccessionOptions.Describe(options));
             await console.Output.WriteLineAsync(RecoverCommand.NextStep(new NodeId(id)));
             return ExitCode.Done;
@@ -85,8 +93,10 @@ internal static class BackupCommands
         }
     }
 
-    private static async Task WarnOfOmittedAsync(BackupSummary summary, TextWriter error)
+    private static async Task WarnAsync(BackupSummary summary, TextWriter error)
     {
+        if (summary.IsPossiblyIncomplete)
+            await error.WriteLineAsync($"Warning: {BackupContents.IncompleteWarning}");
         if (summary.OmittedGroups.Count > 0)
             await error.WriteLineAsync($"Warning: the backup lacks these groups, because its node does not host them, or they have not begun: {string.Join(", ", summary.OmittedGroups)}.");
     }

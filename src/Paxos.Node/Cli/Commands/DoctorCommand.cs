@@ -13,6 +13,8 @@ namespace Paxos.Node.Commands;
 /// <summary><c>paxos doctor</c></summary>
 internal static class DoctorCommand
 {
+    private const string Elsewhere = "elsewhere";
+
     private static readonly string[] Heading = ["GROUP", "PROTOCOL", "SNAPSHOTS", "SLOT", "BALLOT/TERM", "LAST WRITE"];
 
     public static Command Create()
@@ -66,10 +68,10 @@ internal static class DoctorCommand
                 [.. node.Members?.Everyone.Select(member => member.ToString()) ?? []],
                 node.JournalBytes,
                 node.Records,
-                node.HasSegments ? "segments" : "sqlite",
+                node.IsJournalElsewhere ? Elsewhere : node.HasSegments ? "segments" : "sqlite",
                 node.Decisions?.Count,
                 [.. node.Logs.Select(Describe)],
-                [.. node.Problems.Select(problem => new DoctorProblem(problem.What, problem.WayOut))]);
+                [.. node.Problems.Where(problem => problem.IsDamage).Select(problem => new DoctorProblem(problem.What, problem.WayOut))]);
         }
         finally
         {
@@ -91,10 +93,12 @@ internal static class DoctorCommand
         yield return "";
         yield return Invariant($"Format       {report.Format}");
         yield return $"Incarnation  {report.Incarnation}";
-        yield return report.Formed
-            ? Invariant($"Members      {string.Join(", ", report.Members)} (configuration {report.Configuration})")
+        yield return report.LogsIn == Elsewhere ? "Members      in the journal"
+            : report.Formed ? Invariant($"Members      {string.Join(", ", report.Members)} (configuration {report.Configuration})")
             : "Members      none, because the node has never taken part in its cluster";
-        yield return Invariant($"Journal      {report.JournalBytes} bytes, {report.Records} records, logs in {report.LogsIn}");
+        yield return report.LogsIn == Elsewhere
+            ? "Journal      elsewhere, for example in PostgreSQL. It is not checked"
+            : Invariant($"Journal      {report.JournalBytes} bytes, {report.Records} records, logs in {report.LogsIn}");
         yield return Invariant($"Decisions    {report.Decisions ?? 0}");
         yield return "";
         foreach (var line in StatusTable.Align([Heading, .. report.Groups.Select(Row)]))

@@ -16,10 +16,14 @@ internal static class RecoverCommand
         var id = new Option<string?>("--id") { Description = "Id of that node [default: the id of the old node]", HelpName = "ID" };
         var cluster = new Option<string?>("--cluster") { Description = "Name of the new cluster [default: the old name]", HelpName = "NAME" };
         var partial = new Option<bool>("--partial") { Description = "Go on without the parts of the directory that are damaged" };
+        var undecided = new Option<bool>("--leave-undecided")
+        {
+            Description = "Leave out the decisions whose values the node had only accepted. Other voters may have decided them otherwise",
+        };
         var succession = new SuccessionOptions();
         var command = new Command("recover", "Begin a new cluster with the data of one node, when the majority of the disks is lost")
         {
-            directory, data, id, cluster, partial, succession.Grace, succession.Floor,
+            directory, data, id, cluster, partial, undecided, succession.Grace, succession.Floor,
         };
         command.SetAction(async (parsed, ct) =>
         {
@@ -30,12 +34,14 @@ internal static class RecoverCommand
             if (!Directory.Exists(from))
                 throw new UsageException($"there is no directory {from}.");
             var node = parsed.GetValue(id) is { } chosen ? new NodeId(chosen) : (NodeId?)null;
-            var options = succession.Read(parsed);
+            var (options, leavesUndecided) = (succession.Read(parsed), parsed.GetValue(undecided));
             try
             {
                 console.Progress.Show($"recovering from {from}");
-                var old = await ClusterRecovery.RunAsync(from, to, node, parsed.GetValue(cluster), parsed.GetValue(partial), options, ct: ct);
-                foreach (var line in Statement(old, to).Append(SuccessionOptions.Describe(options)).Append(NextStep(node ?? old.Identity.Node)))
+                var old = await ClusterRecovery.RunAsync(
+                    from, to, node, parsed.GetValue(cluster), parsed.GetValue(partial), options, leavesUndecided: leavesUndecided, ct: ct);
+                var lines = Statement(old, to, leavesUndecided).Append(SuccessionOptions.Describe(options));
+                foreach (var line in lines.Append(NextStep(node ?? old.Identity.Node)))
                     await console.Output.WriteLineAsync(line);
                 return ExitCode.Done;
             }
@@ -49,7 +55,7 @@ internal static class RecoverCommand
     }
 
     /// <summary>Says what the new cluster has, and what may be missing.</summary>
-    internal static IEnumerable<string> Statement(OfflineNode old, string directory)
+    internal static IEnumerable<string> Statement(OfflineNode old, string directory, bool leavesUndecided = false)
     {
         yield return $"{directory} has what node {old.Identity.Node} had of cluster {old.Identity.Cluster}:";
         foreach (var log in old.Logs)
@@ -57,9 +63,10 @@ internal static class RecoverCommand
             var time = log.LastWrite is { } at ? Invariant($", the last one from {at.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC") : "";
             yield return Invariant($"- group {log.Group}: all writes up to slot {log.Through}{time}");
         }
-        var decisions = old.Decisions?.Count ?? 0;
+        var leftOut = leavesUndecided ? old.UnsureDecisions.Count : 0;
+        var decisions = (old.Decisions?.Count ?? 0) - leftOut;
         yield return Invariant($"- {decisions} {(decisions == 1 ? "decision" : "decisions")}");
-        if (old.Decisions is { Open: > 0 and var open })
+        if (leftOut == 0 && old.Decisions is { Open.Count: > 0 and var open })
             yield return Invariant($"  Node {old.Identity.Node} had accepted {open} of them without hearing that they were decided. They are decided now.");
         yield return $"Missing: all writes and decisions that node {old.Identity.Node} had not received when it stopped.";
         if (old.Decisions is not null && !old.HasAllDecisions)
@@ -68,6 +75,15 @@ internal static class RecoverCommand
             yield return "Missing: some decisions with long names, because this node knew only their values.";
         foreach (var problem in old.Problems.Where(problem => problem.Loses is not null))
             yield return $"Missing: {problem.Loses}. {problem.What}";
+        foreach (var line in Names("These names have lost their values, and are undecided now:", old.Decisions?.Lost ?? []))
+            yield return line;
+        var unsure = leavesUndecided
+            ? $"These names are undecided now, although the old cluster may have decided them. "
+                + $"Node {old.Identity.Node} had only accepted a value:"
+            : "Check these decisions. The other voters may have chosen other values. To leave them undecided, run the command again with "
+                + "--leave-undecided and an empty directory, before you start the node:";
+        foreach (var line in Names(unsure, old.UnsureDecisions))
+            yield return line;
         foreach (var log in old.Logs)
         {
             if (log.Detached > 0)
@@ -82,6 +98,9 @@ internal static class RecoverCommand
 
     public static string NextStep(NodeId node) =>
         $"Start node {node} with this directory. Start the other nodes with new directories and --join, and run 'paxos members add ID' for each. With --auto-join and --heal, new directories are enough.";
+
+    private static IEnumerable<string> Names(string heading, IReadOnlyList<string> names) =>
+        names.Count == 0 ? [] : names.Select(name => $"  {Printable.Line(name)}").Prepend(heading);
 
     private static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

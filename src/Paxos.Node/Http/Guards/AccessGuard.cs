@@ -22,7 +22,7 @@ internal sealed class AccessGuard(UserDirectory users)
         if (rule == Rule.Open)
             return null;
         // During an outage, the status and the metrics matter most.
-        var (user, refusal) = await UserOfAsync(context, mayBeRemoved: rule == Rule.User);
+        var (user, refusal) = await UserOfAsync(context, mayBeRemoved: rule is Rule.User or Rule.LastKnownAdmin);
         if (user is null)
             return Problem.Unauthenticated(refusal);
         context.Features.Set(new Caller(user, users));

@@ -20,6 +20,16 @@ internal enum Presence
     Absent,
     Same,
     Different,
+
+    /// <summary>The store knows that the name is decided, but has lost its value.</summary>
+    Hole,
+}
+
+/// <summary>What a node knows about one name. The default: it has not learned a value.</summary>
+/// <param name="IsDamaged">True if the name is decided, or may be, but damage hides its value.</param>
+internal readonly record struct Lookup(Value? Chosen, bool IsDamaged = false)
+{
+    public static readonly Lookup Damaged = new(null, IsDamaged: true);
 }
 
 /// <summary>
@@ -30,12 +40,18 @@ internal interface IChosenStore
 {
     StoreState State { get; }
 
+    /// <summary>The holes that the store has found, in the order of their positions.</summary>
+    IReadOnlyList<string> Holes { get; }
+
     Presence Compare(ChosenRow row);
+
+    /// <summary>Writes the values of holes durably. Each row keeps its position.</summary>
+    void Fill(IReadOnlyList<ChosenRow> rows);
 
     /// <summary>Adds absent rows and replaces the state, in one transaction that is durable when the call returns.</summary>
     void Append(IReadOnlyList<ChosenRow> rows, StoreState next);
 
-    /// <summary>Returns the rows after a position, up to the one with which they reach the size.</summary>
+    /// <summary>Returns the rows after a position, up to the one with which they reach the size. They end before a hole.</summary>
     IReadOnlyList<ChosenRow> ReadAfter(ulong position, int bytes);
 }
 
@@ -45,8 +61,8 @@ internal interface IKnownValues
     /// <summary>The position of the last durable <see cref="StoreMarked"/>.</summary>
     ulong Marked { get; }
 
-    /// <summary>Returns the chosen value, or null. It finds all marked rows, and may find values that are only in memory.</summary>
-    Value? Find(string name);
+    /// <summary>Finds all marked rows, and may find values that are only in memory.</summary>
+    Lookup Find(string name);
 
     /// <summary>Returns true if the store has the name, and a durable <see cref="StoreMarked"/> covers its row.</summary>
     bool IsMarked(string name);

@@ -37,11 +37,15 @@ internal sealed class OpenInstances(IKnownValues known)
             return;
         // A missing instance may have been dropped, and a new acceptor would vote as if it had accepted nothing. An open instance must not
         // hide a row either, because a move may have brought the value only as that row.
-        if ((instance is null || message is not (Accept or Chosen)) && known.Find(name) is { } value)
+        var stored = instance is null || message is not (Accept or Chosen) ? known.Find(name) : default;
+        if (stored.Chosen is { } value)
         {
             effects.Send(from, new Chosen(value));
             return;
         }
+        // The node has forgotten its vote with the row, so for this name it is like a node that is down.
+        if (stored.IsDamaged)
+            return;
         instance ??= new Instance(name);
         var ballot = (message as Prepare)?.Ballot ?? (message as Accept)?.Ballot;
         if (ballot < floor && !instance.Acceptor.IsChosen)

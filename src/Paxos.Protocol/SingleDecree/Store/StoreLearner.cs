@@ -45,7 +45,7 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
     /// <summary>Stores values that are chosen.</summary>
     public void Learn(IReadOnlyList<ChosenRow> rows, Effects effects)
     {
-        var absent = Absent(rows);
+        var absent = FillHoles(rows);
         if (absent.Count > 0)
             store.Append(absent, store.State.Add(absent.Count));
         Mark(rows, effects);
@@ -54,9 +54,11 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
     /// <summary>A voter's heartbeat has its marked position. Heartbeats also repeat the requests that were lost.</summary>
     public void Hear(Member voter, ulong head, Effects effects)
     {
-        var before = announced.TryGetValue(voter.Id, out var last) && last.Source == voter ? last.Head : head;
-        announced[voter.Id] = new Announced(voter, before, head);
-        if (store.State.CursorOf(voter) < head)
+        var last = announced.GetValueOrDefault(voter.Id) is { } known && known.Source == voter ? known : null;
+        var cursor = store.State.CursorOf(voter);
+        var isStalled = cursor == last?.Cursor && cursor < last.Head;
+        announced[voter.Id] = new Announced(voter, last?.Head ?? head, head, cursor, isStalled);
+        if (cursor < head)
             Fetch(voter, effects);
     }
 
@@ -73,8 +75,9 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
     {
         switch (message)
         {
-            case FetchRows m when m.After < store.State.Head:
-                effects.Send(from, new Rows(self, m.After, new([.. store.ReadAfter(m.After, pageBytes)]), store.State));
+            // A request for a hole gets no answer, because an empty page would cause the same request at once.
+            case FetchRows m when m.After < store.State.Head && store.ReadAfter(m.After, pageBytes) is [_, ..] rows:
+                effects.Send(from, new Rows(self, m.After, new([.. rows]), store.State));
                 break;
             case Rows m when m.Source.Id == from && Continues(m):
                 On(m, effects);
@@ -87,7 +90,7 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
 
     private void On(Rows page, Effects effects)
     {
-        var absent = Absent(page.Items);
+        var absent = FillHoles(page.Items);
         var reached = new Cursor(page.Source, page.After + (ulong)page.Items.Count);
         var before = store.State;
         store.Append(absent, Infer(before.AddCopies(absent.Count, reached).Advance(reached), page.Source, page.State));
@@ -112,9 +115,10 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
         return theirs.Cursors.Where(cursor => cursor.Source != self).Aggregate(own, (state, cursor) => state.Advance(cursor));
     }
 
-    // Only one source is read at full speed, because its end moves the other cursors too.
+    // Only one source is read at full speed, because its end moves the other cursors too. A stalled source may wait at a hole.
     private Member? NextSource() => announced.Values
         .Where(last => IsBehind(last.Source) && hears(last.Source.Id))
+        .Where(last => !last.IsStalled || store.State.CursorOf(last.Source) > last.Cursor)
         .MaxBy(last => store.State.CursorOf(last.Source))?.Source;
 
     private bool IsBehind(Member source) => announced.TryGetValue(source.Id, out var last) && store.State.CursorOf(last.Source) < last.Head;
@@ -130,18 +134,23 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
         }
     }
 
-    private List<ChosenRow> Absent(IReadOnlyList<ChosenRow> rows)
+    // Returns the rows that the store lacks.
+    private List<ChosenRow> FillHoles(IReadOnlyList<ChosenRow> rows)
     {
-        var absent = new List<ChosenRow>();
+        var (absent, repairs) = (new List<ChosenRow>(), new List<ChosenRow>());
         var added = new Dictionary<string, Value>(StringComparer.Ordinal);
         foreach (var row in rows)
         {
             var presence = store.Compare(row);
-            if (presence == Presence.Absent && added.TryAdd(row.Name, row.Value))
-                absent.Add(row);
-            else if (presence == Presence.Different || (presence == Presence.Absent && added[row.Name] != row.Value))
+            if (presence == Presence.Same)
+                continue;
+            if (presence != Presence.Different && added.TryAdd(row.Name, row.Value))
+                (presence == Presence.Hole ? repairs : absent).Add(row);
+            else if (presence == Presence.Different || added[row.Name] != row.Value)
                 throw new InvariantException(Assertion.Agreement, $"Two values are chosen for the name '{row.Name}'.");
         }
+        if (repairs.Count > 0)
+            store.Fill(repairs);
         return absent;
     }
 
@@ -156,5 +165,7 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
     }
 
     /// <param name="Before">The position in the previous heartbeat.</param>
-    private sealed record Announced(Member Source, ulong Before, ulong Head);
+    /// <param name="Cursor">This store's cursor for the source when the heartbeat arrived.</param>
+    /// <param name="IsStalled">True if the request of the previous heartbeat has had no answer.</param>
+    private sealed record Announced(Member Source, ulong Before, ulong Head, ulong Cursor, bool IsStalled);
 }

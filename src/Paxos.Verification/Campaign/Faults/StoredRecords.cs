@@ -70,7 +70,7 @@ internal sealed class StoredRecords
         var (identity, _) = IdentityFile.Decode(File.ReadAllBytes(Path.Combine(directory, DataDirectory.IdentityName)))!.Value;
         var store = new OfflineStore(Path.Combine(directory, DataDirectory.StoreName), scratch, identity.Incarnation, Marked);
         HasLostRows = (ulong)store.Rows().Count() < Marked;
-        HasErrors |= (store.Loss ?? store.Mistake()) is not null;
+        HasErrors |= (store.Loss ?? store.StaleLog ?? store.Mistake() ?? store.MistakeInPages()) is not null;
     }
 
     private void Read(IJournalReader reader, IReadOnlyList<string> roles, List<string> found)

@@ -64,9 +64,10 @@ internal sealed class CopyModel
     /// <summary>Checks the node's cursor for the source, or its votes if both are the same.</summary>
     public BrokenInvariant? Judge(int node, int source)
     {
-        if (!verdicts.TryGetValue((node, source), out var verdict))
-            verdicts[(node, source)] = verdict = node == source ? JudgeVotes(nodes[node]) : JudgeCursor(nodes[node], nodes[source]);
-        return verdict;
+        if (verdicts.TryGetValue((node, source), out var verdict))
+            return verdict;
+        var own = nodes[node];
+        return verdicts[(node, source)] = node == source ? JudgeRows(own) ?? JudgeVotes(own) : JudgeCursor(own, nodes[source]);
     }
 
     private bool MayArrive(StoreLetter letter) =>
@@ -79,12 +80,18 @@ internal sealed class CopyModel
         foreach (var row in node.VotingEpoch == next.VoterEpoch ? Decisions : [])
         {
             var prepare = new StoreLetter(id, id, new ForName(row.Name, new Prepare(ballot)));
-            var answer = new StoreTurn(node, prepare, First, next).Sent[0].Input;
+            var answer = new StoreTurn(node, prepare, First, next).Sent.FirstOrDefault()?.Input ?? "nothing";
+            if (node.Store.Holes.Contains(row.Name) && answer is "nothing")
+                continue;
             if (!answer.Equals(new Chosen(row.Value)) && !answer.Equals(new Promise(ballot, Decided)))
                 return new(Invariant.ChosenStaysChosen, $"{id} would send {answer} for {row.Name}, but {Decided} was chosen");
         }
         return null;
     }
+
+    private static BrokenInvariant? JudgeRows(StoreNode node) => node.Store.Rows.Intersect(Decisions).Count() == node.Store.Rows.Count
+        ? null
+        : new(Invariant.Prefix, $"{node.Self.Id} has the rows {node.Store.Rows}, but each name was decided once, as {Decided.Value}");
 
     private static BrokenInvariant? JudgeCursor(StoreNode node, StoreNode source) =>
         node.Store.State.CursorOf(source.Self) is var cursor && node.Store.Covers(source.Store, cursor)

@@ -14,7 +14,7 @@ internal sealed class CopySearch(StoreCheckOptions options, IProgress<CheckProgr
     : DescribedSearch<int>(Nodes + options.Nodes, options.MaxStates, progress)
 {
     // The numbers of a state: two letters, what is left of the bounds, and the nodes.
-    private const int Due = 0, Delayed = 1, Delays = 2, Crashes = 3, Learns = 4, Heartbeats = 5, Nodes = 6;
+    private const int Due = 0, Delayed = 1, Delays = 2, Crashes = 3, Learns = 4, Heartbeats = 5, Rots = 6, Nodes = 7;
     private const int None = -1;
 
     private static readonly StoreAction[] Restarts =
@@ -27,7 +27,7 @@ internal sealed class CopySearch(StoreCheckOptions options, IProgress<CheckProgr
     public StoreCheckResult Run()
     {
         var nodes = Enumerable.Range(0, options.Nodes).Select(model.Begin);
-        Visit([None, None, options.Delays, options.Crashes, options.Learns, options.Heartbeats, .. nodes]);
+        Visit([None, None, options.Delays, options.Crashes, options.Learns, options.Heartbeats, options.Rots, .. nodes]);
         return new StoreCheckResult(options, States.Count, Depth, goals, Elapsed, IsComplete, Violation());
     }
 
@@ -78,8 +78,13 @@ internal sealed class CopySearch(StoreCheckOptions options, IProgress<CheckProgr
             yield return (model.Letter(place, place, StoreAction.MoveOrRetry), Due);
         foreach (var restart in options.Relays == 0 || place == options.Nodes - 1 ? Restarts : [])
             yield return (model.Letter(place, place, restart), Crashes);
-        foreach (var row in CopyModel.Decisions.Where(row => node.Store.PositionOf(row.Name) == 0))
-            yield return (model.Letter(place, place, new HandedOver(row)), Learns);
+        foreach (var row in CopyModel.Decisions)
+        {
+            if (node.Store.PositionOf(row.Name) == 0 || node.Store.Holes.Contains(row.Name))
+                yield return (model.Letter(place, place, new HandedOver(row)), Learns);
+            else
+                yield return (model.Letter(place, place, new Rot(row.Name)), Rots);
+        }
         foreach (var other in Enumerable.Range(0, options.Nodes).Where(other => other != place && node.Marked > 0))
             yield return (model.Letter(place, other, new Cursor(node.Self, node.Marked)), Heartbeats);
     }

@@ -5,7 +5,8 @@ namespace Paxos.TestKit.Checking.Stores;
 
 /// <summary>
 /// Checks that one node looks like a single acceptor that forgets nothing, while a name moves from its acceptor to its learner. Three
-/// ballots of two epochs, a copy and the chosen value arrive in any order. The acceptor may crash after any of its writes.
+/// ballots of two epochs, a copy and the chosen value arrive in any order. The acceptor may crash after any of its writes, and the row
+/// may lose its value.
 /// </summary>
 internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckProgress>? progress)
     : DescribedSearch<(object Input, int? Kept)>(width: 1, options.MaxStates, progress)
@@ -24,6 +25,7 @@ internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckP
         new ForName(Name, new Query(Ballots[^1])),
         new ForName(Name, new Chosen(Blue)),
         new HandedOver(new ChosenRow(Name, Blue)),
+        new Rot(Name),
         new CopiesArrived(2, Self, 0, new([new InstanceCopy(Name, Copied, null)])),
         .. Enum.GetValues<StoreAction>().Except([StoreAction.MoveOrRetry, StoreAction.RestartEpochs]).Cast<object>(),
     ];
@@ -34,7 +36,7 @@ internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckP
     public StoreCheckResult Run()
     {
         var node = Turn(new StoreNode(Self), StoreAction.RestartWithoutRows).Node;
-        Visit([states.Id(new State(node, options.Crashes, options.Sweeps, options.Checkpoints))]);
+        Visit([states.Id(new State(node, options.Crashes, options.Sweeps, options.Checkpoints, options.Rots))]);
         return new StoreCheckResult(options, States.Count, Depth, goals, Elapsed, IsComplete, Violation());
     }
 
@@ -63,7 +65,9 @@ internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckP
         }
     }
 
-    protected override BrokenInvariant? Judge(ReadOnlySpan<int> state) => null;
+    protected override BrokenInvariant? Judge(ReadOnlySpan<int> state) => states[state[0]].Node.Store.Rows is { Count: > 1 } rows
+        ? new(Invariant.Prefix, $"a has two rows for one name: {rows}")
+        : null;
 
     protected override string Describe((object Input, int? Kept) move) =>
         new StoreLetter(Self.Id, Self.Id, move.Input) + (move.Kept is { } kept ? $", and crashes after {kept} writes" : "");
@@ -75,6 +79,7 @@ internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckP
     {
         ForName { Message: Accept m } when state.HasCopy && Epoch.Of(m.Ballot) == 1 => null,
         CopiesArrived => state.HasCopy ? null : state with { HasCopy = true },
+        Rot => state.Rots == 0 || state.Node.Marked == 0 ? null : state with { Rots = state.Rots - 1 },
         StoreAction.Sweep => state.Sweeps == 0 ? null : state with { Sweeps = state.Sweeps - 1 },
         StoreAction.Checkpoint => state.Checkpoints == 0 ? null : state with { Checkpoints = state.Checkpoints - 1 },
         >= StoreAction.RestartAcceptor => state.Crashes == 0 ? null : state with { Crashes = state.Crashes - 1 },
@@ -105,7 +110,7 @@ internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckP
         : null;
 
     /// <summary>The node, what is left of the bounds, and what the node has told others.</summary>
-    private sealed record State(StoreNode Node, int Crashes, int Sweeps, int Checkpoints)
+    private sealed record State(StoreNode Node, int Crashes, int Sweeps, int Checkpoints, int Rots)
     {
         public bool HasCopy { get; init; }
 

@@ -26,6 +26,9 @@ internal sealed record StoreCheckOptions
     /// <summary>How often a learner gets a chosen value directly, and not from another store. One node has no such limit.</summary>
     public int Learns { get; init; }
 
+    /// <summary>How often a marked row loses its value. Only a chosen value that arrives later can fill the hole.</summary>
+    public int Rots { get; init; }
+
     public int Heartbeats { get; init; }
 
     /// <summary>The messages or marks that are put aside for any length of time, one after the other.</summary>

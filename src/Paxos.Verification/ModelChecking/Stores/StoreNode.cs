@@ -66,6 +66,12 @@ internal sealed record ForName(string Name, Message Message)
     public override string ToString() => $"{Name}: {Message}";
 }
 
+/// <summary>The row of this name loses its value, if a mark covers it.</summary>
+internal sealed record Rot(string Name)
+{
+    public override string ToString() => $"the row of {Name} rots";
+}
+
 /// <param name="Input">
 /// A message, an effect of another role, a <see cref="StoreAction"/>, a <see cref="ForName"/>, or a heartbeat as a <see cref="Cursor"/>.
 /// </param>

@@ -36,6 +36,11 @@ internal sealed class StoreTurn
             case ForName m:
                 AsAcceptor((acceptor, effects) => acceptor.On(from, m.Name, m.Message, effects));
                 break;
+            case Rot m when store.IsMarked(m.Name):
+                (store.Contents, Node) = (store.Contents.Rot(m.Name), Node with { Synced = Node.Synced.Rot(m.Name) });
+                break;
+            case Rot:
+                break;
             case PageWanted m:
                 AsAcceptor((acceptor, effects) => acceptor.Read(m, maxNames: 1, int.MaxValue, effects));
                 break;

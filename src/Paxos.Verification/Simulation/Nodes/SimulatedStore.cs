@@ -12,10 +12,12 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
     private const int PageBytes = 200;
     private const int SweepEveryRounds = 5;
     private const int CheckpointEvents = 12;
+    private const int RotEveryRounds = 10;
 
     private readonly MemoryChosenStore store = new();
     private readonly List<ChosenRow> inbox = [];
     private StoreLearner? learner;
+    private HoleRepair? repair;
     private OpenInstances? instances;
 
     // An earlier commit, to which a crash may set the store back if no mark forbids it.
@@ -38,7 +40,8 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
     public bool Lags => learner?.Lags(InForce) != false;
 
     /// <summary>True if no instance is open, and the store has every chosen value.</summary>
-    public bool HasSettled => instances?.Count == 0 && (int)store.Marked == world.Decisions.Names.Count(world.Decisions.IsChosen);
+    public bool HasSettled => instances?.Count == 0 && store.Holes.Count == 0
+        && (int)store.Marked == world.Decisions.Names.Count(world.Decisions.IsChosen);
 
     private Configuration InForce => node.Decisions!.InForce;
 
@@ -50,6 +53,7 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
         {
             world.Marks.Hit(store.State.Head > LastMark, StoreMarks.Unmarked);
             learner = new StoreLearner(node.Self, store, PageBytes, other => node.Connectivity.Hears(other));
+            repair = new HoleRepair(store);
             role.Start(new OfStoreLearner(learner, store, world), learner.Start);
             return;
         }
@@ -102,6 +106,8 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
         if (inbox.Count > 0)
             Learner.Act(effects => learner!.Learn(inbox, effects));
         inbox.Clear();
+        if (world.Options.Rots && learner is not null)
+            Rot();
         if (InForce.HasStore && markedLife == node.Life && InForce.Voters.Contains(node.Self))
         {
             foreach (var other in InForce.Everyone.Where(other => other != node.Id))
@@ -138,6 +144,9 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
             return;
         world.Decisions.Opened(node.Id, epoch, name =>
         {
+            // The node is silent about a hole, which is as safe as the right answer.
+            if (store.Holes.Contains(name))
+                return new Chosen(store.Contents.Rows[store.Contents.PositionOf(name) - 1].Value);
             var effects = new Effects();
             instances.On(node.Id, name, new Query(Ballot.None), effects);
             return effects.OfType<Effect.Send>().Single().Message;
@@ -161,6 +170,14 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
             case Abandoned m when InForce.Names(node.Self):
                 world.Marks.Hit(StoreMarks.Abandoned);
                 Later(() => node.Decisions!.Ask(m.Name, m.Value, _ => { }));
+                break;
+            case ValueWanted m:
+                foreach (var other in InForce.Everyone.Where(other => other != node.Id))
+                    world.Send(Learner, other, new OfInstance(m.Name, new Learn()));
+                break;
+            case ReadWanted m when InForce.Names(node.Self):
+                world.Marks.Hit(StoreMarks.HoleRead);
+                Later(() => node.Decisions!.Ask(m.Name, value: null, _ => { }));
                 break;
             case InstancesRead m:
                 world.Marks.Hit(!m.IsLast, StoreMarks.SecondPage);
@@ -190,6 +207,21 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
             Later(() => node.Start(Acceptor));
         if (marked.Items.Count > 0)
             Later(Acceptor, _ => instances!.OnMarked(marked));
+    }
+
+    // A row rots only while all voters have it, because nothing can repair the last copy.
+    private void Rot()
+    {
+        if (store.Holes.Count > 0)
+            Learner.Act(repair!.OnRetry);
+        if (world.IsCalm || store.Marked == 0 || InForce.Voters.Length < 3 || world.Random.Next(RotEveryRounds) > 0)
+            return;
+        var name = store.Contents.Rows[world.Random.Next((int)Math.Min(store.Marked, store.State.Head))].Name;
+        var copies = InForce.Voters.Select(voter => world.Nodes.Find(other => other.Self == voter)?.Decisions?.Store?.store);
+        if (!copies.All(copy => copy?.IsMarked(name) == true && copy.Holes.Count == 0))
+            return;
+        world.Marks.Hit(StoreMarks.Rotted);
+        (store.Contents, synced) = (store.Contents.Rot(name), synced.Rot(name));
     }
 
     private void Sweep(Effects effects)

@@ -148,10 +148,53 @@ public sealed class RecoverySpec
 
         await using var recovered = Simulated.Create(format);
         var had = await recovered.RecoverAndReportAsync(old.DirectoryOf("b"), "a");
-        Assert.Equal((5, 2), (had.Decisions!.Count, had.Decisions.Open));
+        Assert.Equal((5, 2), (had.Decisions!.Count, had.Decisions.Open.Count));
         await recovered.Start("a").ReadyAsync();
         await recovered.AssertDecidedAsync("a", names);
         Assert.Equal(format != Simulated.OldFormat, File.Exists(recovered.StoreOf("a")));
+    });
+
+    [Theory]
+    [InlineData(3, false, "accepted/0")]
+    [InlineData(3, true, null)]
+    [InlineData(1, true, "accepted/0")]
+    public Task Unsure_decisions_are_named_and_can_stay_undecided(
+        int nodes, bool leavesUndecided, string? value) => VirtualTime.RunAsync(async () =>
+    {
+        await using var old = await Simulated.StartAsync(nodes: nodes);
+        await old.DecideManyAsync(1, "learned");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+        await old.DecideManyAsync(1, "accepted");
+        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(10));
+        await Task.WhenAll(old.Up.Select(old.CrashAsync));
+
+        await using var recovered = Simulated.Create();
+        var had = await recovered.RecoverAndReportAsync(old.DirectoryOf("a"), "a", leavesUndecided: leavesUndecided);
+        Assert.Equal(nodes == 1 ? [] : ["accepted/0"], had.UnsureDecisions);
+        await recovered.Start("a").ReadyAsync();
+        Assert.Equal("learned/0", await recovered["a"].ReadDecisionAsync("learned/0"));
+        Assert.Equal(value, await recovered["a"].ReadDecisionAsync("accepted/0"));
+    });
+
+    [Fact]
+    public Task The_store_is_read_in_place_and_its_holes_are_named() => VirtualTime.RunAsync(async () =>
+    {
+        using var scratch = new TemporaryDirectory();
+        await using var old = await Simulated.StartAsync(nodes: 1);
+        await old.DecideManyAsync(5);
+        await old.StoresHaveAsync(5, "a");
+        old.Rot("a", "order/1");
+        old.AlterStore("a", "UPDATE chosen SET name = x'41' WHERE name = CAST('order/3' AS BLOB)");
+        await old.CrashAsync("a");
+        var before = Contents();
+
+        using (var offline = Offline.OfflineNode.Open(old.DirectoryOf("a"), scratch.Path))
+            Assert.Equal(["order/1", "order/3"], offline.Decisions!.Lost);
+
+        Assert.Empty(Directory.GetFiles(scratch.Path, "decisions.db*"));
+        Assert.Equal(before, Contents());
+
+        Dictionary<string, byte[]> Contents() => Directory.GetFiles(old.DirectoryOf("a")).ToDictionary(file => file, File.ReadAllBytes);
     });
 
     private static string Describe(RegisterItem item) => $"{item.Key} {item.Version} {Convert.ToHexString(item.Value.Span)}";

@@ -25,6 +25,18 @@ public sealed class RolesSpec
         Assert.Null(await cluster["b"].ReadDecisionAsync("size"));
     });
 
+    [Theory]
+    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
+    public Task The_voters_propose_when_the_only_proposer_is_removed(string format) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync($"{Mixed}\n{format}", nodes: 4);
+        await cluster["b"].Members.RemoveAsync(new("a"));
+        await cluster.CrashAsync("a");
+        await cluster.AllAppliedAsync(except: "a");
+        foreach (var node in cluster.Up)
+            Assert.Equal(node, await cluster[node].DecideAsync($"of/{node}", node));
+    });
+
     [Fact]
     public Task A_learner_remembers_what_it_was_told() => VirtualTime.RunAsync(async () =>
     {

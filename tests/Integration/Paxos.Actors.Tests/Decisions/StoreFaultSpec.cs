@@ -8,7 +8,7 @@ using Paxos.TestKit.Runtime;
 
 namespace Paxos.Actors.Tests;
 
-/// <summary>A store that is lost or damaged counts as a lost journal. A disk that fails or fills up loses nothing.</summary>
+/// <summary>A store that is beyond repair counts as a lost journal. A disk that fails or fills up loses nothing.</summary>
 public sealed class StoreFaultSpec
 {
     [Theory]
@@ -16,10 +16,7 @@ public sealed class StoreFaultSpec
     [InlineData("older", "was durable up to row 40")]
     [InlineData("foreign", "belongs to incarnation")]
     [InlineData("UPDATE state SET checksum = 0", "its state")]
-    [InlineData("DELETE FROM buckets", "index")]
-    [InlineData("UPDATE buckets SET content = substr(content, 1, 2)", "index")]
-    [InlineData("DELETE FROM chosen WHERE position = 3", "row 3")]
-    [InlineData("UPDATE chosen SET value = x'41' WHERE position = 3", "row 3")]
+    [InlineData("DELETE FROM buckets; DELETE FROM names; DELETE FROM chosen WHERE position = 3", "row 3")]
     public Task A_node_with_a_damaged_store_does_not_vote(string damage, string reason) => VirtualTime.RunAsync(async () =>
     {
         using var folder = new TemporaryDirectory();
@@ -186,7 +183,7 @@ public sealed class StoreFaultSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
-    public Task At_the_reserve_of_one_voter_only_new_decisions_are_refused(string format) => VirtualTime.RunAsync(async () =>
+    public Task Without_a_quorum_with_room_only_new_decisions_are_refused(string format) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(format);
         await cluster.SetFreeSpaceAsync("c", mebibytes: 1500);
@@ -196,16 +193,19 @@ public sealed class StoreFaultSpec
         var names = await cluster.DecideManyAsync(3);
         await cluster.SetFreeSpaceAsync("c", mebibytes: 1000);
         ignorant.Stop();
+        Assert.Equal("round", await cluster["c"].DecideAsync("shape", "round"));
+        await cluster.SetFreeSpaceAsync("a", mebibytes: 1000);
 
         var refused = await Assert.ThrowsAsync<NotAppliedException>(() => cluster.StartApp().DecideAsync("color", "blue"));
         Assert.Equal(NotAppliedReason.QuotaExceeded, refused.Reason);
-        Assert.Contains("the disk of node c has reached its reserve", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("the disk of node a has reached its reserve", refused.Message, StringComparison.Ordinal);
         await cluster.AssertDecidedAsync("b", names);
         await cluster["c"].Register<string>("lamp").WriteAsync("on");
         await cluster["c"].BackupAsync(Stream.Null);
 
         rows.Stop();
         await cluster["a"].Members.RemoveAsync(new("c"));
+        await cluster.SetFreeSpaceAsync("a", mebibytes: 10_000);
         Assert.Equal("red", await cluster["a"].DecideAsync("color", "red"));
     });
 }

@@ -1,3 +1,4 @@
+using Microsoft.Data.Sqlite;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
@@ -40,6 +41,22 @@ internal static class StoredDecisions
         VirtualDisk.Of(cluster.DirectoryOf(node))!.Space = new(mebibytes << 20, TotalBytes: 1L << 40);
         await cluster.Network.Watch<Heartbeat>(from: node).FiredAsync(2 * cluster.Names.Count);
     }
+
+    /// <summary>Changes the store of a node, which may be running.</summary>
+    public static void AlterStore(this SimulatedCluster cluster, string node, string sql) =>
+        NodeJournals.Alter(new SqliteConnection($"Data Source={cluster.StoreOf(node)};Pooling=False"), sql);
+
+    public static void Rot(this SimulatedCluster cluster, string node, string name) =>
+        cluster.AlterStore(node, $"UPDATE chosen SET value = x'41' WHERE name = CAST('{name}' AS BLOB)");
+
+    /// <summary>Waits until the node has found damage, and has repaired all of it.</summary>
+    public static Task RepairedAsync(this SimulatedCluster cluster, string node) => cluster.UntilAsync(
+        () => cluster.CountLines(node, "is repaired") > 0 && cluster[node].Status is { IsReady: true, Notices: [] },
+        $"{node} has repaired its damage",
+        within: TimeSpan.FromMinutes(2));
+
+    public static Task NoticedAsync(this SimulatedCluster cluster, string node, string words) => cluster.UntilAsync(
+        () => cluster[node].Status.Notices.Any(notice => notice.Contains(words, StringComparison.Ordinal)), $"{node} says '{words}'");
 
     public static int CountLines(this SimulatedCluster cluster, string node, string text) =>
         cluster.LogOf(node).Count(line => $"{line.Message}".Contains(text, StringComparison.Ordinal));

@@ -15,13 +15,13 @@ public sealed class CompactionFaultSpec
         paxos.journal-plugin = "paxos.segment-journal"
         paxos.log { snapshot-every-slots = 10, retain-slots = 5, retain-bytes = 1 }
         paxos.segment-journal.segment-bytes = 8000
+        paxos.scrub.bytes-per-second = 0
         """;
 
     [Theory]
     [InlineData("id", "does not have record")]
     [InlineData("message", "does not have record")]
     [InlineData("cut", "does not have record")]
-    [InlineData("deleted", "is missing")]
     [InlineData("unreadable", "cannot be read")]
     public Task A_node_whose_compaction_finds_damage_stops_voting(string damage, string cause) => VirtualTime.RunAsync(async () =>
     {
@@ -105,9 +105,7 @@ public sealed class CompactionFaultSpec
             else if (damage is "id" or "message")
                 RandomAccess.Write(handle, "!!"u8, place.At + (damage == "id" ? 5 : id.Length + 6));
         }
-        if (damage == "deleted")
-            File.Delete(file);
-        else if (damage == "unreadable")
+        if (damage == "unreadable")
             DiskOf(cluster).FailsRead = path => path == file;
         return file;
     }

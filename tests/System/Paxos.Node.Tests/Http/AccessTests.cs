@@ -66,6 +66,7 @@ public sealed class AccessTests : IAsyncLifetime, IDisposable
         (UserRoutes.Prefix, "DELETE", "/v1/users/reader", "lead root"),
         (UserRoutes.Prefix, "DELETE", "/v1/users/root", "root"),
         (BackupRoute.Path, "GET", "/v1/backup", "root"),
+        (BackupRoute.LastCopyPath, "GET", "/v1/last-copy", "root"),
         (ZooKeeperRoutes.All, "GET", "/commands", "reader-of-all root"),
         (ZooKeeperRoutes.Prefix, "GET", "/commands/conf", "reader-of-all root"),
         (ZooKeeperRoutes.Nodes, "GET", "/v1/zookeeper/nodes", "root"),

@@ -9,7 +9,12 @@ internal sealed class HealerRig(string voters = "abc", string learners = "", Hea
 {
     public static readonly HealingPolicy Policy = new(Voters: 3, MaxLearners: 2, Seconds(10), Seconds(60), Seconds(3), Seconds(2));
 
-    public Healer Healer { get; } = new(Node('a'), policy ?? Policy, whyUnfit: _ => null);
+    public Healer Healer => field ??= new(Node('a'), policy ?? Policy, whyUnfit: _ => null)
+    {
+        IsFull = member => Full.Contains($"{member.Id}", StringComparison.Ordinal),
+    };
+
+    public string Full { get; set; } = "";
 
     public Configuration Current { get; set; } = new(1, voters.Select(id => Node(id)), learners.Select(id => Node(id)));
 

@@ -47,6 +47,29 @@ public sealed class HealerTests
     }
 
     [Theory]
+    [InlineData("d", "abce/d", "abe/d")]
+    [InlineData("abde", "abcd/e", "abd/e")]
+    public void A_full_learner_is_the_last_choice_for_a_dead_voter(string full, string exchange, string after)
+    {
+        var rig = new HealerRig(learners: "de") { Silent = "c" };
+        Assert.Empty(rig.Run(30));
+        rig.Full = full;
+        Assert.Equal([exchange, after], rig.Run(45));
+    }
+
+    [Fact]
+    public void A_learner_with_room_takes_the_place_of_a_voter_that_stays_full()
+    {
+        var rig = new HealerRig(learners: "de") { Full = "cd" };
+        Assert.Empty(rig.Run(50));
+        rig.Full = "d";
+        Assert.Empty(rig.Run(1));
+        rig.Full = "cd";
+        Assert.Empty(rig.Run(60));
+        Assert.Equal(["abce/d", "abe/d"], rig.Run(Long));
+    }
+
+    [Theory]
     [InlineData("", "abd/")]
     [InlineData("d", "abc/")]
     public void The_next_leader_finishes_an_exchange_although_the_old_voter_is_back(string silent, string end)

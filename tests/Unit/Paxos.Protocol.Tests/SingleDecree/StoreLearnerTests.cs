@@ -97,6 +97,36 @@ public sealed class StoreLearnerTests
         Assert.Equal((false, true), (learner.Lags(Three.WithLearner), learner.WantsValues(Three.WithLearner)));
     }
 
+    [Fact]
+    public void A_page_ends_before_a_hole_until_a_chosen_value_fills_it()
+    {
+        var wide = new StoreLearner(Self, store, pageBytes: 1000, _ => true);
+        Learn(X, Y);
+        store.Contents = store.Contents.Rot(Y.Name);
+        Assert.Equal([X], PageAfter(0));
+        Assert.Null(PageAfter(1));
+        Learn(Y, Y);
+        Assert.Equal([X, Y], PageAfter(0));
+
+        List<ChosenRow>? PageAfter(ulong position)
+        {
+            var effects = new Effects();
+            wide.On(A.Id, new FetchRows(position), effects);
+            return effects.OfType<Effect.Send>().Select(send => ((Rows)send.Message).Items.ToList()).SingleOrDefault();
+        }
+    }
+
+    [Fact]
+    public void A_source_that_waits_at_a_hole_does_not_slow_down_the_copy_from_another()
+    {
+        var theirs = StoreState.Empty.Add(5);
+        Take(A, 0, theirs, X, Y);
+        Hear(A, 5);
+        Hear(A, 5);
+        Hear(B, 5);
+        Assert.Contains("at once FetchRows(after 1) to b", Take(B, 0, theirs, Y));
+    }
+
     private void Learn(params ChosenRow[] rows) => learner.Learn(rows, new Effects());
 
     private string[] Hear(Member voter, ulong head) => Three.Effects(effects => learner.Hear(voter, head, effects));

@@ -27,6 +27,16 @@ public sealed class StoreCheckTests(ITestOutputHelper output)
     public void No_cursor_passes_a_missing_row() =>
         Check(new() { Nodes = 3, Changes = 0, Learns = 2, Heartbeats = 5 }, 408_853, 27);
 
+    [Fact]
+    public void No_hole_looks_like_an_undecided_name() => Check(new() { Crashes = 1, Sweeps = 1, Rots = 1 }, 28_418, 15);
+
+    [Fact]
+    public void A_voter_that_stays_gets_every_decision_despite_holes() => Check(new() { Nodes = 2, Learns = 3, Rots = 2 }, 172_763, 39);
+
+    [Fact]
+    public void No_cursor_passes_a_hole() =>
+        Check(new() { Nodes = 3, Changes = 0, Learns = 3, Heartbeats = 2, Rots = 1 }, 220_687, 19);
+
     private void Check(StoreCheckOptions options, int states, int depth)
     {
         var result = StoreCheck.Run(options);

@@ -91,7 +91,7 @@ internal sealed class OldFormat(GroupContext group, KnownValues known, IActorCon
     private void OnCall(Call call, IActorRef sender, bool isAcceptor)
     {
         var (own, name) = (group.Node.Settings.Self.Roles, call.Request.Name);
-        if (own.HasFlag(NodeRoles.Proposer) && isAcceptor)
+        if (call.IsForProposer && isAcceptor)
             return;
         if (own.HasFlag(NodeRoles.Learner))
             roles.Tell(new ForInstance(RoleNames.Learner, name, call), sender);

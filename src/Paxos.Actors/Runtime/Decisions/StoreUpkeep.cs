@@ -1,0 +1,119 @@
+using System.Globalization;
+using Akka.Event;
+using Paxos.Actors.Roles;
+using Paxos.Actors.State;
+using Paxos.Actors.Storage;
+
+namespace Paxos.Actors.SingleDecree;
+
+/// <summary>Scrubs and rewrites the store in the learner's turns, and tells the operator about its damage.</summary>
+internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingAdapter log) : IDisposable
+{
+    // An idle store commits the position of the scrub after this many bytes, so that frequent restarts do not keep it from the end.
+    private const long SaveAfterBytes = 64 * 1024 * 1024;
+
+    private static readonly TimeSpan CheckRoomAfter = TimeSpan.FromSeconds(1);
+
+    private PacedScrub? scrub;
+    private IEnumerator<bool>? rewrite;
+    private bool hasScrubbed;
+
+    private DiskReserve Disk => node.Board.Disk;
+
+    /// <summary>Takes one step of the scrub, and returns the time until the next one.</summary>
+    public TimeSpan Scrub()
+    {
+        if (store.Damage is not null)
+            return PacedScrub.FirstDelay;
+        scrub ??= new PacedScrub(Pass(), node.Settings.Scrub, node.Board.Damage.ScrubbedBytes);
+        try
+        {
+            store.Tables.DropCache();
+            var delay = scrub.Step();
+            if (scrub.HasEnded)
+                EndScrub();
+            return delay;
+        }
+        catch (Exception e) when (ChosenTables.IsDamage(e) || e is RewriteNeededException)
+        {
+            store.NeedRewrite(e.Message);
+            return PacedScrub.FirstDelay;
+        }
+    }
+
+    /// <summary>Takes one step of the rewrite, and returns the time until the next one.</summary>
+    public TimeSpan Rewrite()
+    {
+        EndScrub();
+        if (rewrite is null)
+        {
+            var next = new StoreRewrite(store);
+            var fits = Disk.Fits(next.Bytes);
+            if (!fits && !Disk.AwaitsRoom)
+                log.Warning("{0}", NoRoom());
+            Disk.AwaitsRoom = !fits;
+            if (!fits)
+                return CheckRoomAfter;
+            rewrite = next.Steps().GetEnumerator();
+        }
+        if (!rewrite.MoveNext())
+            rewrite = null;
+        return TimeSpan.Zero;
+    }
+
+    /// <summary>Updates the status. Call it after each turn of the learner.</summary>
+    public void Publish()
+    {
+        var notice = node.Board.Decisions.Damage = store.Damage is null ? OfHoles(store.Holes)
+            : Disk.AwaitsRoom ? NoRoom()
+            : $"{Damaged()} The node is rewriting the file. Meanwhile it stores no new decisions.";
+        if (notice is null)
+            node.Board.Damage.OnRepaired(store.Path, log);
+        else
+            node.Board.Damage.Report(store.Path, notice, log);
+    }
+
+    public void Dispose()
+    {
+        EndScrub();
+        rewrite?.Dispose();
+        Disk.AwaitsRoom = false;
+    }
+
+    // A node that resumes its pass reads the first part too, because the file may have changed while the node was down.
+    private IEnumerable<long> Pass()
+    {
+        var (passes, unsaved) = (!hasScrubbed && store.ScrubbedThrough > 0 ? 2 : 1, 0L);
+        hasScrubbed = true;
+        foreach (var bytes in Enumerable.Range(0, passes).SelectMany(_ => StoreScrub.Pass(store)))
+        {
+            if ((unsaved += bytes) >= SaveAfterBytes && Disk.HasRoom(node.Self.Id))
+            {
+                store.Append([], store.State);
+                unsaved = 0;
+            }
+            yield return bytes;
+        }
+    }
+
+    private void EndScrub()
+    {
+        scrub?.Dispose();
+        scrub = null;
+    }
+
+    private string Damaged() => $"The file {store.Path} is damaged: {store.Damage!.TrimEnd('.')}.";
+
+    private string NoRoom() => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{Damaged()} The node stores no new decisions until it has rewritten the file, and that needs "
+        + $"{new StoreRewrite(store).Bytes + (Disk.Bytes / 2)} "
+        + $"bytes of free space. Free some space, or replace the node.");
+
+    private string? OfHoles(IReadOnlyList<string> holes) => holes.Count == 0
+        ? null
+        : $"The file {store.Path} is damaged: it has lost the value of the decision "
+            + $"'{holes[0]}'{(holes.Count > 1 ? ", and of others" : "")}. "
+            + "The node asks the other members for it. If this lasts, start the members that are down. If no disk has the value any more, "
+            + "restore a backup, or begin a new cluster without that decision, with 'paxos recover --partial'.";
+}

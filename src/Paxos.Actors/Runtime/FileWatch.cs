@@ -1,0 +1,47 @@
+using Akka.Actor;
+using Akka.Persistence;
+using Paxos.Actors.Log;
+using Paxos.Actors.Monitoring;
+using Paxos.Actors.Roles;
+using Paxos.Actors.Storage;
+
+namespace Paxos.Actors;
+
+/// <summary>Tells its parent if a file of the running node is deleted or replaced.</summary>
+internal sealed class FileWatch(NodeContext node, DataDirectory directory) : UntypedActor, IWithTimers
+{
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(NodeContext node, DataDirectory directory) =>
+        Akka.Actor.Props.Create(() => new FileWatch(node, directory)).WithDispatcher("paxos.journal-dispatcher");
+
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(FindLostFiles), new FindLostFiles(), HeldFiles.CheckInterval);
+
+    protected override void OnReceive(object message)
+    {
+        if (node.Board.State is NodeState.Refused or NodeState.Failed)
+            Context.Stop(Self);
+        else if (message is FileLost)
+            Context.Parent.Tell(message);
+        else if (directory.FindLostFile() is { } lost)
+            Context.Parent.Tell(new FileLost(lost));
+        else if (node.Board.State == NodeState.Running)
+            Look();
+    }
+
+    private void Look()
+    {
+        if (node.Journal.IsOurPlugin)
+            Persistence.Instance.Apply(Context.System).JournalFor(node.Journal.Plugin).Tell(new FindLostFiles());
+        if (node.Journal.OfLogs is var (plugin, _))
+            Persistence.Instance.Apply(Context.System).JournalFor(plugin).Tell(new FindLostFiles());
+        // A snapshot needs no stop, because the replica can write it again.
+        foreach (var log in node.Board.Logs.All)
+        {
+            var slot = log.Board.SnapshotSlot;
+            var path = slot == 0 ? null : SnapshotFiles.PathOf(directory.SnapshotDirectory, log.Group, slot);
+            if (path is not null && HeldFiles.IsGone(path))
+                Context.Parent.Tell(new SnapshotDamaged(log.Group, slot, path, Mistake: null));
+        }
+    }
+}

@@ -1,0 +1,151 @@
+using Microsoft.Data.Sqlite;
+using Paxos.Actors.Wire;
+using Paxos.Protocol.SingleDecree;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>
+/// Copies a damaged store into a new file, and builds its index again. SQLite cannot drop a table with a damaged page, so the old file
+/// cannot be repaired. The rows keep their positions, so the marks and the cursors of all nodes keep their meaning.
+/// </summary>
+internal sealed class StoreRewrite(ChosenStore store)
+{
+    private const int CommitBytes = 1024 * 1024;
+    private const int NamesPerCommit = 4000;
+
+    private readonly string file = NewDirectory.RealPath(store.Path);
+    private readonly List<RowHeader> holes = [];
+    private ulong unnamed;
+
+    /// <summary>The room that the new file needs.</summary>
+    public long Bytes => new FileInfo(file).Length;
+
+    /// <summary>Deletes what a crash during a rewrite has left.</summary>
+    public static void DeleteUnfinished(string file)
+    {
+        var next = NextOf(NewDirectory.RealPath(file));
+        DeleteLog(next);
+        File.Delete(next);
+    }
+
+    /// <summary>Does the work in short steps, between which the learner can answer other nodes. The last step replaces the file.</summary>
+    /// <exception cref="Exception">
+    /// If <see cref="ChosenTables.IsDamage"/>, the header or both copies of a name are lost. The old file stays.
+    /// </exception>
+    public IEnumerable<bool> Steps()
+    {
+        var next = NextOf(file);
+        try
+        {
+            DeleteUnfinished(file);
+            PrivateFiles.Open(next, FileMode.CreateNew, replaces: file).Dispose();
+            using (var fresh = new ChosenTables(next, store.Owner))
+            {
+                fresh.PrepareForWriting();
+                fresh.Create();
+                foreach (var step in CopyRows(fresh).Concat(NameMissingRows(fresh)).Concat(BuildIndex(fresh)))
+                    yield return step;
+                SqliteFiles.SyncLog(fresh.Connection);
+            }
+            EmptyOldLog();
+            store.Reopen(() => Replace(next), holes);
+        }
+        finally
+        {
+            CleanUp.Try(() => DeleteUnfinished(file));
+        }
+    }
+
+    private IEnumerable<bool> CopyRows(ChosenTables fresh)
+    {
+        for (var copied = 0UL; copied < store.State.Head;)
+        {
+            var bytes = 0;
+            fresh.Begin();
+            foreach (var row in store.Tables.Rows(copied, store.State.Head))
+            {
+                copied = row.Position;
+                if (row.Header is { } header)
+                    fresh.Replace(row.Position, header.Name, row.Value);
+                else
+                    unnamed++;
+                if ((bytes += ChosenRow.BytesOf(row.Header?.Name ?? "") + (row.Value?.Bytes.Length ?? 0)) >= CommitBytes)
+                    break;
+            }
+            fresh.Commit();
+            yield return true;
+        }
+        // Behind a damaged header, all rows seem to be missing. They are intact, and 'paxos recover' can read them from the old file.
+        if (unnamed > 0)
+            store.Tables.CheckSchema();
+    }
+
+    private IEnumerable<bool> NameMissingRows(ChosenTables fresh)
+    {
+        var copies = store.Index.Recent.Select(header => (header.Name, header.Position)).Concat(store.Tables.SecondCopies());
+        foreach (var chunk in copies.TakeWhile(_ => unnamed > 0).Where(copy => copy.Position <= store.State.Head).Chunk(NamesPerCommit))
+        {
+            fresh.Begin();
+            foreach (var (name, position) in chunk.Where(copy => !fresh.Headers(copy.Position - 1, copy.Position).First().Exists))
+            {
+                fresh.Replace(position, name, value: null);
+                unnamed--;
+            }
+            fresh.Commit();
+            yield return true;
+        }
+    }
+
+    private IEnumerable<bool> BuildIndex(ChosenTables fresh)
+    {
+        var index = new StoreIndex(new Lock(), store.RecentBytes);
+        index.Load(fresh, fresh.ReadState(), _ => { });
+        // Small commits, because the memory must hold the names of one commit in addition.
+        var perCommit = (ulong)Math.Clamp(store.RecentBytes / 1024, 1, NamesPerCommit);
+        for (var done = 0UL; done < store.State.Head;)
+        {
+            var through = Math.Min(done + perCommit, store.State.Head);
+            List<RowHeader> headers = [.. fresh.Headers(done, through).Select(row => row.Header ?? throw BothCopiesLost(row))];
+            holes.AddRange(headers.Where(header => header.Digest == 0).Take(ChosenStore.MaxHoles - holes.Count));
+            fresh.Begin();
+            index.Commit(fresh, headers, StoreState.Empty with { Head = done = through }, scrubbedThrough: 0);
+            yield return true;
+        }
+        // The scrub finds the holes for which the list had no room.
+        fresh.Begin();
+        index.Commit(fresh, [], store.State, scrubbedThrough: holes.Count > 0 ? holes[0].Position - 1 : 0);
+    }
+
+    // After this, a crash between the deletion of the log and the rename leaves the old file complete.
+    private void EmptyOldLog()
+    {
+        try
+        {
+            SqliteFiles.SyncLog(store.Tables.Connection);
+        }
+        catch (SqliteException e) when (ChosenTables.IsDamage(e))
+        {
+            // The old file is beyond help, and the new one has all that was left of it.
+        }
+    }
+
+    private void Replace(string next)
+    {
+        var files = new DurableFile();
+        // SQLite would apply the old file's log to the new file.
+        DeleteLog(file);
+        files.SyncDirectory(Path.GetDirectoryName(file)!);
+        files.Move(next, file, overwrite: true);
+    }
+
+    private static void DeleteLog(string file)
+    {
+        File.Delete($"{file}-wal");
+        File.Delete($"{file}-shm");
+    }
+
+    private static string NextOf(string file) => $"{file}.new";
+
+    private static DamagedRecordException BothCopiesLost(StoredRow row) =>
+        new($"row {row.Position} cannot be read, and its name is missing from the index too");
+}

@@ -1,0 +1,88 @@
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
+using Paxos.Protocol;
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.Actors.Tests;
+
+/// <summary>A clean-up job deletes or replaces the files of running nodes.</summary>
+public sealed class LostFilesSpec
+{
+    private const string SmallSegments = $"{SpecJournal.Segments}\npaxos.segment-journal.segment-bytes = 8000";
+
+    private static readonly TimeSpan TenSeconds = TimeSpan.FromSeconds(10);
+
+    [UnixTheory]
+    [InlineData(SmallSegments, "identity", "deleted")]
+    [InlineData(SmallSegments, "journal.db", "deleted")]
+    [InlineData(SmallSegments, "journal.db", "replaced")]
+    [InlineData(SmallSegments, "journal.db-wal", "deleted")]
+    [InlineData(SmallSegments, "decisions.db", "deleted")]
+    [InlineData(SmallSegments, "decisions.db", "replaced")]
+    [InlineData(SmallSegments, "decisions.db-wal", "deleted")]
+    [InlineData(SmallSegments, "segments/0000000001.journal", "deleted")]
+    [InlineData(SpecJournal.Segments, "segments/0000000001.journal", "deleted")]
+    [InlineData(SpecJournal.Segments, "segments/0000000001.journal", "replaced")]
+    [InlineData(SpecJournal.Segments, "segments/0000000001.journal", "overwritten")]
+    [InlineData(SpecJournal.Sqlite, "journal.db", "replaced")]
+    [InlineData(SpecJournal.Sql, "journal.db", "deleted")]
+    public Task A_node_without_its_file_stops_voting(string journal, string name, string fault) => VirtualTime.RunAsync(async () =>
+    {
+        using var folder = new TemporaryDirectory();
+        await using var cluster = await Simulated.StartAsync(journal);
+        var file = Path.Combine(cluster.DirectoryOf("c"), name);
+        File.Copy(file, folder["copy"]);
+        for (var i = 0; i < 3; i++)
+            await cluster["a"].Register<string>("large").WriteAsync(new string('x', 5000));
+        await cluster.AllAppliedAsync();
+        if (fault is "overwritten")
+            Overwrite(file, await File.ReadAllBytesAsync(folder["copy"]));
+        else
+            File.Delete(file);
+        if (fault is "replaced")
+            File.Copy(folder["copy"], file);
+
+        await cluster.UntilAsync(() => cluster["c"].Status.State == NodeState.Failed, "c has stopped", TenSeconds);
+        Assert.Contains($"{file} was deleted or replaced", cluster["c"].Status.Reason, StringComparison.Ordinal);
+        Assert.Contains("Before any restart", cluster["c"].Status.Reason, StringComparison.Ordinal);
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+        var sent = cluster.Network.Watch<Message>(from: "c");
+        await cluster.ReadyAsync(except: "c");
+        await cluster["a"].Register<string>("large").WriteAsync("");
+        Assert.Equal(("blue", 0), (await cluster["a"].DecideAsync("color", "blue"), sent.Fired));
+    });
+
+    [UnixTheory]
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    public Task The_last_copy_of_a_deleted_cluster_is_restored(string protocol) => VirtualTime.RunAsync(async () =>
+    {
+        using var folder = new TemporaryDirectory();
+        var settings = $"{protocol}\npaxos.registers.groups = 2";
+        await using var old = await Simulated.StartAsync(settings);
+        await Assert.ThrowsAsync<NotAppliedException>(() => old["a"].BackupLastCopyAsync(Stream.Null));
+        var names = await old.DecideManyAsync(100);
+        foreach (var node in old.Names)
+            Directory.Delete(old.DirectoryOf(node), recursive: true);
+        // These go into the deleted files.
+        names.AddRange(await old.DecideManyAsync(5, "late"));
+        foreach (var name in names.Take(10))
+            await old["a"].Register<string>(name).WriteAsync(name);
+        await old.UntilAsync(() => old.Names.All(node => old[node].Status.State == NodeState.Failed), "all have stopped", TenSeconds);
+
+        await Assert.ThrowsAsync<NotAppliedException>(() => old["a"].BackupAsync(Stream.Null));
+        await using (var file = File.Create(folder["backup"]))
+            await old["a"].BackupLastCopyAsync(file);
+
+        await using var restored = Simulated.Create(settings);
+        Assert.True((await restored.RestoreAsync(folder["backup"], "a")).IsPossiblyIncomplete);
+        await restored.Start("a").ReadyAsync();
+        await restored.AssertDecidedAsync("a", names);
+        Assert.Equal(names.Take(10), (await restored["a"].Registers.RangeAsync("")).Items.Select(item => item.Key));
+    });
+
+    private static void Overwrite(string file, byte[] bytes)
+    {
+        using var stream = new FileStream(file, FileMode.Truncate, FileAccess.Write, FileShare.ReadWrite);
+        stream.Write(bytes);
+    }
+}

@@ -1,0 +1,35 @@
+using Paxos.Actors.Storage;
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.Actors.Tests;
+
+public sealed class ScrubSpec
+{
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100_000)]
+    public Task The_scrub_keeps_its_rate(int rate) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync($"paxos.scrub {{ bytes-per-second = {rate}, pause = 1ms }}", nodes: 1);
+        await cluster.DecideManyAsync(200, new string('n', 400));
+        var before = cluster["a"].Damage.ScrubbedBytes.Value;
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(30));
+        Assert.InRange(cluster["a"].Damage.ScrubbedBytes.Value - before, 15 * rate, 33 * rate);
+    });
+
+    [Fact]
+    public Task Damage_that_the_node_cannot_repair_stays_in_its_status_with_the_remedy() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(
+            $"{SpecJournal.Segments}\npaxos.protocol = raft\npaxos.scrub.pause = 1s", nodes: 1);
+        var file = Path.Combine(cluster.DirectoryOf("a"), ProtocolsFile.Name);
+        var intact = await File.ReadAllBytesAsync(file);
+        await File.WriteAllBytesAsync(file, intact[..^3]);
+        await cluster.NoticedAsync("a", $"{file} is damaged, so the node would not start again. Restore it");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
+        Assert.Equal((1, true), (cluster.CountLines("a", "is damaged"), cluster["a"].Status.IsReady));
+
+        await File.WriteAllBytesAsync(file, intact);
+        await cluster.RepairedAsync("a");
+    });
+}
