@@ -358,7 +358,7 @@ internal sealed class OfflineNode : IDisposable
         {
             Add(
                 $"The snapshot {snapshot.Path} is damaged: {snapshot.Mistake}",
-                log.LostThrough > 0 ? StorageFault.WayBack("that file") : "Nothing has to be done, because the node can do without it, and deletes it later.");
+                log.LostThrough > 0 ? StorageFault.WayBack("that file") : "Nothing has to be done, because the node can do without it, and replaces it.");
         }
     }
 

@@ -113,7 +113,7 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
         else
             UserRoutes.MapAbsent(app);
         if (setup.Backup is { } backup)
-            new BackupRoute(backup, setup.LastCopy ?? backup).Map(app);
+            new BackupRoute(backup, setup.LastCopy).Map(app);
         if (setup.Activity is { } activity)
             new ActivityRoute(activity).Map(app);
 

@@ -1,4 +1,5 @@
 using Paxos.Actors;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Members;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
@@ -25,8 +26,9 @@ internal sealed record HttpSetup(HostPort Listen, IDecisions Decisions, IRegiste
     /// <summary>Writes a backup to a stream.</summary>
     public Func<Stream, CancellationToken, Task>? Backup { get; init; }
 
-    /// <summary>Writes the backup of a node that has lost its files. Null: <see cref="Backup"/> does.</summary>
-    public Func<Stream, CancellationToken, Task>? LastCopy { get; init; }
+    /// <summary>Writes the backup of a node that has lost its files.</summary>
+    public Func<Stream, CancellationToken, Task> LastCopy { get; init; } =
+        (_, _) => throw new NotAppliedException(NotAppliedReason.NotMember, "This node has no last copy.");
 
     /// <summary>Null: everybody may do everything.</summary>
     public UserDirectory? Users { get; init; }

@@ -105,7 +105,8 @@ internal sealed class Incumbents(Member self, string ownAddress, int silentAfter
     private static string Describe(Sighting sender, (NodeId Id, string Address) original) =>
         $"The process at {sender.Address} is ignored, because it "
         + $"{(sender.Member.Id == original.Id ? "has a copy of the data" : "belongs to a copy")} "
-        + $"of node {original.Id}, which runs at {original.Address}. Stop that process. It would be taken for a member that falls silent.";
+        + $"of node {original.Id}, which runs at {original.Address}. Stop that process. "
+        + "If the real node falls silent, the copy takes its place.";
 
     /// <param name="Why">Null: the process may be a node that has moved, or has ended.</param>
     private sealed record Rival(ulong Process, string? Why, long FirstBeat, long LastBeat);

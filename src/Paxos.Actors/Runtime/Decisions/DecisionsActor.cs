@@ -219,9 +219,12 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         if (ended.Caller is Caller.Nobody)
             repairing.Remove(ended.Request.Name);
         else if (response is Decision.Failed failed && node.Board.Decisions.Known?.IsHole(failed.Name) == true)
-            response = failed with { Message = $"{failed.Message} This node has lost the value of '{failed.Name}'. See its status." };
+            response = failed with { Message = LostValue(failed.Name) };
         Reply(ended.Caller, response);
     }
+
+    private static string LostValue(string name) =>
+        $"This node has lost the value of '{name}', and no other member has told it in time. The node's status has the remedy.";
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 

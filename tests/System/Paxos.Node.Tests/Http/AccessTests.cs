@@ -102,6 +102,7 @@ public sealed class AccessTests : IAsyncLifetime, IDisposable
             Users = directoryOfUsers,
             Audit = audit.Add,
             Backup = (_, _) => Task.CompletedTask,
+            LastCopy = (_, _) => Task.CompletedTask,
             Activity = activity,
         });
     }

@@ -45,6 +45,7 @@ public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode
             Users = users,
             Lists = node.Paxos,
             Backup = (_, _) => Task.CompletedTask,
+            LastCopy = (_, _) => Task.CompletedTask,
             Activity = activity,
         });
         http.BaseAddress = new Uri(server.Url);
