@@ -16,7 +16,7 @@ internal static class DecisionHandover
     /// <param name="conditionOf">Returns null for a silent member. The leader refuses a change that needs such members.</param>
     public static string? WhyHarmful(Configuration current, Configuration next, Func<Member, StoreCondition?> conditionOf)
     {
-        if (next.VoterEpoch == current.VoterEpoch && !next.Joining.Except(current.Joining).Any())
+        if (next.VoterEpoch == current.VoterEpoch && next.Joining.All(current.Joining.Contains))
             return null;
         // Each new voter copies from enough old voters to meet every quorum, see Epochs.
         var sources = current.Voters.Length - Math.Min(current.Rule.Phase1, current.Rule.Phase2) + 1;

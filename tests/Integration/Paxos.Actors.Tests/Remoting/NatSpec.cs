@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Akka.Actor;
 
 namespace Paxos.Actors.Tests.Remoting;
 
