@@ -91,6 +91,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 range => lists.ListAsync(range, CancellationToken.None),
                 setup.Users is null ? null : new CallerCheck(setup.Users, node.Board, Tls.Of(system) is { HasRules: true, AcceptsBoth: false })),
             ReceptionistActor.Name);
+        _ = setup.Users?.KeepKnownAsync(groups.Membership.Ended);
         listeners = setup.Listeners.IsEmpty ? [] : new NodeListeners(this).Start(setup);
         // In this phase, the app has ended its own services, but the node has not left Akka.Cluster yet.
         CoordinatedShutdown.Get(system)

@@ -40,8 +40,13 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
                 throw new NotAppliedException(
                     NotAppliedReason.NotMember, "This node had not read its log when it lost its files. Ask another node.");
         }
-        var decisions = last.Decisions().Select(row => new Decision.Decided(row.Name, row.Value.ToString()));
-        await WriteAsync(copies, decisions.ToAsyncEnumerable(), isComplete: false, destination, ct).ConfigureAwait(false);
+        await WriteAsync(copies, DecisionsAsync(), isComplete: false, destination, ct).ConfigureAwait(false);
+
+        async IAsyncEnumerable<Decision.Decided> DecisionsAsync()
+        {
+            foreach (var row in last.Decisions())
+                yield return new Decision.Decided(row.Name, row.Value.ToString());
+        }
     }
 
     private async Task WriteAsync(

@@ -21,6 +21,8 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
 
     private const string AddUser = "An admin adds users and creates tokens with 'paxos users add'.";
 
+    private static readonly TimeSpan CatchUpInterval = TimeSpan.FromSeconds(1);
+
     private readonly Lock gate = new();
     private volatile ImmutableSortedDictionary<string, User> users = UserMachine.Nobody;
     private IReplicatedMachine<UserChange, bool>? machine;
@@ -34,6 +36,20 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
     private long? lastReadAt;
 
     public void Open(IReplicatedMachine<UserChange, bool> replicated) => machine = replicated;
+
+    /// <summary>Catches up after each replay of the log, so that the node knows its users in an outage, even if none has come yet.</summary>
+    public async Task KeepKnownAsync(CancellationToken ended)
+    {
+        while (!ended.IsCancellationRequested)
+        {
+            await Task.Delay(CatchUpInterval, time, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            bool isKnown;
+            lock (gate)
+                isKnown = caughtUpAt is not null;
+            if (!isKnown && !ended.IsCancellationRequested)
+                await NextRead().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
 
     public StateMachine<UserChange, bool> NewMachine()
     {

@@ -16,6 +16,9 @@ internal sealed class Incumbents(Member self, string ownAddress, int silentAfter
 {
     private const int MaxRivals = 64;
 
+    // A copy tries each address that it knows for a few beats, so it reaches this node only now and then.
+    private const int NoticeBeats = 30;
+
     private readonly SortedDictionary<NodeId, (Sighting Last, long Beat)> incumbents = [];
 
     // The oldest first.
@@ -27,7 +30,8 @@ internal sealed class Incumbents(Member self, string ownAddress, int silentAfter
 
     /// <summary>One sentence for each rival that has kept trying for longer than a move needs.</summary>
     public IEnumerable<string> Notices => rivals
-        .Where(rival => rival.Why is not null && IsRecent(rival.LastBeat) && rival.LastBeat - rival.FirstBeat > silentAfterBeats)
+        .Where(rival => rival.Why is not null && rival.LastBeat - rival.FirstBeat > silentAfterBeats)
+        .Where(rival => beat - rival.LastBeat <= NoticeBeats)
         .Select(rival => rival.Why!)
         .Distinct();
 

@@ -125,7 +125,8 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         pendingBytes += SizeOf(request);
         Timers.StartSingleTimer(id, new Due(id), timeout);
         open!.Roles.Tell(new Call(id, timeout, request, hasProposer));
-        if (caller is not Caller.Remote && DecisionCall.NeedsOthers(open.Group.Configuration, node.Self.Id, hasProposer))
+        // On a full disk, this node's proposer may be unable to store its ballot.
+        if (caller is not Caller.Remote && DecisionCall.NeedsOthers(open.Group.Configuration, node.Self.Id, hasProposer && !IsFull))
             HandOn(id, call);
     }
 
@@ -222,6 +223,8 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
             response = failed with { Message = LostValue(failed.Name) };
         Reply(ended.Caller, response);
     }
+
+    private bool IsFull => !node.Board.Disk.HasRoom(node.Self.Id);
 
     private static string LostValue(string name) =>
         $"This node has lost the value of '{name}', and no other member has told it in time. The node's status has the remedy.";

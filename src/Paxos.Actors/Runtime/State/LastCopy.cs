@@ -12,6 +12,8 @@ namespace Paxos.Actors.State;
 /// </summary>
 internal sealed class LastCopy : IDisposable
 {
+    public const string Loss = "was deleted or replaced";
+
     private readonly ConcurrentDictionary<GroupId, Replica> replicas = new();
     private ChosenStore? store;
     private KnownValues? decisions;
@@ -20,7 +22,7 @@ internal sealed class LastCopy : IDisposable
     public required Task Complete { get; init; }
 
     public static string Advice(string file) =>
-        $"The file {file} was deleted or replaced, so a restart would not find what this node acknowledges. The process may hold the last "
+        $"The file {file} {Loss}, so a restart would not find what this node acknowledges. The process may hold the last "
         + "copy of the data. Before any restart, save it with 'paxos backup FILE --endpoints THIS-NODE', or in an app "
         + "with BackupLastCopyAsync. "
         + "If a majority of the voters still serves, replace this node. Otherwise restore that backup.";

@@ -1,4 +1,5 @@
 using Paxos.Actors;
+using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 
 namespace Paxos.Node.Client;
@@ -16,7 +17,7 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
     public async Task<Outcome> FetchAsync(string path, CancellationToken ct)
     {
         var said = new List<string>();
-        var refusing = new List<Uri>();
+        var refusing = new List<(Uri, string)>();
         await foreach (var (endpoint, silent) in SideBySide.AskAsync(endpoints, node.ProbeAsync, ct))
         {
             var answer = silent ?? await FetchAsync(endpoint.At(BackupRoute.Path), path, ct);
@@ -27,12 +28,16 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
                 return new Outcome(invalid.Code, null, endpoint, [Line(endpoint, failure)]);
             said.Add(Line(endpoint, failure));
             if (failure is not Answer.Unreachable)
-                refusing.Add(endpoint);
+                refusing.Add((endpoint, failure.Detail));
         }
-        foreach (var endpoint in refusing)
+        foreach (var (endpoint, refusal) in refusing)
         {
-            if (await FetchAsync(endpoint.At(BackupRoute.LastCopyPath), path, ct) is Answer.Settled settled)
+            var answer = await FetchAsync(endpoint.At(BackupRoute.LastCopyPath), path, ct);
+            if (answer is Answer.Settled settled)
                 return new Outcome(ExitCode.Done, settled, endpoint, said);
+            // That refusal advises this very command.
+            if (refusal.Contains(LastCopy.Loss, StringComparison.Ordinal))
+                said.Add(Line(endpoint, new Answer.Refused($"no last copy either: {((Answer.Unsettled)answer).Detail}")));
         }
         return new Outcome(refusing.Count > 0 ? ExitCode.Refused : ExitCode.Usage, null, null, said);
     }

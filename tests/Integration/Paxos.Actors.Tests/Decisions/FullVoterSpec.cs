@@ -29,6 +29,17 @@ public sealed class FullVoterSpec
     });
 
     [Fact]
+    public Task A_node_that_cannot_store_a_ballot_passes_its_calls_on() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        await cluster.SetFreeSpaceAsync("c", mebibytes: 0);
+        cluster.DiskOf("c").Fill();
+        Assert.Null(await cluster["c"].ReadDecisionAsync("shape"));
+        Assert.Equal("round", await cluster["c"].DecideAsync("shape", "round"));
+        Assert.NotEqual(0, cluster.DiskOf("c").Failures);
+    });
+
+    [Fact]
     public Task No_change_makes_the_quorum_need_a_full_voter() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();

@@ -51,6 +51,19 @@ public sealed class PostgresTests(PostgresTests.Fixture fixture, ITestOutputHelp
     }
 
     [PostgresFact]
+    public async Task The_doctor_passes_on_a_healthy_node()
+    {
+        await cluster.ReadyAsync(cluster.Ids);
+        await cluster.KillAsync("c");
+        await using var doctor = new NodeProcess(["doctor", cluster.DataOf("c")]);
+        var exitCode = await doctor.ExitAsync();
+        cluster.Start("c");
+        await cluster.ReadyAsync(cluster.Ids);
+        Assert.True(exitCode == 0, doctor.Printed);
+        Assert.Contains("elsewhere", doctor.Printed, StringComparison.Ordinal);
+    }
+
+    [PostgresFact]
     public async Task A_node_ends_with_exit_code_2_if_its_database_is_that_of_another_node_or_does_not_answer()
     {
         var (file, ports) = (cluster.DataOf("shared.conf"), FreePorts.Take(2));

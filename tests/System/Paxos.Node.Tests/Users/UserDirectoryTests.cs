@@ -53,6 +53,20 @@ public sealed class UserDirectoryTests
         Assert.Equal(Ann, await OwnerAsync(directory, "ann.1"));
     }
 
+    [Fact]
+    public async Task A_node_knows_its_users_in_an_outage_although_none_has_come_before()
+    {
+        var (directory, log) = Create(TimeProvider.System);
+        await log.ApplyAsync(new UserChange("ann", null, Ann));
+        using var ended = new CancellationTokenSource();
+        var keeping = directory.KeepKnownAsync(ended.Token);
+        await Processes.Eventually.HoldsAsync(() => Task.FromResult(Volatile.Read(ref reads) > 0), () => "The log was not read.");
+        await ended.CancelAsync();
+        await keeping;
+        isCutOff = true;
+        Assert.Equal(Ann, await OwnerAsync(directory, "ann.1", mayBeRemoved: true));
+    }
+
     private static async Task<User?> OwnerAsync(UserDirectory directory, string token, bool mayBeRemoved = false) =>
         (await directory.AuthenticateAsync(token, null, mayBeRemoved, default)).User;
 
