@@ -37,7 +37,7 @@ public sealed class ActorsBugTests
     {
         var (bug, right, compilation) = Compile(name);
         var (spec, fact) = bug.Spec!.Split('.') is [var first, var second] ? (first, second) : throw new InvalidDataException($"{bug.Spec} is not CLASS.METHOD.");
-        var method = new Regex($@"\[(Fact|Theory)\]\s+(\[(InlineData|MemberData|Trait).*\]\s+)*public (async Task|Task|void) {Regex.Escape(fact)}\(");
+        var method = new Regex($@"\[\w*(Fact|Theory)\]\s+(\[(InlineData|MemberData|Trait).*\]\s+)*public (async Task|Task|void) {Regex.Escape(fact)}\(");
         var project = Assert.Single(
             Directory.GetDirectories(Path.Combine(Repository.Root, "tests"), "*.Tests", SearchOption.AllDirectories),
             folder => Directory.GetFiles(folder, spec + ".cs", SearchOption.AllDirectories).Any(file => method.IsMatch(File.ReadAllText(file))));
