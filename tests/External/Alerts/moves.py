@@ -40,6 +40,7 @@ METRICS = [
     ('decisions_disk_reserve_bytes', '', '1000', '1000'),
     ('state_size_bytes', GROUP, '60', '90'),
     ('state_quota_bytes', '', '100', '100'),
+    ('storage_damaged_files', '', '0', '1'),
     ('snapshot_failures_total', GROUP, '0', '+1'),
     ('snapshot_written_bytes_total', GROUP, '+60', '+60'),
     *((f'{name}_duration_seconds_bucket', f'{GROUP}{stage}le="{bound}"', '+100', faulty)

@@ -18,6 +18,18 @@ public sealed class ScrubSpec
     });
 
     [Fact]
+    public Task An_idle_node_writes_its_damaged_snapshot_again() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(
+            "paxos.scrub.pause = 1s\npaxos.log { snapshot-every-slots = 25, snapshot-soonest-slots = 25 }", nodes: 1);
+        for (var i = 0; i < 30; i++)
+            await cluster["a"].Register<string>("key").WriteAsync($"{DamagedFile.Mark}-value");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
+        new DamagedFile(cluster.DirectoryOf("a"), "snapshot").Strike("bit");
+        await cluster.RepairedAsync("a");
+    });
+
+    [Fact]
     public Task Damage_that_the_node_cannot_repair_stays_in_its_status_with_the_remedy() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(
