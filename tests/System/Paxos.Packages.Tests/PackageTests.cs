@@ -32,7 +32,7 @@ public sealed class PackageTests(Packages packages)
             using var again = package.GetEntry($"{NameOf(file)}.nuspec")!.Open();
             Assert.All(
                 XDocument.Load(again).Descendants().Where(element => element.Name.LocalName == "dependency" && $"{element.Attribute("id")}".Contains("\"Akka")),
-                akka => Assert.EndsWith("1.6.0)", akka.Attribute("version")!.Value));
+                akka => Assert.EndsWith("1.6.0-0)", akka.Attribute("version")!.Value));
             Assert.True(File.Exists(Path.ChangeExtension(file, "snupkg")), $"{NameOf(file)} has no symbols.");
         }
     }

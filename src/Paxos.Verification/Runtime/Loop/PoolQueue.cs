@@ -15,7 +15,9 @@ internal sealed class PoolQueue
 
     private PoolQueue()
     {
-        execute = Method(typeof(Task), "ExecuteFromThreadPool").CreateDelegate<Action<Task, Thread?>>();
+        // The first name is that of .NET 11.
+        execute = (typeof(Task).GetMethod("ExecuteDirectly", Any) ?? Method(typeof(Task), "ExecuteFromThreadPool"))
+            .CreateDelegate<Action<Task, Thread?>>();
         var pool = Field(typeof(ThreadPool), "s_workQueue").GetValue(null)!;
         var locals = Method(pool.GetType(), "GetOrCreateThreadLocals").Invoke(pool, null)!;
         var queue = Field(locals.GetType(), "workStealingQueue").GetValue(locals)!;
