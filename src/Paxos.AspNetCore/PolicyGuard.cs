@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Authorization.Policy;
+using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.Extensions.DependencyInjection;
 using Paxos.AspNetCore.Http;
 
@@ -8,7 +9,8 @@ namespace Paxos.AspNetCore;
 /// <summary>Lets only requests that meet a policy of the app reach the routes, and converts exceptions to error responses.</summary>
 /// <remarks>
 /// <c>RequireAuthorization</c> would not do, because <c>AllowAnonymous</c> on an outer group overrides it, and because the CLI cannot
-/// follow a redirect to a login page.
+/// follow a redirect to a login page. So the check runs in the authorization middleware, before anything that could answer in the route's
+/// place. If that middleware is skipped or missing, the check runs before the route.
 /// </remarks>
 internal sealed class PolicyGuard(string policyName, Action<Exception> onBug)
 {
@@ -16,12 +18,26 @@ internal sealed class PolicyGuard(string policyName, Action<Exception> onBug)
     {
         var route = endpoint.RequestDelegate!;
         endpoint.RequestDelegate = context => ServeAsync(context, route);
+        // Not IAuthorizeData, with which the routes would fail in an app without the middleware.
+        endpoint.Metadata.Add(new AuthorizationPolicyBuilder().RequireAssertion(AdmitsAsync).Build());
+        endpoint.Metadata.Add(new NeverCached());
     });
+
+    private async Task<bool> AdmitsAsync(AuthorizationHandlerContext authorization)
+    {
+        if (authorization.Resource is not HttpContext context)
+            return true;
+        if (await RefuseAsync(context) is { } refusal)
+            context.RequestServices = new RefusalServices(context.RequestServices, refusal);
+        else
+            context.Items[this] = policyName;
+        return context.Items.ContainsKey(this);
+    }
 
     private async Task ServeAsync(HttpContext context, RequestDelegate route)
     {
         Responses.Protect(context);
-        if (await RefuseAsync(context) is { } refusal)
+        if (!context.Items.Remove(this) && await RefuseAsync(context) is { } refusal)
         {
             await refusal.WriteAsync(context);
             return;
@@ -48,5 +64,33 @@ internal sealed class PolicyGuard(string policyName, Action<Exception> onBug)
         var result = await evaluator.AuthorizeAsync(policy, await evaluator.AuthenticateAsync(policy, context), context, resource: context);
         var detail = $"The request does not meet the app's authorization policy '{policyName}'. Check --token-file or --certificate.";
         return result.Succeeded ? null : result.Challenged ? Problem.Unauthenticated(detail) : Problem.Forbidden(detail);
+    }
+
+    /// <summary>The middleware asks the request's services how to refuse. The app's own handler may redirect.</summary>
+    private sealed class RefusalServices(IServiceProvider app, Problem refusal) : IServiceProvider, IAuthorizationMiddlewareResultHandler
+    {
+        public object? GetService(Type serviceType) =>
+            serviceType == typeof(IAuthorizationMiddlewareResultHandler) ? this : app.GetService(serviceType);
+
+        public Task HandleAsync(RequestDelegate next, HttpContext context, AuthorizationPolicy policy, PolicyAuthorizationResult result)
+        {
+            context.RequestServices = app;
+            Responses.Protect(context);
+            return refusal.WriteAsync(context);
+        }
+    }
+
+    /// <summary>The output cache ignores <c>Cache-Control</c>, and uses the last policy of an endpoint after its base policies.</summary>
+    private sealed class NeverCached : IOutputCachePolicy
+    {
+        public ValueTask CacheRequestAsync(OutputCacheContext context, CancellationToken cancellation)
+        {
+            (context.EnableOutputCaching, context.AllowCacheLookup, context.AllowCacheStorage) = (false, false, false);
+            return default;
+        }
+
+        public ValueTask ServeFromCacheAsync(OutputCacheContext context, CancellationToken cancellation) => default;
+
+        public ValueTask ServeResponseAsync(OutputCacheContext context, CancellationToken cancellation) => default;
     }
 }
