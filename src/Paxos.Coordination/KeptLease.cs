@@ -1,3 +1,4 @@
+using Paxos.Actors.Platforms;
 using Paxos.Protocol.Leases;
 
 namespace Paxos.Coordination;
@@ -10,7 +11,7 @@ internal sealed class KeptLease
     private readonly Lock gate = new();
     private readonly LeaseClock clock;
     private readonly LeaseHold hold;
-    private readonly ITimer expiry;
+    private readonly Alarm expiry;
     private readonly TaskCompletionSource won = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<LossReason?> ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource lost = new();
@@ -22,7 +23,7 @@ internal sealed class KeptLease
         this.clock = clock;
         hold = new LeaseHold((ulong)times.Timeout.TotalMilliseconds, (ulong)times.Interval.TotalMilliseconds);
         Lost = lost.Token;
-        expiry = clock.Time.CreateTimer(_ => CheckExpiry(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        expiry = Alarm.Create(clock.Time, CheckExpiry);
     }
 
     public ulong Ticket { get; }
@@ -68,6 +69,9 @@ internal sealed class KeptLease
     /// <summary>Completes when the lease has ended, with the reason. Null: the owner has released it.</summary>
     public Task<LossReason?> Ended => ended.Task;
 
+    /// <summary>The result of <see cref="Ended"/>, or null.</summary>
+    public LossReason? Loss => Ended.IsCompletedSuccessfully ? Ended.Result : null;
+
     /// <summary>Set when the owner begins to release the lease, also after it has lost it.</summary>
     public TaskCompletionSource Releasing { get; } = new();
 
@@ -105,8 +109,7 @@ internal sealed class KeptLease
         if (!won.TrySetResult())
             LeaseMeter.OnEnded(reason);
         ended.TrySetResult(reason);
-        // The callbacks are the app's, and may block.
-        _ = Task.Run(lost.Cancel);
+        AlarmThreads.Cancel(clock.Platform, lost);
     }
 
     /// <summary>Returns true once, for the one that tells the owner about the loss.</summary>
@@ -140,15 +143,17 @@ internal sealed class KeptLease
         End(LossReason.Expired);
     }
 
-    private void AwaitExpiry() => expiry.Change(UntilExpiry + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
+    private void AwaitExpiry() => expiry.Set(UntilExpiry + TimeSpan.FromMilliseconds(1));
 }
 
 /// <summary>A clock that never goes back, in milliseconds.</summary>
-internal sealed class LeaseClock(TimeProvider time)
+internal sealed class LeaseClock(TimeProvider time, Platform platform)
 {
     private readonly long start = time.GetTimestamp();
 
     public TimeProvider Time => time;
+
+    public Platform Platform => platform;
 
     public ulong NowMs => (ulong)time.GetElapsedTime(start).TotalMilliseconds;
 }

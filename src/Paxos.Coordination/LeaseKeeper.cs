@@ -30,7 +30,7 @@ internal sealed class LeaseKeeper
     private LeaseKeeper(IMachineCalls calls, TimeProvider time)
     {
         this.calls = calls;
-        clock = new LeaseClock(time);
+        clock = new LeaseClock(time, calls.Sessions.Platform);
     }
 
     public Platform Platform => calls.Sessions.Platform;

@@ -143,11 +143,14 @@ public sealed class PaxosLease : Lease
         await ((Task)acquired).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!acquired.IsCompletedSuccessfully || held is not { } lease)
             return;
-        // A cluster singleton ignores a loss that it hears of before the result of Acquire.
-        var notBefore = Task.Delay(times.Interval, time);
         var callback = onLost;
-        var loss = await lease.Ended.ConfigureAwait(false);
-        await notBefore.ConfigureAwait(false);
+        // A cluster singleton ignores a loss that it hears of before the result of Acquire.
+        Alarm.Once(time, times.Interval, () => lease.Lost.UnsafeRegister(_ => TellLoss(lease, callback), null));
+    }
+
+    private void TellLoss(KeptLease lease, Action<Exception?>? callback)
+    {
+        var loss = lease.Loss;
         // The owner may have called Release or Acquire in the meantime. A later Acquire of the same lease has its own callback.
         if (loss is null || lease != held || callback != onLost || !lease.TryTellLoss())
             return;

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -21,11 +22,13 @@ internal sealed class LogSession
     private readonly CancellationTokenSource ended = new();
     private readonly TaskCompletionSource closing = new();
     private readonly Lock gate = new();
+    private readonly Alarm alarm;
 
     // The numbers of the commands that wait for their results.
     private readonly HashSet<ulong> waiting = [];
     private ulong sequence;
     private ulong acknowledged;
+    private ulong nonce;
     private volatile bool isEndedByStop;
 
     // The log last renewed the session at this time or later. So the session cannot end before its timeout has passed since this time.
@@ -35,7 +38,9 @@ internal sealed class LogSession
     {
         (this.calls, this.timeout, Number, renewedAt) = (calls, timeout, number, openedAt);
         context = calls.Sessions;
-        _ = KeepAliveAsync();
+        alarm = Alarm.Create(context.Platform.Time, OnAlarm);
+        alarm.Set(IntervalOf(timeout));
+        _ = AwaitEndAsync();
     }
 
     /// <summary>The session's number in the log.</summary>
@@ -194,9 +199,24 @@ internal sealed class LogSession
             renewedAt = Math.Max(renewedAt, sentAt);
     }
 
-    private async Task KeepAliveAsync()
+    private void OnAlarm()
     {
-        using var timer = new PeriodicTimer(IntervalOf(timeout), context.Platform.Time);
+        if (Ended.IsCancellationRequested)
+            return;
+        var silence = Silence;
+        if (MayHaveEnded(silence, timeout))
+        {
+            _ = CloseAsync();
+            return;
+        }
+        alarm.Set(IntervalOf(timeout));
+        if (silence >= timeout / 3)
+            _ = RenewAsync(new Command.KeepAlive(Number, Interlocked.Increment(ref nonce)));
+    }
+
+    private async Task AwaitEndAsync()
+    {
+        using var keepingAlive = alarm;
         using var holding = context.Holdings.Add();
         await using var whenEnding = context.Holdings.Ending.UnsafeRegister(static session => ((LogSession)session!).OnStop(), this)
             .ConfigureAwait(false);
@@ -204,25 +224,7 @@ internal sealed class LogSession
             .ConfigureAwait(false);
         await using var whenLeft = context.ClusterLeft().UnsafeRegister(static session => ((LogSession)session!).End(), this)
             .ConfigureAwait(false);
-        try
-        {
-            for (var nonce = 1UL; await timer.WaitForNextTickAsync(Ended).ConfigureAwait(false); nonce++)
-            {
-                var silence = Silence;
-                if (MayHaveEnded(silence, timeout))
-                {
-                    await CloseAsync().ConfigureAwait(false);
-                }
-                else if (silence >= timeout / 3)
-                {
-                    _ = RenewAsync(new Command.KeepAlive(Number, nonce));
-                }
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The session has ended.
-        }
+        await Task.Delay(Timeout.InfiniteTimeSpan, context.Platform.Time, Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // Only the owner may close the session, because it may still use a lock of the session.
         if (isEndedByStop)
             await closing.Task.ConfigureAwait(false);
@@ -252,5 +254,5 @@ internal sealed class LogSession
         End();
     }
 
-    private void End() => _ = ended.CancelAsync();
+    private void End() => AlarmThreads.Cancel(context.Platform, ended);
 }

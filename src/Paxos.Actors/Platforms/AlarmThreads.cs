@@ -1,0 +1,84 @@
+namespace Paxos.Actors.Platforms;
+
+/// <summary>Runs the callbacks of alarms and of lost locks without the thread pool, which the app may have blocked.</summary>
+/// <remarks>Invariant: while a callback waits, a thread exists that runs none. So a callback that blocks delays no other one.</remarks>
+internal static class AlarmThreads
+{
+    private static readonly TimeSpan EndAfterIdle = TimeSpan.FromSeconds(10);
+
+    // An object, because Monitor.Wait needs one.
+    private static readonly object Gate = new();
+    private static readonly Queue<Action> Waiting = new();
+    private static int freeThreads;
+
+    /// <summary>Returns when the token shows the cancellation. Its callbacks are the app's, so they run on another thread.</summary>
+    public static void Cancel(Platform platform, CancellationTokenSource source)
+    {
+        if (platform.Time != Platform.Real.Time)
+        {
+            _ = source.CancelAsync();
+        }
+        else if (!source.IsCancellationRequested)
+        {
+            // CancelAsync would leave the callbacks, and with them all linked tokens, to the thread pool.
+            Run(() => CancelQuietly(source));
+            SpinWait.SpinUntil(() => source.IsCancellationRequested);
+        }
+    }
+
+    public static void Run(Action callback)
+    {
+        lock (Gate)
+        {
+            Waiting.Enqueue(callback);
+            Wake();
+        }
+    }
+
+    private static void CancelQuietly(CancellationTokenSource source)
+    {
+        try
+        {
+            source.Cancel();
+        }
+        catch (AggregateException)
+        {
+            // A callback of the app has thrown. All others have run, and the process must not end.
+        }
+    }
+
+    private static void Wake()
+    {
+        if (freeThreads > 0)
+        {
+            Monitor.Pulse(Gate);
+            return;
+        }
+        new Thread(Work) { IsBackground = true, Name = "paxos-alarm" }.UnsafeStart();
+        freeThreads++;
+    }
+
+    private static void Work()
+    {
+        while (Take() is { } callback)
+        {
+            callback();
+            lock (Gate)
+                freeThreads++;
+        }
+    }
+
+    // Null: the thread has been idle for long, and ends.
+    private static Action? Take()
+    {
+        lock (Gate)
+        {
+            while (Waiting.Count == 0 && Monitor.Wait(Gate, EndAfterIdle))
+                continue;
+            freeThreads--;
+            if (Waiting.TryDequeue(out var callback) && Waiting.Count > 0)
+                Wake();
+            return callback;
+        }
+    }
+}
