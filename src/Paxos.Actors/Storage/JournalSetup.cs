@@ -21,7 +21,8 @@ internal static class JournalSetup
         // This loads the defaults of Akka.Persistence, which may contain the plugin's section.
         Persistence.Instance.Apply(system);
         // Segments hold only the logs.
-        var path = settings.JournalPlugin == SegmentJournal.Section ? SqliteJournal.Section : settings.JournalPlugin;
+        var wanted = settings.JournalPlugin == SegmentJournal.Section ? SqliteJournal.Section : settings.JournalPlugin;
+        var path = AppDataOptions.PluginInPlace(system, wanted, directory);
         var plugin = system.Settings.Config.GetConfig(path)
             ?? throw new PaxosConfigurationException($"The setting paxos.journal-plugin is '{path}', but the configuration has no such section.");
         var isOurPlugin = plugin.GetString("class", "").Split(',')[0].Trim() == typeof(SqliteJournal).FullName;
@@ -58,13 +59,15 @@ internal static class JournalSetup
         SqliteFiles.Prepare(file, mayCreate: !directory.IsFormed);
         directory.NoteJournal(isHere: true);
         // Events in a table with another name are not counted.
-        var isDefaultTable = plugin.GetString("table-mapping", "default") is "default"
-            && plugin.GetString("default.journal.table-name", "journal") is "journal";
+        var isDefaultTable = HasDefaultTable(plugin);
         // The plugin would look for the table at every start, and create indexes that nobody needs.
         if (isDefaultTable)
             SqliteFiles.MakeJournal(file);
         if (isDefaultTable && directory.IsFormed)
+        {
+            AppDataOptions.ThrowIfRecordsWentThere(system, directory);
             SqliteEnd.Check(file, directory.Identity.Incarnation);
+        }
         var owner = (ulong)directory.Identity.Incarnation.Number;
         var section = ConfigurationFactory.ParseString(
             $"""
@@ -86,6 +89,9 @@ internal static class JournalSetup
             End = isDefaultTable && !isOurPlugin ? SqliteFiles.With(file, connection => SqliteEnd.Begin(file, owner, connection)) : null,
         };
     }
+
+    public static bool HasDefaultTable(Config plugin) => plugin.GetString("table-mapping", "default") is "default"
+        && plugin.GetString("default.journal.table-name", "journal") is "journal";
 
     // A new section, because no fallback can change a setting of the app.
     private static string AddCopy(ActorSystem system, string path, Config plugin)

@@ -1,0 +1,50 @@
+using Akka.Actor;
+using Akka.Persistence.Sql.Config;
+using LinqToDB;
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>
+/// An app's <see cref="DataOptionsSetup"/> replaces the connection of every instance of Akka.Persistence.Sql, so also of ours.
+/// </summary>
+/// <remarks>Invariant: the records go to the place that the node checks at its start.</remarks>
+internal static class AppDataOptions
+{
+    private const string Redirects = "The app's DataOptionsSetup would send the journal of Paxos into the app's database.";
+    private const string UseMulti = "Use a MultiDataOptionsSetup that names only the app's own plugins.";
+
+    /// <summary>Returns the section of the plugin that keeps the records where the wanted one is meant to.</summary>
+    /// <exception cref="PaxosConfigurationException">There is no such plugin.</exception>
+    public static string PluginInPlace(ActorSystem system, string wanted, DataDirectory directory)
+    {
+        if (!IsSetUp(system) || system.Settings.Config.GetConfig(wanted) is not { } plugin)
+            return wanted;
+        var (provider, connection) = (plugin.GetString("provider-name", ""), plugin.GetString("connection-string", ""));
+        if (provider.StartsWith(ProviderName.SQLite, StringComparison.Ordinal) && string.IsNullOrEmpty(connection))
+        {
+            // Our own plugin has the same file and table.
+            return JournalSetup.HasDefaultTable(plugin)
+                ? SqliteJournal.Section
+                : throw new PaxosConfigurationException($"{Redirects} {UseMulti}");
+        }
+        // A node that has run with the setup is left to the checks of its journal. Other databases have none that the setup could bypass.
+        return provider.StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal) && !directory.IsFormed && !string.IsNullOrEmpty(connection)
+            ? throw new PaxosConfigurationException($"{Redirects} {UseMulti}")
+            : wanted;
+    }
+
+    /// <exception cref="PaxosConfigurationException">An earlier version has written the records into the app's database.</exception>
+    public static void ThrowIfRecordsWentThere(ActorSystem system, DataDirectory directory)
+    {
+        if (!IsSetUp(system) || SqliteFiles.HighestOrdering(directory.JournalFile) > 0)
+            return;
+        throw new PaxosConfigurationException(
+            $"The journal {directory.JournalFile} is empty. An earlier version has probably followed the app's DataOptionsSetup, and "
+            + "written the records into the table 'journal' of the app's database. Delete nothing. Copy the rows whose persistence_id "
+            + $"contains '{directory.Identity.Incarnation}' into the same table of this file, and start the node again. "
+            + "docs/operations/earlier-builds.md has the statement.");
+    }
+
+    private static bool IsSetUp(ActorSystem system) => system.Settings.Setup.Get<DataOptionsSetup>().HasValue;
+}
