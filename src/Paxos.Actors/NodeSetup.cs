@@ -108,6 +108,8 @@ internal static class NodeSetup
                     : "Its actor system has ended. Start a new one.");
             node.Journal.Dispose();
             directory.Dispose();
+            if (settings.HasTemporaryData)
+                CleanUp.Try(() => Directory.Delete(settings.DataDirectory, recursive: true));
         });
         return node;
     }

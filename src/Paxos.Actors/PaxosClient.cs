@@ -49,6 +49,9 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
 
     TimeProvider ILeaseSource.Clock => Calls.Sessions.Clock;
 
+    /// <inheritdoc/>
+    public Task ReadyAsync(CancellationToken ct = default) => Calls.ReadyAsync(ct);
+
     public IRegister<T> Register<T>(string key, ICodec<T>? codec = null) => Registers.Register(key, codec);
 
     public Task<string> DecideAsync(string name, string value, CancellationToken ct = default) => Calls.DecideAsync(name, value, ct);

@@ -67,6 +67,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         if (setup.Transport is null)
             RemotingCheck.Check(system, Settings);
         (directory, node) = NodeSetup.Open(system, Settings, setup, Ports);
+        IsNew = !directory.IsFormed;
         var registers = RegisterGroups.Create(Settings);
         Registers = RegisterGroups.Open(registers, Settings, Logger);
         machines = setup.Machines.ToDictionary(machine => machine.Name, machine => machine.Host(Settings, node.Time));
@@ -80,7 +81,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         endpoint = system.ActorOf(EndpointActor.Props(node, directory, groups), EndpointName);
         decisions = new DecisionCalls(node, endpoint);
         lists = new DecisionLists(node, endpoint, ReadDecisionAsync);
-        Members = new MemberCalls(system, endpoint, Settings);
+        Members = new MemberCalls(system, endpoint, Settings, node.Board);
         system.ActorOf(
             ReceptionistActor.Props(
                 node,
@@ -91,7 +92,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 range => lists.ListAsync(range, CancellationToken.None),
                 setup.Users is null ? null : new CallerCheck(setup.Users, node.Board, Tls.Of(system) is { HasRules: true, AcceptsBoth: false })),
             ReceptionistActor.Name);
-        _ = setup.Users?.KeepKnownAsync(groups.Membership.Ended);
+        _ = setup.Users?.KeepKnownAsync(node.Board.Ended);
         listeners = setup.Listeners.IsEmpty ? [] : new NodeListeners(this).Start(setup);
         // In this phase, the app has ended its own services, but the node has not left Akka.Cluster yet.
         CoordinatedShutdown.Get(system)
@@ -118,6 +119,9 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     public PaxosSettings Settings { get; }
 
     internal ActorSystem System { get; }
+
+    /// <summary>True if the data directory had no journal at the start.</summary>
+    internal bool IsNew { get; }
 
     internal ILoggingAdapter Logger { get; }
 

@@ -176,7 +176,7 @@ internal sealed class LeaseKeeper
         // A query may be newer than the notifications that follow it. Each token is the index of its grant.
         var (revision, lastToken) = (0UL, (ulong?)null);
         var left = calls.Sessions.ClusterLeft();
-        await foreach (var @event in WatchAlwaysAsync(LeaseMachine.TopicOf(name), ct).ConfigureAwait(false))
+        await foreach (var @event in WatchTopicAsync(LeaseMachine.TopicOf(name), ct).ConfigureAwait(false))
         {
             if (@event.Kind == TopicEventKind.Reset && left.IsCancellationRequested)
                 (revision, lastToken, left) = (0, null, calls.Sessions.ClusterLeft());
@@ -194,33 +194,9 @@ internal sealed class LeaseKeeper
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // A watch fails while the node starts, or if an app finds no member for a while. The next one begins with a reset.
-    private async IAsyncEnumerable<TopicEvent> WatchAlwaysAsync(string topic, [EnumeratorCancellation] CancellationToken ct)
-    {
-        while (true)
-        {
-            var events = calls.WatchAsync(topic, isPrefix: false, after: null, ct).GetAsyncEnumerator(ct);
-            await using (events.ConfigureAwait(false))
-            {
-                while (await HasNextAsync(events).ConfigureAwait(false))
-                    yield return events.Current;
-            }
-
-            await Task.Delay(RetryAfter, clock.Time, ct).ConfigureAwait(false);
-        }
-    }
-
-    private async ValueTask<bool> HasNextAsync(IAsyncEnumerator<TopicEvent> events)
-    {
-        try
-        {
-            return await events.MoveNextAsync().ConfigureAwait(false);
-        }
-        catch (PaxosException e) when (MayPass(e) && !calls.Sessions.Stopped.IsCancellationRequested)
-        {
-            return false;
-        }
-    }
+    // Local, because a query or a renewal follows each reset.
+    private IAsyncEnumerable<TopicEvent> WatchTopicAsync(string topic, CancellationToken ct) =>
+        calls.WatchAsync(topic, isPrefix: false, after: null, ct, WatchMode.Local);
 
     // The request may have been applied, or may still be. Under its idempotency key, a repetition returns its ticket and adds no second one.
     // If the repetition is the first copy to be applied, it holds the lease until the release that follows.
@@ -339,6 +315,9 @@ internal sealed class LeaseKeeper
         }
         catch (Exception e) when (e is PaxosException or TimeoutException or ArgumentException)
         {
+            // A place in a queue has no expiry, so its owner would wait for ever on a node that has failed.
+            if (e is NotAppliedException { Reason: NotAppliedReason.NotMember or NotAppliedReason.Forbidden })
+                Array.ForEach(Array.FindAll(renewed, lease => !lease.Won.IsCompleted), lease => lease.End(LossReason.Expired));
             _ = renewal.ContinueWith(static late => late.Exception, TaskScheduler.Default);
             return false;
         }
@@ -370,7 +349,7 @@ internal sealed class LeaseKeeper
         _ = lease.Won.ContinueWith(_ => ending.Cancel(), TaskScheduler.Default);
         try
         {
-            await foreach (var @event in calls.WatchAsync(LeaseMachine.TopicOf(attempt), isPrefix: false, after: null, ending.Token).ConfigureAwait(false))
+            await foreach (var @event in WatchTopicAsync(LeaseMachine.TopicOf(attempt), ending.Token).ConfigureAwait(false))
             {
                 var state = @event.Kind == TopicEventKind.Notification ? TicketState.Decode(@event.Notification)[0] : default;
                 if (state.IsValid)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace Paxos.Hosting;
 
@@ -11,11 +12,23 @@ internal static class Hocon
 
     /// <summary>Returns the section with all settings that have a value.</summary>
     public static string Section(string path, params (string Name, object? Value)[] settings) =>
-        $"{path} {JsonSerializer.Serialize(Settings(settings), Format)}";
+        $"{path} {ToJson(Settings(settings))!.ToJsonString(Format)}";
 
     /// <summary>Returns the value for a section inside another one.</summary>
     public static object Settings(params (string Name, object? Value)[] settings) => settings.Where(setting => setting.Value is not null).ToDictionary();
 
     public static string? Duration(TimeSpan? duration) =>
         duration is { } time ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds}ms") : null;
+
+    // Not JsonSerializer, because an app may have turned its reflection off.
+    private static JsonNode? ToJson(object? value) => value switch
+    {
+        null => null,
+        string text => text,
+        bool flag => flag,
+        int number => number,
+        IEnumerable<string> texts => new JsonArray([.. texts.Select(ToJson)]),
+        Dictionary<string, object?> section => new JsonObject(section.Select(each => KeyValuePair.Create(each.Key, ToJson(each.Value)))),
+        _ => throw new ArgumentException($"A setting cannot be a {value.GetType()}.", nameof(value)),
+    };
 }

@@ -21,6 +21,9 @@ public sealed class PaxosClientOptions
     /// <summary>How long an operation may take.</summary>
     public TimeSpan? OperationTimeout { get; set; }
 
+    /// <summary>True: the host's start waits until a member serves calls. <c>HostOptions.StartupTimeout</c> limits the wait.</summary>
+    public bool WaitUntilReady { get; set; }
+
     internal string ToHocon() => Hocon.Section(
         "paxos.client",
         ("system", System),

@@ -18,6 +18,8 @@ namespace Paxos.Hosting;
 /// <summary>Adds Paxos to an app with Akka.Hosting.</summary>
 public static class PaxosHostingExtensions
 {
+    private const string SleepingScheduler = "Paxos.Remoting.SleepingScheduler, Paxos.Remoting";
+
     /// <summary>
     /// Makes the actor system a node of a Paxos cluster. The node starts with the actor system. Remoting is turned on, with the settings
     /// that Paxos recommends (<see cref="PaxosExtension.RemotingConfig"/>), and listens at the node's address. Akka.Cluster can use the
@@ -31,10 +33,12 @@ public static class PaxosHostingExtensions
         if (options.Setup is { } setup)
             builder.AddSetup(setup);
         builder.WithGuard(NodeListenGuard.Check).WithDefaults();
+        if (options.UseSleepingScheduler)
+            builder.AddHocon(Hocon.Section("akka.scheduler", ("implementation", SleepingScheduler)), HoconAddMode.Prepend);
         builder.AddStartup((system, _) => LogCostOfScheduler(system));
         return ClusterRole.In(builder.Configuration.Value) is ""
-            ? builder.WithPaxosExtension<PaxosExtensionProvider>()
-            : builder.WithPaxosExtension<PaxosByRoleProvider>();
+            ? builder.WithPaxosExtension<PaxosExtensionProvider>(options.WaitUntilReady)
+            : builder.WithPaxosExtension<PaxosByRoleProvider>(options.WaitUntilReady);
     }
 
     /// <inheritdoc cref="WithPaxos(AkkaConfigurationBuilder, PaxosOptions)"/>
@@ -61,7 +65,7 @@ public static class PaxosHostingExtensions
     {
         builder.AddHocon(options.ToHocon(), HoconAddMode.Prepend);
         builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("port", 0)), HoconAddMode.Append);
-        return builder.WithGuard(ClientSettings.Check).WithDefaults().WithPaxosExtension<PaxosClientProvider>();
+        return builder.WithGuard(ClientSettings.Check).WithDefaults().WithPaxosExtension<PaxosClientProvider>(options.WaitUntilReady);
     }
 
     /// <inheritdoc cref="WithPaxosClient(AkkaConfigurationBuilder, PaxosClientOptions)"/>
@@ -141,14 +145,17 @@ public static class PaxosHostingExtensions
         if (system.Scheduler is not HashedWheelTimerScheduler)
             return;
         system.Log.Info(
-            "Akka's scheduler wakes up with every tick, which takes most of an idle node's CPU time. To save it, set "
-            + "akka.scheduler.implementation = \"Paxos.Remoting.SleepingScheduler, Paxos.Remoting\".");
+            "Akka's scheduler wakes up with every tick, which takes most of an idle node's CPU time. To save it, set the option "
+            + $"{nameof(PaxosOptions.UseSleepingScheduler)} of WithPaxos.");
     }
 
     // Akka.NET creates the extensions in this order.
-    private static AkkaConfigurationBuilder WithPaxosExtension<T>(this AkkaConfigurationBuilder builder)
-        where T : IExtensionId =>
+    private static AkkaConfigurationBuilder WithPaxosExtension<T>(this AkkaConfigurationBuilder builder, bool waitsUntilReady)
+        where T : IExtensionId
+    {
         builder.WithExtension<T>().WithExtension<RegisteredGateway.Provider>().AddStartup((system, _) => HostedStop.Install(system));
+        return waitsUntilReady ? builder.AddStartup((system, _) => HostedStart.WaitUntilReadyAsync(system)) : builder;
+    }
 
     // An actor system has one setup of each type, but may be a node and a client.
     private static AkkaConfigurationBuilder WithGuard(this AkkaConfigurationBuilder builder, Action<ActorSystem> check)

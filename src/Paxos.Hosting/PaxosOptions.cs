@@ -61,6 +61,27 @@ public sealed class PaxosOptions
     /// <summary>How long an operation may take.</summary>
     public TimeSpan? OperationTimeout { get; set; }
 
+    /// <summary>
+    /// True, for development and tests: the app is a cluster of one, on a free port of 127.0.0.1. It ignores <see cref="Members"/> and all
+    /// other ways to find nodes, and refuses the data directory of a larger cluster.
+    /// </summary>
+    public bool? SingleNode { get; set; }
+
+    /// <summary>True, only with <see cref="SingleNode"/>: the data is in a new temporary directory, which is deleted at the end.</summary>
+    public bool? TemporaryData { get; set; }
+
+    /// <summary>
+    /// True: the host's start waits until the node is ready. So the web server, and hosted services that were added after <c>AddAkka</c>,
+    /// start only when calls are served. <c>HostOptions.StartupTimeout</c> limits the wait.
+    /// </summary>
+    public bool WaitUntilReady { get; set; }
+
+    /// <summary>
+    /// True: the actor system uses a scheduler that sleeps until a task is due, which saves most of an idle node's CPU time. It runs the
+    /// app's timers too.
+    /// </summary>
+    public bool UseSleepingScheduler { get; set; }
+
     /// <summary>The app's state machines, and other settings that a configuration file cannot express.</summary>
     public PaxosSetup? Setup { get; set; }
 
@@ -68,7 +89,7 @@ public sealed class PaxosOptions
         "paxos",
         ("cluster", Cluster),
         ("node", Node),
-        ("members", Members?.ToDictionary(member => member.Key, member => new { address = member.Value })),
+        ("members", Members?.ToDictionary(member => member.Key, member => (object?)Hocon.Settings(("address", member.Value)))),
         ("bootstrap", Bootstrap),
         ("join", Join),
         ("auto-join", AutoJoin),
@@ -76,6 +97,8 @@ public sealed class PaxosOptions
         ("discovery", Discovery?.ToSettings()),
         ("cluster-role", ClusterRole),
         ("healing", Healing?.ToSettings()),
+        ("single-node", SingleNode),
+        ("temporary-data", TemporaryData),
         ("address", Address),
         ("data-dir", DataDirectory),
         ("journal-plugin", JournalPlugin()),

@@ -15,7 +15,7 @@ internal static class AppSettings
     private static readonly string[] Dropped =
     [
         "paxos.members", "paxos.founders", "paxos.address", "paxos.discovery", "paxos.auto-join", "paxos.join",
-        "paxos.client.discovery", "paxos.client.token",
+        "paxos.single-node", "paxos.temporary-data", "paxos.client.discovery", "paxos.client.token",
     ];
 
     public static AkkaConfigurationBuilder Adapt(AkkaConfigurationBuilder app, VirtualSystem owner, Config settings, ITransport transport)

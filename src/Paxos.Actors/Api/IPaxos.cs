@@ -14,6 +14,11 @@ public interface IPaxos
     /// <summary>The replicated registers, with values as bytes.</summary>
     IRegisterStore Registers { get; }
 
+    /// <summary>Completes when calls are served: by this node, or for a client by a member that has a leader.</summary>
+    /// <exception cref="OperationCanceledException">The wait was canceled. The message says what is missing.</exception>
+    /// <exception cref="NotAppliedException">The node has failed, or the actor system has ended.</exception>
+    Task ReadyAsync(CancellationToken ct = default) => Task.CompletedTask;
+
     /// <summary>A replicated register with values of one type.</summary>
     /// <param name="key">1 to 512 bytes as UTF-8, see <see cref="InstanceName"/>.</param>
     /// <param name="codec">

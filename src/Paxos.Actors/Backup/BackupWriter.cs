@@ -95,7 +95,8 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
     private static async Task<FrozenState> FreezeAsync(LogGroup group, CancellationToken ct)
     {
         var freeze = new FreezeQuestion(group.Group);
-        (await group.Client.WaitAsync(ct).ConfigureAwait(false)).Tell(new LogRead(freeze, IsLocal: false), Akka.Actor.ActorRefs.NoSender);
+        (await group.ClientAsync(ct).ConfigureAwait(false)).Tell(new LogRead(freeze, IsLocal: false), Akka.Actor.ActorRefs.NoSender);
+        using var ending = group.Ended.Register(() => freeze.Fail(NodeEnd.Unanswered()));
         return await freeze.Answered.WaitAsync(ct).ConfigureAwait(false);
     }
 

@@ -16,7 +16,10 @@ internal sealed class ClientCalls
 {
     public const string ActorName = "paxos-client";
 
+    private static readonly TimeSpan ReadyCheckInterval = TimeSpan.FromMilliseconds(50);
+
     private readonly IActorRef actor;
+    private readonly KnownCluster cluster;
     private readonly CancellationToken ended;
     private readonly CancellationToken boundTo;
 
@@ -24,7 +27,7 @@ internal sealed class ClientCalls
     public ClientCalls(ActorSystem system, ClientSettings settings, TimeProvider? clock)
     {
         Patience = settings.OperationTimeout * 2;
-        var cluster = new KnownCluster();
+        cluster = new KnownCluster();
         actor = system.ActorOf(PaxosClientActor.Props(settings, cluster), ActorName);
         var ending = new CancellationTokenSource();
         ended = ending.Token;
@@ -39,16 +42,28 @@ internal sealed class ClientCalls
     private ClientCalls(ClientCalls other)
     {
         (actor, ended, Patience, boundTo) = (other.actor, other.ended, other.Patience, other.Sessions.ClusterLeft());
+        cluster = other.cluster;
         Sessions = other.Sessions with { ClusterLeft = () => boundTo };
     }
 
-    /// <summary>How long a watch looks for another member before it fails.</summary>
+    /// <summary>How long a watch bears with a member that no longer serves its group.</summary>
     public TimeSpan Patience { get; }
 
     public SessionContext Sessions { get; }
 
     /// <inheritdoc cref="IMachineCalls.InThisCluster"/>
     public ClientCalls InThisCluster() => new(this);
+
+    /// <inheritdoc cref="IPaxos.ReadyAsync"/>
+    public async Task ReadyAsync(CancellationToken ct)
+    {
+        for (ThrowIfEnded(); cluster.Missing is { } missing; ThrowIfEnded())
+        {
+            await Task.Delay(ReadyCheckInterval, Sessions.Platform.Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (ct.IsCancellationRequested)
+                throw new OperationCanceledException($"The client is not ready. {missing}", ct);
+        }
+    }
 
     public async Task<string> DecideAsync(string name, string value, CancellationToken ct)
     {
@@ -132,6 +147,7 @@ internal sealed class ClientCalls
         Proto.Call call, bool mayRepeat, CancellationToken ct, bool isLimited = true, bool isRenewal = false)
     {
         ct.ThrowIfCancellationRequested();
+        ThrowIfEnded();
         var pending = new PendingCall(call, mayRepeat, isLimited) { IsRenewal = isRenewal, ClusterLeft = boundTo };
         actor.Tell(pending, ActorRefs.NoSender);
         await using var whenCanceled = ct.UnsafeRegister(static (pending, ct) => ((PendingCall)pending!).Cancel(ct), pending).ConfigureAwait(false);
@@ -139,6 +155,12 @@ internal sealed class ClientCalls
             static pending => ((PendingCall)pending!).Fail(PaxosClientActor.GivenUp((PendingCall)pending, "the actor system ended")), pending).ConfigureAwait(false);
         var reply = await pending.Done.ConfigureAwait(false);
         return reply.Failed is { } failed ? throw FailureOf(call, failed) : reply;
+    }
+
+    private void ThrowIfEnded()
+    {
+        if (ended.IsCancellationRequested)
+            throw new NotAppliedException(NotAppliedReason.NoQuorum, "This client's actor system has ended. Nothing was sent.");
     }
 
     private static Exception FailureOf(Proto.Call call, Proto.CallFailed failed) =>

@@ -10,7 +10,12 @@ namespace Paxos.Actors.Clients;
 [SuppressMessage("Design", "CA1001", Justification = "The source of the token holds nothing that must be released.")]
 internal sealed class KnownCluster
 {
+    public const string NoMember = "No member of the cluster answers. Check paxos.client.contacts.";
+
     private volatile CancellationTokenSource left = new();
+
+    /// <summary>Why calls are not served now, or null. Any thread may read it.</summary>
+    public string? Missing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = NoMember;
 
     /// <summary>Null: no member has told it yet. Members of earlier versions never do.</summary>
     public Lineage? Lineage { get; private set; }

@@ -102,6 +102,7 @@ internal sealed class PaxosClientActor(ClientSettings settings, KnownCluster clu
                 OnTick();
                 break;
         }
+        cluster.Missing = current is null ? KnownCluster.NoMember : leader is null ? "The cluster has no leader." : null;
     }
 
     private void OnCall(PendingCall call)

@@ -225,8 +225,9 @@ internal sealed class ReceptionistActor(
                 break;
             case Proto.Call.CallOneofCase.Watch:
                 CallerCheck.Demand(user, Access.Read, call.Watch.Key);
-                watches.Continue(call, call.Watch, box, after =>
-                    store.WatchAsync(call.Watch.Key, call.Watch.IsPrefix, after).ConvertAsync(WatchFormat.ToProto));
+                watches.Continue(call, call.Watch, box, after => ((ReplicatedRegisters)store)
+                    .WatchAsync(call.Watch.Key, call.Watch.IsPrefix, after, ModeOf(call.Watch), CancellationToken.None)
+                    .ConvertAsync(WatchFormat.ToProto));
                 break;
             case Proto.Call.CallOneofCase.MachineCommand:
                 Machines.BeginCommand(call, box, user);
@@ -242,8 +243,9 @@ internal sealed class ReceptionistActor(
                 var next = call.MachineWatch.Next;
                 if (call.MachineWatch.Machine == LeaseGroup.Name)
                     LeaseAccess.DemandWatch(user, next.Key, next.IsPrefix);
-                watches.Continue(call, next, box, after =>
-                    watched.WatchAsync(next.Key, next.IsPrefix, after, CancellationToken.None).ConvertAsync(WatchFormat.ToProto));
+                watches.Continue(call, next, box, after => watched
+                    .WatchAsync(next.Key, next.IsPrefix, after, CancellationToken.None, ModeOf(next))
+                    .ConvertAsync(WatchFormat.ToProto));
                 break;
             case Proto.Call.CallOneofCase.Revoke:
                 var log = LogToRevoke(call.Revoke.Machine, user);
@@ -257,6 +259,9 @@ internal sealed class ReceptionistActor(
                 throw new FormatException("This node does not know this kind of call, because the app runs a later version.");
         }
     }
+
+    // The client repeats the watch, perhaps at another member.
+    private static WatchMode ModeOf(Proto.WatchNext watch) => new() { IsLocal = watch.IsLocal, Patience = TimeSpan.Zero };
 
     private IRevocable LogToRevoke(string machine, User? user)
     {

@@ -14,7 +14,7 @@ internal sealed class WatchPosition(ulong? after, bool isPrefix)
 
     // The newest revision of which the caller has got events, perhaps not all. "told" is the number of these events. "again" is how many of
     // them a new watch has yet to repeat.
-    private ulong last;
+    private ulong last = after ?? 0;
     private int told;
     private int again;
 

@@ -7,7 +7,8 @@ namespace Paxos.Actors.Settings;
 internal static class ClusterRole
 {
     /// <summary>Returns the role, or an empty text.</summary>
-    public static string In(Config config) => SettingText.Unquoted(config.GetString("paxos.cluster-role") ?? "");
+    public static string In(Config config) =>
+        SingleNode.IsOn(config) ? "" : SettingText.Unquoted(config.GetString("paxos.cluster-role") ?? "");
 
     /// <summary>Returns true if a role is set, and this node of Akka.Cluster does not have it.</summary>
     public static bool IsOnlyClient(Config config) =>

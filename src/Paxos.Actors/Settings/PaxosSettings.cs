@@ -25,6 +25,7 @@ public sealed class PaxosSettings
 
     private readonly IReadOnlyDictionary<string, string> protocols;
     private readonly List<string> warnings = [];
+    private string? dataDirectory;
 
     /// <exception cref="PaxosConfigurationException">A setting is missing or invalid.</exception>
     public PaxosSettings(Config paxos)
@@ -37,18 +38,36 @@ public sealed class PaxosSettings
     {
         var read = new SettingReader(paxos, "paxos");
         Cluster = read.Id("cluster");
-        var role = read.Text("cluster-role");
-        AutoJoin = read.Flag("auto-join") || role is not "";
         FoundAfter = read.Duration("found-after");
-        Discovery = DiscoverySettings.Read(read.Section("discovery"), "paxos.discovery", role);
-        Node = AutoJoin && read.Text("node") is "" ? IdFromHostName() : new NodeId(read.Id("node"));
-        Members = FounderList.Read(paxos.GetConfig("members"), read.Texts("founders"), Discovery is not null);
-        Bootstrap = read.Flag("bootstrap") && !AutoJoin;
-        Join = read.Flag("join");
-        if (Bootstrap && Join)
-            throw Wrong("join", "is on, and so is paxos.bootstrap. Use join if the cluster exists already, or bootstrap to form a new one");
-        Self = ReadSelf(read.Text("address") is "" && (AutoJoin || Discovery is not null) ? remotingAddress : read.Text("address"));
-        DataDirectory = DataPath.Read(read, warnings.Add);
+        IsSingleNode = read.Flag("single-node");
+        if (IsSingleNode)
+        {
+            Node = new NodeId(read.Text("node") is "" ? "single" : read.Id("node"));
+            Self = new MemberSettings(Node, remotingAddress ?? $"{SingleNode.Host}:0", NodeRoles.All);
+            (Members, Bootstrap) = (ImmutableSortedDictionary<NodeId, MemberSettings>.Empty.Add(Node, Self), true);
+            warnings.Add("paxos.single-node is on, so this app is a cluster of its own, and shares nothing with its other copies. "
+                + "Use that only for development and tests.");
+        }
+        else
+        {
+            var role = read.Text("cluster-role");
+            AutoJoin = read.Flag("auto-join") || role is not "";
+            Discovery = DiscoverySettings.Read(read.Section("discovery"), "paxos.discovery", role);
+            Node = AutoJoin && read.Text("node") is "" ? IdFromHostName() : new NodeId(read.Id("node"));
+            Members = FounderList.Read(paxos.GetConfig("members"), read.Texts("founders"), Discovery is not null);
+            Bootstrap = read.Flag("bootstrap") && !AutoJoin;
+            Join = read.Flag("join");
+            if (Bootstrap && Join)
+            {
+                throw Wrong(
+                    "join", "is on, and so is paxos.bootstrap. Use join if the cluster exists already, or bootstrap to form a new one");
+            }
+            Self = ReadSelf(read.Text("address") is "" && (AutoJoin || Discovery is not null) ? remotingAddress : read.Text("address"));
+        }
+        HasTemporaryData = read.Flag("temporary-data");
+        if (HasTemporaryData && !IsSingleNode)
+            throw Wrong("temporary-data", "is on, but paxos.single-node is not. A member of a cluster must not forget its votes");
+        dataDirectory = HasTemporaryData ? null : DataPath.Read(read, warnings.Add);
         HttpAddress = read.Text("http-address") is { Length: > 0 } http ? ToUrl(http) : null;
         HttpHosts = read.Texts("http-hosts");
         if (HttpHosts.FirstOrDefault(host => !IsHostName(host)) is { } wrong)
@@ -77,7 +96,7 @@ public sealed class PaxosSettings
         OperationTimeout = read.Duration("operation-timeout");
         HeartbeatInterval = read.Duration("heartbeat-interval");
         SilentAfter = read.Duration("silent-after");
-        Healing = HealingSection.Read(read.Section("healing"), SilentAfter, Members.Values);
+        Healing = IsSingleNode ? null : HealingSection.Read(read.Section("healing"), SilentAfter, Members.Values);
         MaxInFlight = read.AtLeastOne("decisions.max-in-flight");
         Retry = new RetryDelays(read.Duration("decisions.retry-base"), read.Duration("decisions.retry-max"));
         RoundsABlock = read.AtLeastOne("decisions.rounds-a-block");
@@ -139,7 +158,13 @@ public sealed class PaxosSettings
     /// <summary>The host name of this machine, up to its first dot.</summary>
     internal static string ShortHostName => Dns.GetHostName().Split('.')[0];
 
-    public string DataDirectory { get; }
+    public string DataDirectory => dataDirectory ??= Path.Combine(Path.GetTempPath(), $"paxos-{Platform.UniqueName()}");
+
+    /// <summary>True if this node is a cluster of one, whatever the other settings say.</summary>
+    internal bool IsSingleNode { get; }
+
+    /// <summary>True if the data directory is new at each start, and is deleted at the end.</summary>
+    internal bool HasTemporaryData { get; }
 
     public string? HttpAddress { get; }
 

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote.Transport.DotNetty;
 using Paxos.Actors.Exceptions;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Settings;
 
@@ -22,5 +23,7 @@ internal static class StartCheck
     }
 
     public static OpenPort? OpenPortOf(ActorSystem system, Config config) =>
-        OpenPort.OfNodes(config, system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: var ssl } ? ssl : null);
+        SingleNode.IsOn(config)
+            ? null
+            : OpenPort.OfNodes(config, system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: var ssl } ? ssl : null);
 }

@@ -25,11 +25,19 @@ internal static class RemotingCheck
             throw new PaxosConfigurationException(
                 "This actor system has no remoting, so no other node could reach it. Set akka.actor.provider = remote (or cluster).");
         }
+        // Our own transport has taken the address by itself.
+        if (settings.IsSingleNode && AddressQuery.Of(system) is null
+            && system.Settings.Config.GetString("akka.remote.dot-netty.tcp.hostname") != SingleNode.Host)
+        {
+            throw SettingReader.Wrong(
+                "paxos", "single-node", $"is on, so akka.remote.dot-netty.tcp.hostname must be {SingleNode.Host}");
+        }
         if (own != actual)
         {
             throw new PaxosConfigurationException(
                 $"The setting {settings.AddressSetting} means {own}, but this actor system has the address {actual}. The other "
-                + "nodes could not reach it. Set akka.remote.dot-netty.tcp.hostname and .port to the member's address.");
+                + "nodes could not reach it. Set akka.remote.dot-netty.tcp.hostname and .port to the member's address. If the node "
+                + "listens elsewhere, as with the mapped ports of a container, set .public-hostname and .public-port to it instead.");
         }
         var log = Logging.GetLogger(system, typeof(AkkaTransport));
         if (Tls.Of(system) is { } tls)

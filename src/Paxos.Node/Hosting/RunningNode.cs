@@ -34,6 +34,8 @@ internal sealed class RunningNode : IAsyncDisposable
     /// <summary>Completes when the other nodes accept no more messages from this process.</summary>
     public Task Quarantined => paxos.WhenQuarantined;
 
+    public bool IsNew => paxos.IsNew;
+
     public bool StartsOver => paxos.StartsOver;
 
     /// <exception cref="UsageException">

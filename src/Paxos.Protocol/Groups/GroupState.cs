@@ -55,7 +55,7 @@ internal sealed record GroupState(GroupId Group)
 
     /// <summary>Returns why this node is not ready to serve the group, or null.</summary>
     public string? WhyNotReady(NodeId self, CatchUp catchUp, long nowMs) =>
-        Fault ?? WhyClosed ?? (IsJournalRead ? WhyAlone : "This node is reading its log of the group.")
+        Fault ?? WhyClosed ?? (IsJournalRead ? WhyAlone : $"This node is opening the log of group {Group}.")
         ?? catchUp.Reason(Group, isFollower: Leader != default && Leader != self, nowMs);
 
     public GroupState Close() => this with

@@ -101,6 +101,9 @@ internal sealed class Formation
 
     public string? Reason { get; private set; }
 
+    /// <summary>True if the node refuses to be a member of a larger cluster.</summary>
+    public bool IsSingleNode { get; init; }
+
     /// <summary>True if the node was refused because it was removed or replaced, or because its cluster has a successor.</summary>
     public bool IsOut { get; private set; }
 
@@ -138,6 +141,11 @@ internal sealed class Formation
         if (!isBorn && isFormed)
         {
             Refuse(text.JournalLost());
+            return null;
+        }
+        if (IsSingleNode && Newest is { } stored && stored.Everyone.Count() > 1)
+        {
+            Refuse(RefusalText.NotSingle(stored));
             return null;
         }
         if (IsFoundingInVain)

@@ -47,7 +47,7 @@ internal sealed class SocketTransport : Transport
         System = system;
         Config = config;
         Claims = new AddressClaims(system);
-        settings = new TransportSettings(config);
+        settings = new TransportSettings(SingleNode.Apply(system.Settings.Config, config));
         MaximumPayloadBytes = settings.MaxFrameBytes;
         Log = Logging.GetLogger(system, typeof(SocketTransport));
         failures = new LogThrottle(LogThrottle.TenMinutes, Warn);

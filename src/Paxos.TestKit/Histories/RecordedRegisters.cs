@@ -76,6 +76,11 @@ public sealed class RecordedRegisters : IRegisterStore, IHasContext
         registers.WatchAsync(keyOrPrefix, isPrefix, after, ct);
 
     /// <inheritdoc/>
+    public IAsyncEnumerable<RegisterEvent> WatchLocalAsync(
+        string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default) =>
+        registers.WatchLocalAsync(keyOrPrefix, isPrefix, after, ct);
+
+    /// <inheritdoc/>
     public Task<Written> PutAsync(string key, ReadOnlyMemory<byte> value, RegisterOptions options, CancellationToken ct = default)
     {
         if (options is not { Ttl: null, IdempotencyKey: null, Session: null })

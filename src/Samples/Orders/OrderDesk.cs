@@ -41,10 +41,9 @@ internal sealed class OrderDesk : ReceiveActor
         Receive<Claim>(claim => ClaimAsync(claim, settings).PipeTo(Sender, failure: cause => new ClaimResult.Failed(cause)));
     }
 
-    // A watch begins with the current value.
+    // A watch waits for its node, and begins with the current value.
     private async IAsyncEnumerable<ShopSettings> WatchAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        await paxos.ReadyAsync(ct);
         await foreach (var change in register.WatchAsync(ct: ct))
             yield return change.Value?.Value ?? new ShopSettings(IsOpen: true);
     }

@@ -48,11 +48,18 @@ public sealed record Subscribe<TCommand, TResult>(string Machine, string Key, IA
     /// <summary>The events begin after this index. Null: they begin with a reset.</summary>
     public ulong? After { get; init; }
 
+    /// <summary>How fresh a reset is. <see cref="Consistency.Local"/> needs no quorum.</summary>
+    public Consistency Consistency { get; init; }
+
     internal override (string? Machine, string Key) Target => (Machine, Key);
 
     internal override async IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, [EnumeratorCancellation] CancellationToken ct)
     {
-        await foreach (var @event in paxos.StateMachine<TCommand, TResult>(Machine).WatchAsync(Key, IsPrefix, After, ct).ConfigureAwait(false))
+        var machine = paxos.StateMachine<TCommand, TResult>(Machine);
+        var events = Consistency == Consistency.Local
+            ? machine.WatchLocalAsync(Key, IsPrefix, After, ct)
+            : machine.WatchAsync(Key, IsPrefix, After, ct);
+        await foreach (var @event in events.ConfigureAwait(false))
             yield return new MachineChanged<TResult>(Machine, @event);
     }
 }

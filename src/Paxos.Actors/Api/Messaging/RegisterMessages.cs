@@ -91,12 +91,16 @@ public sealed record Subscribe<T>(string Key, IActorRef Subscriber, object? Requ
     /// <inheritdoc cref="Get{T}.Codec"/>
     public ICodec<T>? Codec { get; init; }
 
+    /// <summary>How fresh a reset is. <see cref="Consistency.Local"/> needs no quorum.</summary>
+    public Consistency Consistency { get; init; }
+
     internal override (string? Machine, string Key) Target => (null, Key);
 
     internal override async IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, [EnumeratorCancellation] CancellationToken ct)
     {
         var codec = Codec ?? Codecs.For<T>();
-        await foreach (var (revision, isReset, events) in paxos.Registers.WatchBatchesAsync(Key, IsPrefix, After, ct).ConfigureAwait(false))
+        var batches = paxos.Registers.BatchesAsync(Key, IsPrefix, After, Consistency, ct);
+        await foreach (var (revision, isReset, events) in batches.ConfigureAwait(false))
         {
             if (isReset || events.Count > 0)
                 yield return new Changed<T>(Key, revision, isReset, [.. events.Select(each => new Change<T>(each.Key, ValueOf(each), revision, isReset))]);

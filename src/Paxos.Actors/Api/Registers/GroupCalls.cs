@@ -28,7 +28,8 @@ internal sealed class GroupCalls(LogGroup group, PaxosSettings settings) : IRegi
     public Task<IReadOnlyList<ListedSession>> ListSessionsAsync(ulong after, int limit, CancellationToken ct) =>
         calls.AskAsync(machine => ((RegisterMachine)machine).ListSessions(after, limit), isLocal: false, ct);
 
-    public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct) =>
+    public IAsyncEnumerable<RegisterEvent> WatchAsync(
+        string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct) =>
         calls.WatchAsync(
-            from => new RegisterWatcher(keyOrPrefix, isPrefix, from, settings.Log.WatchBuffer, settings.Buffers.Watches), after, ct);
+            from => new RegisterWatcher(keyOrPrefix, isPrefix, from, settings.Log.WatchBuffer, settings.Buffers.Watches), after, mode, ct);
 }

@@ -34,8 +34,12 @@ public interface IRegister<T>
     /// <returns>False: the register was absent or had another version.</returns>
     Task<bool> DeleteAsync(ulong? version = null, CancellationToken ct = default);
 
+    /// <summary>Waits for its node and for a quorum, so that each reset is as fresh as <see cref="ReadAsync"/>.</summary>
     /// <param name="from">The watch begins after this version. Null: it begins with the current value.</param>
     IAsyncEnumerable<Change<T>> WatchAsync(ulong? from = null, CancellationToken ct = default);
+
+    /// <summary>Like <see cref="WatchAsync"/>, but a reset has the node's own copy. That needs no quorum, and may be very old.</summary>
+    IAsyncEnumerable<Change<T>> WatchLocalAsync(ulong? from = null, CancellationToken ct = default) => WatchAsync(from, ct);
 
     /// <summary>Writes the value with a condition, a time to live, an idempotency key, a session or a fencing token.</summary>
     /// <returns>Null: the condition did not hold.</returns>

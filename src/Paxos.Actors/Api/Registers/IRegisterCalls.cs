@@ -16,5 +16,5 @@ internal interface IRegisterCalls : IRevocable
     Task<IReadOnlyList<ListedSession>> ListSessionsAsync(ulong after, int limit, CancellationToken ct) => throw new NotSupportedException();
 
     /// <summary>The caller has already checked the key or prefix.</summary>
-    IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct);
+    IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct);
 }

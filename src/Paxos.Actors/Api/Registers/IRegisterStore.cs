@@ -135,9 +135,18 @@ public interface IRegisterStore
     Task<RegisterPage> RangeAsync(
         string prefix, string? after = null, int limit = 100, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default);
 
-    /// <summary>Watches one key, or all keys with a prefix, in the order in which this node applies the changes.</summary>
+    /// <summary>
+    /// Watches one key, or all keys with a prefix, in the order of the changes. Each Reset is as fresh as a linearizable read. The watch
+    /// waits while the node starts, or while a Reset lacks a quorum.
+    /// </summary>
     /// <param name="after">The watch begins after this revision. Null: it begins with a Reset to the current state.</param>
+    /// <exception cref="NotAppliedException">Waiting cannot help: a permission is missing, or the node has ended.</exception>
     IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default);
+
+    /// <summary>Like <see cref="WatchAsync"/>, but a Reset has the node's own copy. That needs no quorum, and may be very old.</summary>
+    IAsyncEnumerable<RegisterEvent> WatchLocalAsync(
+        string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default) =>
+        WatchAsync(keyOrPrefix, isPrefix, after, ct);
 
     /// <summary>Writes a register. Unlike <see cref="WriteAsync"/>, it also takes a session and a fencing token.</summary>
     Task<Written> PutAsync(string key, ReadOnlyMemory<byte> value, RegisterOptions options, CancellationToken ct = default) =>
@@ -183,7 +192,7 @@ public static class RegisterStoreExtensions
 
     /// <summary>
     /// Copies all registers with the prefix into memory, and keeps the copy current until it is disposed. When the call returns, the copy has
-    /// every write that was acknowledged before the call.
+    /// every write that was acknowledged before the call. Like a watch, it waits for its node and for a quorum.
     /// </summary>
     /// <param name="ct">Cancels only the opening.</param>
     /// <exception cref="ArgumentException">The prefix spans groups.</exception>

@@ -14,8 +14,16 @@ public sealed class JsonCodec<T> : ICodec<T>
     private readonly JsonSerializerOptions options;
 
     /// <param name="options">Null: the defaults of System.Text.Json. They must be the same on all nodes, and cannot be changed afterwards.</param>
+    /// <exception cref="InvalidOperationException">Reflection is off, and the options have no resolver of their own.</exception>
     public JsonCodec(JsonSerializerOptions? options = null)
     {
+        if (!JsonSerializer.IsReflectionEnabledByDefault && options?.TypeInfoResolver is null)
+        {
+            throw new InvalidOperationException(
+                $"A {typeof(T).Name} is stored as JSON, but this app has turned reflection off in System.Text.Json. Set the project's "
+                + "property JsonSerializerIsReflectionEnabledByDefault to true. A file-based app needs the line "
+                + "'#:property PublishAot=false'.");
+        }
         this.options = options ?? JsonSerializerOptions.Default;
         this.options.MakeReadOnly(populateMissingResolver: true);
     }

@@ -40,9 +40,10 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
             parts.First() with { Keys = [.. parts.SelectMany(part => part.Keys).Take(ListedSession.MaxKeys + 1)] };
     }
 
-    public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, CancellationToken ct) =>
+    public IAsyncEnumerable<RegisterEvent> WatchAsync(
+        string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct) =>
         (isPrefix ? layout.GroupOfPrefix(keyOrPrefix) : layout.GroupOf(keyOrPrefix)) is { } only
-            ? groups[only].WatchAsync(keyOrPrefix, isPrefix, after, ct)
+            ? groups[only].WatchAsync(keyOrPrefix, isPrefix, after, mode, ct)
             : throw new ArgumentException(
                 $"Keys are spread over {groups.Count} groups (paxos.registers.groups), and changes have no common order across groups, so this prefix "
                 + $"can't be watched. Watch single keys, or a prefix within one group. {layout.Advice}");

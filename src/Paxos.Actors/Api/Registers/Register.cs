@@ -40,9 +40,16 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T> co
     public async Task<bool> RemoveAsync(RegisterOptions options, CancellationToken ct = default) =>
         (await store.RemoveAsync(key, options, ct).ConfigureAwait(false)).Happened;
 
-    public async IAsyncEnumerable<Change<T>> WatchAsync(ulong? from = null, [EnumeratorCancellation] CancellationToken ct = default)
+    public IAsyncEnumerable<Change<T>> WatchAsync(ulong? from = null, CancellationToken ct = default) =>
+        WatchAsync(from, Consistency.Linearizable, ct);
+
+    public IAsyncEnumerable<Change<T>> WatchLocalAsync(ulong? from = null, CancellationToken ct = default) =>
+        WatchAsync(from, Consistency.Local, ct);
+
+    private async IAsyncEnumerable<Change<T>> WatchAsync(
+        ulong? from, Consistency consistency, [EnumeratorCancellation] CancellationToken ct)
     {
-        await foreach (var @event in store.WatchAsync(key, isPrefix: false, from, ct).ConfigureAwait(false))
+        await foreach (var @event in store.EventsAsync(key, isPrefix: false, from, consistency, ct).ConfigureAwait(false))
         {
             if (@event.Kind == RegisterEventKind.Progress)
                 continue;

@@ -12,11 +12,26 @@ public sealed record RegisterBatch(ulong Revision, bool IsReset, IReadOnlyList<R
 public static class RegisterBatches
 {
     /// <summary>Watches like <see cref="IRegisterStore.WatchAsync"/>, but returns only whole transactions and whole resets.</summary>
-    public static async IAsyncEnumerable<RegisterBatch> WatchBatchesAsync(
-        this IRegisterStore store, string keyOrPrefix, bool isPrefix, ulong? after = null, [EnumeratorCancellation] CancellationToken ct = default)
+    public static IAsyncEnumerable<RegisterBatch> WatchBatchesAsync(
+        this IRegisterStore store, string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default) =>
+        store.BatchesAsync(keyOrPrefix, isPrefix, after, Consistency.Linearizable, ct);
+
+    internal static IAsyncEnumerable<RegisterEvent> EventsAsync(
+        this IRegisterStore store, string keyOrPrefix, bool isPrefix, ulong? after, Consistency consistency, CancellationToken ct) =>
+        consistency == Consistency.Local
+            ? store.WatchLocalAsync(keyOrPrefix, isPrefix, after, ct)
+            : store.WatchAsync(keyOrPrefix, isPrefix, after, ct);
+
+    internal static async IAsyncEnumerable<RegisterBatch> BatchesAsync(
+        this IRegisterStore store,
+        string keyOrPrefix,
+        bool isPrefix,
+        ulong? after,
+        Consistency consistency,
+        [EnumeratorCancellation] CancellationToken ct)
     {
         List<RegisterEvent> events = [];
-        await foreach (var next in store.WatchAsync(keyOrPrefix, isPrefix, after, ct).ConfigureAwait(false))
+        await foreach (var next in store.EventsAsync(keyOrPrefix, isPrefix, after, consistency, ct).ConfigureAwait(false))
         {
             if (next.Kind == RegisterEventKind.Reset && events is [.., var last] && !Continues(last, next))
                 events.Clear();

@@ -61,8 +61,7 @@ public sealed class RegisterView<T> : IAsyncDisposable
 
     internal static async Task<RegisterView<T>> OpenAsync(IRegisterStore store, string prefix, ICodec<T> codec, CancellationToken ct)
     {
-        // A watch begins with the node's own state, which may be stale.
-        var revision = (await store.RangeAsync(prefix, limit: 1, ct: ct).ConfigureAwait(false)).Revision;
+        var revision = await CurrentRevisionAsync(store, prefix, ct).ConfigureAwait(false);
         var view = new RegisterView<T>(store, prefix, codec);
         try
         {
@@ -75,6 +74,26 @@ public sealed class RegisterView<T> : IAsyncDisposable
             throw;
         }
     }
+
+    // A watch begins with a stale state at a member of an earlier version, and perhaps in an app's own store.
+    private static async Task<ulong> CurrentRevisionAsync(IRegisterStore store, string prefix, CancellationToken ct)
+    {
+        var context = (store as IHasContext)?.Context;
+        while (true)
+        {
+            try
+            {
+                return (await store.RangeAsync(prefix, limit: 1, ct: ct).ConfigureAwait(false)).Revision;
+            }
+            catch (NotAppliedException e) when (MayPass(e) && context is { Stopped.IsCancellationRequested: false })
+            {
+                await Task.Delay(PauseBeforeRetry, context.Platform.Time, ct).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static bool MayPass(NotAppliedException refusal) =>
+        refusal.Reason is NotAppliedReason.Forming or NotAppliedReason.NoQuorum or NotAppliedReason.Overloaded;
 
     private static bool IsLoaded(RegisterViewState<T> state) => !ReferenceEquals(state, RegisterViewState<T>.Empty);
 

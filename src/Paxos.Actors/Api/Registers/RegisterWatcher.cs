@@ -59,6 +59,8 @@ internal sealed class RegisterWatcher(string keyOrPrefix, bool isPrefix, ulong? 
             Begin(new RegisterEvent(RegisterEventKind.Progress, revision, TopicOrPrefix, null, 0), more);
     }
 
+    public override ulong IndexOf(RegisterEvent item) => item.HasMore ? item.Version : item.Revision;
+
     protected override int ValueBytesOf(RegisterEvent item) => item.HasMore ? remainingByRevision[item.Version].Bytes : item.Value?.Length ?? 0;
 
     public override void Drop()

@@ -108,13 +108,21 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
         return new RegisterPage(answer.Revision, [.. answer.Rows.Select(ToItem)], answer.Next);
     }
 
-    public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default)
+    public IAsyncEnumerable<RegisterEvent> WatchAsync(
+        string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default) =>
+        WatchAsync(keyOrPrefix, isPrefix, after, default(WatchMode), ct);
+
+    public IAsyncEnumerable<RegisterEvent> WatchLocalAsync(
+        string keyOrPrefix, bool isPrefix, ulong? after = null, CancellationToken ct = default) =>
+        WatchAsync(keyOrPrefix, isPrefix, after, WatchMode.Local, ct);
+
+    public IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct)
     {
         if (isPrefix)
             CheckPrefix(keyOrPrefix);
         else
             CheckKey(keyOrPrefix);
-        return calls.WatchAsync(keyOrPrefix, isPrefix, after, ct);
+        return calls.WatchAsync(keyOrPrefix, isPrefix, after, mode, ct);
     }
 
     private async Task<long> CountAsync(RegisterCommand.OfManyKeys command, string? idempotencyKey, CancellationToken ct) =>

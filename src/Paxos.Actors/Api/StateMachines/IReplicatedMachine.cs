@@ -18,7 +18,7 @@ public interface IReplicatedMachine<TCommand, TResult> : IStateMachineClient<TCo
     /// <param name="consistency">How recent the answer must be.</param>
     /// <exception cref="ArgumentException">The machine has another type.</exception>
     /// <exception cref="NotAppliedException">There was no answer in time.</exception>
-    Task<TAnswer> QueryAsync<TMachine, TAnswer>(
+    new Task<TAnswer> QueryAsync<TMachine, TAnswer>(
         Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
         where TMachine : StateMachine<TCommand, TResult>;
 

@@ -49,16 +49,31 @@ public interface IStateMachineClient<TCommand, TResult>
     /// <exception cref="NotAppliedException">There was no answer in time.</exception>
     Task<TResult> QueryAsync(TCommand question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default);
 
+    /// <inheritdoc cref="IReplicatedMachine{TCommand,TResult}.QueryAsync{TMachine,TAnswer}"/>
+    /// <exception cref="NotSupportedException">The app is a client, which has no replica on which the function could run.</exception>
+    Task<TAnswer> QueryAsync<TMachine, TAnswer>(
+        Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
+        where TMachine : StateMachine<TCommand, TResult> => this is IReplicatedMachine<TCommand, TResult> local
+            ? local.QueryAsync(question, consistency, ct)
+            : throw new NotSupportedException(
+                $"A function can only ask a replica in this process, and this app has none of '{Name}'. Override Query in the state "
+                + "machine, and ask with a command.");
+
     /// <summary>
     /// Watches the machine's notifications about a topic (<see cref="StateMachine{TCommand,TResult}.Notify"/>), in order. The first event
     /// is a reset, unless <paramref name="after"/> is given. A reset also comes if notifications were lost, for example because the caller
-    /// was too slow. After a reset, ask the machine for its state: the events that follow are newer than the reset.
+    /// was too slow. After a reset, ask the machine for its state: the events that follow are newer than the reset. A reset
+    /// covers every command that was acknowledged before it, so the watch waits for its node and for a quorum.
     /// </summary>
     /// <param name="topic">A topic, or the beginning of all topics to watch.</param>
     /// <param name="isPrefix">True if <paramref name="topic"/> is the beginning of topics.</param>
     /// <param name="after">The index of the last event that the caller has seen.</param>
     /// <param name="ct">Ends the watch.</param>
     IAsyncEnumerable<MachineEvent<TResult>> WatchAsync(string topic, bool isPrefix = false, ulong? after = null, CancellationToken ct = default);
+
+    /// <summary>Like <see cref="WatchAsync"/>, but a reset is of the node's own replica. That needs no quorum, and may be old.</summary>
+    IAsyncEnumerable<MachineEvent<TResult>> WatchLocalAsync(
+        string topic, bool isPrefix = false, ulong? after = null, CancellationToken ct = default) => WatchAsync(topic, isPrefix, after, ct);
 
     /// <summary>
     /// Opens a session, for example for one connection of a network client or for one owner of locks. The machine sees it open and end

@@ -33,10 +33,18 @@ internal class StateMachineClient<TCommand, TResult>(
     public async Task<TResult> QueryAsync(TCommand question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
         Decode(await calls.QueryAsync(Encode(question), isLocal: consistency == Consistency.Local, ct).ConfigureAwait(false));
 
-    public async IAsyncEnumerable<MachineEvent<TResult>> WatchAsync(
-        string topic, bool isPrefix = false, ulong? after = null, [EnumeratorCancellation] CancellationToken ct = default)
+    public IAsyncEnumerable<MachineEvent<TResult>> WatchAsync(
+        string topic, bool isPrefix = false, ulong? after = null, CancellationToken ct = default) =>
+        WatchAsync(topic, isPrefix, after, default(WatchMode), ct);
+
+    public IAsyncEnumerable<MachineEvent<TResult>> WatchLocalAsync(
+        string topic, bool isPrefix = false, ulong? after = null, CancellationToken ct = default) =>
+        WatchAsync(topic, isPrefix, after, WatchMode.Local, ct);
+
+    private async IAsyncEnumerable<MachineEvent<TResult>> WatchAsync(
+        string topic, bool isPrefix, ulong? after, WatchMode mode, [EnumeratorCancellation] CancellationToken ct)
     {
-        await foreach (var @event in calls.WatchAsync(topic, isPrefix, after, ct).ConfigureAwait(false))
+        await foreach (var @event in calls.WatchAsync(topic, isPrefix, after, ct, mode).ConfigureAwait(false))
         {
             if (@event.Kind == TopicEventKind.Notification)
                 yield return new MachineEvent<TResult>(@event.Index, @event.Topic, IsReset: false, Decode(@event.Notification));

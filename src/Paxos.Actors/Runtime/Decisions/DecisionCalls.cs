@@ -2,6 +2,7 @@ using Akka.Actor;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
+using Paxos.Actors.State;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -13,9 +14,11 @@ internal sealed class DecisionCalls(NodeContext node, IActorRef endpoint)
         if (request.Problem is { } problem)
             throw new ArgumentException(problem);
         ct.ThrowIfCancellationRequested();
-        // This timeout matters only if the actor system stops.
+        NodeEnd.ThrowIfEnded(node.Board.Ended);
+        // The actor has a deadline of its own. This timeout matters only if it is stuck.
         using var limit = new CancellationTokenSource(node.Settings.OperationTimeout * 2, node.Settings.Time);
         using var link = ct.UnsafeRegister(static limit => ((CancellationTokenSource)limit!).Cancel(), limit);
+        using var ending = node.Board.Ended.UnsafeRegister(static limit => ((CancellationTokenSource)limit!).Cancel(), limit);
         try
         {
             var since = node.Settings.Time.GetTimestamp();
@@ -32,7 +35,7 @@ internal sealed class DecisionCalls(NodeContext node, IActorRef endpoint)
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            throw new OutcomeUnknownException("The node ended before it answered: the operation may have happened.");
+            throw request is Decision.Decide ? NodeEnd.Unknown() : NodeEnd.Unanswered();
         }
     }
 

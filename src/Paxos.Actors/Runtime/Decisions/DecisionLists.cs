@@ -3,6 +3,7 @@ using Akka.Actor;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
+using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -33,8 +34,7 @@ internal sealed class DecisionLists(NodeContext node, IActorRef endpoint, Func<s
     public async IAsyncEnumerable<Decision.Decided> AllAsync([EnumeratorCancellation] CancellationToken ct)
     {
         var collect = new CollectNames(new(TaskCreationOptions.RunContinuationsAsynchronously));
-        endpoint.Tell(collect, ActorRefs.NoSender);
-        var collected = await collect.Done.Task.WaitAsync(ct).ConfigureAwait(false);
+        var collected = await AskAsync(collect, collect.Done.Task, Timeout.InfiniteTimeSpan, ct).ConfigureAwait(false);
         for (var after = ""; after is not null;)
         {
             var names = collected?.Keys.Order(StringComparer.Ordinal).ToList()
@@ -55,17 +55,18 @@ internal sealed class DecisionLists(NodeContext node, IActorRef endpoint, Func<s
     private Task<string?> ReadAsync(string name, CancellationToken ct, Value? known = null) =>
         (known ?? node.Board.Decisions.Known?.TryFind(name)) is { } value ? Task.FromResult<string?>(value.ToString()) : read(name, ct);
 
-    private async Task<IReadOnlyList<string>> FindAsync(NameRange range, CancellationToken ct)
+    private Task<IReadOnlyList<string>> FindAsync(NameRange range, CancellationToken ct)
     {
         var find = new FindNames(range, new(TaskCreationOptions.RunContinuationsAsynchronously));
-        endpoint.Tell(find, ActorRefs.NoSender);
-        try
-        {
-            return await find.Done.Task.WaitAsync(node.Settings.OperationTimeout * 2, node.Platform.Time, ct).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            throw new NotAppliedException(NotAppliedReason.NoQuorum, "The node stopped before it answered.");
-        }
+        return AskAsync(find, find.Done.Task, node.Settings.OperationTimeout * 2, ct);
+    }
+
+    private async Task<T> AskAsync<T>(object question, Task<T> answer, TimeSpan limit, CancellationToken ct)
+    {
+        NodeEnd.ThrowIfEnded(node.Board.Ended);
+        endpoint.Tell(question, ActorRefs.NoSender);
+        return await node.Board.IsAnsweredAsync(answer, limit, ct).ConfigureAwait(false)
+            ? await answer.ConfigureAwait(false)
+            : throw NodeEnd.Unanswered();
     }
 }

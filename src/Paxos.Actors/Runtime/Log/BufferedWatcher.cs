@@ -48,6 +48,25 @@ internal abstract class BufferedWatcher<TEvent>(string topicOrPrefix, bool isPre
         }
     }
 
+    // The channel wakes the reader on the thread of the actor that writes, and the reader leaves that thread at once. The channel could do
+    // this itself, but only through the global queue of the thread pool, which a simulation cannot run.
+    public async ValueTask<bool> WaitToReadAsync(CancellationToken ct)
+    {
+        var arrived = events.Reader.WaitToReadAsync(ct);
+        var waits = !arrived.IsCompleted;
+        try
+        {
+            return await arrived.ConfigureAwait(false);
+        }
+        finally
+        {
+            if (waits)
+                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+    }
+
+    public abstract ulong IndexOf(TEvent item);
+
     protected abstract int ValueBytesOf(TEvent item);
 
     protected virtual bool TryTake([MaybeNullWhen(false)] out TEvent next)
@@ -69,23 +88,6 @@ internal abstract class BufferedWatcher<TEvent>(string topicOrPrefix, bool isPre
     }
 
     protected bool Add(TEvent next) => events.Reader.Count - allowance < buffer && waiting is not { IsFull: true } && TryWrite(next);
-
-    // The channel wakes the reader on the thread of the actor that writes, and the reader leaves that thread at once. The channel could do
-    // this itself, but only through the global queue of the thread pool, which a simulation cannot run.
-    private async ValueTask<bool> WaitToReadAsync(CancellationToken ct)
-    {
-        var arrived = events.Reader.WaitToReadAsync(ct);
-        var waits = !arrived.IsCompleted;
-        try
-        {
-            return await arrived.ConfigureAwait(false);
-        }
-        finally
-        {
-            if (waits)
-                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        }
-    }
 
     // The write fails only after the end of the watch. Close then releases the bytes.
     private bool TryWrite(TEvent next)

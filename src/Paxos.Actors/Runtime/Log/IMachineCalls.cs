@@ -16,7 +16,8 @@ internal interface IMachineCalls : ISessionCalls, IRevocable
     Task<Value> QueryAsync(Value question, bool isLocal, CancellationToken ct);
 
     /// <param name="after">The last index that the caller has seen. Null: the watch begins with a reset.</param>
-    IAsyncEnumerable<TopicEvent> WatchAsync(string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct);
+    IAsyncEnumerable<TopicEvent> WatchAsync(
+        string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct, WatchMode mode = default);
 
     /// <summary>Returns calls that fail instead of reaching another cluster than the one that the process uses now.</summary>
     IMachineCalls InThisCluster() => this;

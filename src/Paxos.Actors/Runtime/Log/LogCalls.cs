@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring.Reports;
@@ -39,7 +38,7 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     {
         CheckKey(idempotencyKey);
         ct.ThrowIfCancellationRequested();
-        var client = await group.Client.WaitAsync(ct).ConfigureAwait(false);
+        var client = await group.ClientAsync(ct).ConfigureAwait(false);
         return await (Spans.AreWanted
             ? TraceAsync(client, command, idempotencyKey, rules, options, ct)
             : AskAsync(done => client.Tell(NewCommand(command, idempotencyKey, rules, options, done)), null, ct)).ConfigureAwait(false);
@@ -54,7 +53,7 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     /// <summary>Applies a command with <see cref="LogCommand.IsUrgent"/>.</summary>
     public async Task<Value> ApplyUrgentAsync(Value command, ulong rules, CancellationToken ct)
     {
-        var client = await group.Client.WaitAsync(ct).ConfigureAwait(false);
+        var client = await group.ClientAsync(ct).ConfigureAwait(false);
         return await AskAsync(done => client.Tell(new LogCommand(command, null, done, rules) { IsUrgent = true }), null, ct).ConfigureAwait(false);
     }
 
@@ -73,30 +72,14 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
         }
     }
 
-    public IAsyncEnumerable<TopicEvent> WatchAsync(string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct) =>
-        WatchAsync(from => new TopicWatcher(topicOrPrefix, isPrefix, from, settings.Log.WatchBuffer, settings.Buffers.Watches), after, ct);
+    public IAsyncEnumerable<TopicEvent> WatchAsync(
+        string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct, WatchMode mode = default) =>
+        WatchAsync(
+            from => new TopicWatcher(topicOrPrefix, isPrefix, from, settings.Log.WatchBuffer, settings.Buffers.Watches), after, mode, ct);
 
-    public async IAsyncEnumerable<TEvent> WatchAsync<TEvent>(
-        Func<ulong?, BufferedWatcher<TEvent>> create, ulong? after, [EnumeratorCancellation] CancellationToken ct)
-    {
-        // A watcher ends if it falls behind or the node restores a snapshot. The next one begins with a reset.
-        for (var from = after; ; from = null)
-        {
-            var watcher = create(from);
-            using var ending = group.Ended.Register(
-                () => watcher.End(new NotAppliedException(NotAppliedReason.NoQuorum, "The node has ended. Watch at another node.")));
-            try
-            {
-                (await group.Client.WaitAsync(ct).ConfigureAwait(false)).Tell(new Watch(watcher));
-                await foreach (var @event in watcher.ReadAsync(ct).ConfigureAwait(false))
-                    yield return @event;
-            }
-            finally
-            {
-                watcher.Close();
-            }
-        }
-    }
+    public IAsyncEnumerable<TEvent> WatchAsync<TEvent>(
+        Func<ulong?, BufferedWatcher<TEvent>> create, ulong? after, WatchMode mode, CancellationToken ct) =>
+        new LogWatch<TEvent>(this, group, settings.Time, create, mode).RunAsync(after, ct);
 
     public static void CheckKey(string? key)
     {
@@ -107,24 +90,27 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     public Task<TAnswer> AskAsync<TAnswer>(Func<IStateMachine, TAnswer> question, bool isLocal, CancellationToken ct) =>
         !isLocal && Spans.AreWanted ? TraceAsync(question, ct) : AnswerAsync(question, isLocal, ct);
 
-    private async Task<TAnswer> AnswerAsync<TAnswer>(Func<IStateMachine, TAnswer> question, bool isLocal, CancellationToken ct)
+    private Task<TAnswer> AnswerAsync<TAnswer>(Func<IStateMachine, TAnswer> question, bool isLocal, CancellationToken ct) =>
+        AskAsync(new Question<TAnswer>(question), isLocal, ct);
+
+    public async Task<TAnswer> AskAsync<TAnswer>(AwaitedQuestion<TAnswer> asked, bool isLocal, CancellationToken ct)
     {
-        var asked = new Question<TAnswer>(question);
-        (await group.Client.WaitAsync(ct).ConfigureAwait(false)).Tell(new LogRead(asked, isLocal));
+        (await group.ClientAsync(ct).ConfigureAwait(false)).Tell(new LogRead(asked, isLocal));
+        using var ending = group.Ended.UnsafeRegister(static asked => ((Question)asked!).Fail(NodeEnd.Unanswered()), asked);
         try
         {
             return await asked.Answered.WaitAsync(settings.OperationTimeout * 2, settings.Time, ct).ConfigureAwait(false);
         }
         catch (TimeoutException) when (!asked.Answered.IsCompleted)
         {
-            throw new NotAppliedException(NotAppliedReason.NoQuorum, "The node stopped before it answered.");
+            throw NodeEnd.Unanswered();
         }
     }
 
     public async Task<Value> SendAsync(Command command, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
-        var client = await group.Client.WaitAsync(ct).ConfigureAwait(false);
+        var client = await group.ClientAsync(ct).ConfigureAwait(false);
         return await AskAsync(done => client.Tell(new SessionCommand(command, LogRules.SessionsHaveTimeouts, done)), null, ct)
             .ConfigureAwait(false);
     }
@@ -162,14 +148,15 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     {
         var done = new AwaitedCompletion(ContinuesInline) { Span = span };
         ask(done);
+        using var ending = group.Ended.UnsafeRegister(static done => ((Completion)done!).Fail(NodeEnd.Unknown()), done);
         try
         {
-            // This timeout matters only if the actor system stops.
+            // The actor has a deadline of its own. This timeout matters only if it is stuck.
             return await done.Task.WaitAsync(settings.OperationTimeout * 2, settings.Time, ct).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            throw new OutcomeUnknownException("The node stopped before it answered. The command may have been applied.");
+            throw NodeEnd.Unknown();
         }
     }
 }

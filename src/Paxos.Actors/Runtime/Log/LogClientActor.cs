@@ -356,7 +356,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
                 open!.Supervisor.Tell(new LocalQuery(read.Read.Question, m.Slot));
                 break;
             case ReadFailed m when reads.Remove(m.CallId, out var read):
-                read.Read.Question.Fail(NotApplied(m.Reason));
+                read.Read.Question.Fail(Refusal() ?? Unanswered(m.Reason, read.Since));
                 break;
         }
     }
@@ -396,6 +396,13 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
                 break;
         }
     }
+
+    // The leader has confirmed such a read, but this node has not applied the log up to there.
+    private NotAppliedException Unanswered(CallRejection reason, long since) =>
+        reason == CallRejection.Overloaded && node.Platform.Time.GetElapsedTime(since) >= node.Settings.OperationTimeout - SweepInterval
+            ? new NotAppliedException(
+                NotAppliedReason.Overloaded, "This node has not caught up with the log in time. Its status and its log may say why.")
+            : NotApplied(reason);
 
     private static NotAppliedException NotApplied(CallRejection reason) => reason == CallRejection.Overloaded
         ? new NotAppliedException(NotAppliedReason.Overloaded, "Too many calls are in progress (paxos.log.max-in-flight, max-in-flight-bytes, queue-bytes). Try again later.")

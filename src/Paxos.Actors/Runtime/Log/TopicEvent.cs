@@ -34,5 +34,7 @@ internal sealed class TopicWatcher(string topicOrPrefix, bool isPrefix, ulong? a
 
     public override bool Progress(ulong index) => index < After || Add(new TopicEvent(TopicEventKind.Progress, index, TopicOrPrefix));
 
+    public override ulong IndexOf(TopicEvent item) => item.Index;
+
     protected override int ValueBytesOf(TopicEvent item) => item.Notification.Bytes.Length;
 }

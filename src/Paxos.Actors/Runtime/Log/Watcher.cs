@@ -12,6 +12,9 @@ internal abstract class Watcher(string topicOrPrefix, bool isPrefix, ulong? afte
 
     public ulong? After => after;
 
+    /// <summary>The lowest index of a reset. Null: no read has confirmed one, so the watcher ends if it needs a reset.</summary>
+    public ulong? NotBefore { get; set; } = 0;
+
     /// <summary>Set before the watch begins. Null: nobody counts what the watcher pins.</summary>
     public WatchPins? Pins { get; set; }
 

@@ -141,7 +141,10 @@ internal sealed class WatchesActor(LogSection settings, long maxBytes, SharedBuf
         watcher.Pins = pins;
         if (watcher.After is not { } after || after < wholeAfter)
         {
-            waiting.Add(watcher);
+            if (watcher.NotBefore is null)
+                watcher.End();
+            else
+                waiting.Add(watcher);
             Ask(watcher);
             return;
         }
@@ -168,8 +171,8 @@ internal sealed class WatchesActor(LogSection settings, long maxBytes, SharedBuf
     {
         if (!waiting.Contains(add.Watcher))
             return;
-        // A restarted learner has not caught up with the watchers yet.
-        if (add.Index < through)
+        // A restarted learner has not caught up with the watchers yet, or the caller has seen a newer state at another node.
+        if (add.Index < through || add.Index < add.Watcher.NotBefore)
         {
             Timers.StartSingleTimer(add.Watcher, new AskAgain(add.Watcher), AskAgainAfter);
             return;

@@ -54,6 +54,7 @@ internal sealed class FormationActor : JournaledActor
             inheritedId: node.InheritedId)
         {
             Rules = node.Settings.NewestLogRules,
+            IsSingleNode = node.Settings.IsSingleNode,
             Rejoins = node.Settings is { AutoJoin: true, Healing: not null },
             Search = node.Settings.AutoJoin ? new ClusterSearch(node.Self) : null,
         };
@@ -136,7 +137,7 @@ internal sealed class FormationActor : JournaledActor
         GoOn();
     }
 
-    private bool MaySpeak => ownAddress.HasPassed;
+    private bool MaySpeak => ownAddress.HasPassed && !Node.Settings.IsSingleNode;
 
     private void Probe()
     {

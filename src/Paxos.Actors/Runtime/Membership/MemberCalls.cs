@@ -1,7 +1,7 @@
 using Akka.Actor;
-using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Actors.Transport;
 using Paxos.Protocol;
 
@@ -13,7 +13,7 @@ internal sealed record TransferCall(NodeId To, TaskCompletionSource Done) : INoS
 
 internal sealed record PauseCall(bool IsPaused, TaskCompletionSource Done) : INoSerializationVerificationNeeded;
 
-internal sealed class MemberCalls(ActorSystem system, IActorRef endpoint, PaxosSettings settings) : IMembers
+internal sealed class MemberCalls(ActorSystem system, IActorRef endpoint, PaxosSettings settings, StatusBoard board) : IMembers
 {
     public Task<ConfigurationStatus> AddAsync(NodeId node, string? address = null, CancellationToken ct = default) =>
         ChangeAsync(new MemberChange.Add(Checked(node), Checked(address)), ct);
@@ -37,30 +37,24 @@ internal sealed class MemberCalls(ActorSystem system, IActorRef endpoint, PaxosS
     {
         ct.ThrowIfCancellationRequested();
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        endpoint.Tell(call(done));
-        await InTimeAsync(done.Task, ct).ConfigureAwait(false);
+        await AskAsync(call(done), done.Task, ct).ConfigureAwait(false);
     }
 
     public async Task<ConfigurationStatus> ChangeAsync(MemberChange change, CancellationToken ct)
     {
         ct.ThrowIfCancellationRequested();
         var done = new TaskCompletionSource<ConfigurationStatus>(TaskCreationOptions.RunContinuationsAsynchronously);
-        endpoint.Tell(new ChangeCall(change, done));
-        await InTimeAsync(done.Task, ct).ConfigureAwait(false);
+        await AskAsync(new ChangeCall(change, done), done.Task, ct).ConfigureAwait(false);
         return await done.Task.ConfigureAwait(false);
     }
 
-    private async Task InTimeAsync(Task done, CancellationToken ct)
+    private async Task AskAsync(object call, Task done, CancellationToken ct)
     {
-        try
-        {
-            // This timeout matters only if the actor system stops.
-            await done.WaitAsync(settings.OperationTimeout * 2, settings.Time, ct).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            throw new OutcomeUnknownException("The node ended before it answered: the change may have been made.");
-        }
+        NodeEnd.ThrowIfEnded(board.Ended);
+        endpoint.Tell(call);
+        if (!await board.IsAnsweredAsync(done, settings.OperationTimeout * 2, ct).ConfigureAwait(false))
+            throw NodeEnd.Unknown();
+        await done.ConfigureAwait(false);
     }
 
     private static NodeId Checked(NodeId node) => node == default ? throw new ArgumentException("The node's id is missing.", nameof(node)) : node;

@@ -45,6 +45,13 @@ internal sealed class LogGroup : IDisposable
     /// <summary>Takes commands and reads from any thread.</summary>
     public Task<IActorRef> Client => client.Task;
 
+    /// <inheritdoc cref="NodeEnd.ThrowIfEnded"/>
+    public Task<IActorRef> ClientAsync(CancellationToken ct)
+    {
+        NodeEnd.ThrowIfEnded(Ended);
+        return Client.WaitAsync(ct);
+    }
+
     public void Open(IActorRef actor) => client.TrySetResult(actor);
 
     /// <summary>Canceled when the actor system stops.</summary>

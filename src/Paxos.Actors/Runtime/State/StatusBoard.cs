@@ -71,6 +71,11 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     public LogGroups Logs => logs;
 
+    /// <summary>Canceled when the node's actors have stopped.</summary>
+    public CancellationToken Ended => logs.All is [var any, ..] ? any.Ended : default;
+
+    public TimeProvider Time => time;
+
     public TaskCompletionSource<string> Quarantined { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>True if <see cref="Quarantined"/> asks for the restart that sets the node's data aside.</summary>

@@ -56,7 +56,7 @@ internal sealed class ClientTarget(IEnumerable<string> contacts, string tls = ""
         {
             try
             {
-                // The watch moves to another member by itself. It ends only if none has served it for a long time.
+                // The watch moves to another member by itself. It ends only if a member refuses it.
                 await foreach (var e in Client.Registers.WatchAsync(key, isPrefix: false, after, ct))
                 {
                     after = e.Revision;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Paxos.Actors.Log;
 using Paxos.Node.Http;
 
 namespace Paxos.Node.Client;
@@ -19,6 +20,9 @@ internal sealed class WatchClient(
 
     private readonly WatchCursor cursor = new(from, isPrefix);
     private bool isServing;
+
+    /// <summary>True: a reset has the node's own copy.</summary>
+    public bool IsLocal { get; init; }
 
     /// <summary>
     /// Runs until it is cancelled, or a node calls the request invalid. If no node serves the watch at the start, returns the reasons.
@@ -114,6 +118,8 @@ internal sealed class WatchClient(
                 else
                 {
                     why = comment;
+                    // The node has taken the watch, and lacks only a quorum. So the command waits, as it does later on.
+                    isServing |= comment.StartsWith(WatchMode.NotCurrent, StringComparison.Ordinal);
                 }
                 continue;
             }
@@ -134,7 +140,7 @@ internal sealed class WatchClient(
         var target = isPrefix
             ? $"{RegisterRoutes.All}?prefix={Uri.EscapeDataString(keyOrPrefix)}&watch=true"
             : $"{RegisterClient.PathOf(keyOrPrefix)}?watch=true";
-        var request = new HttpRequestMessage(HttpMethod.Get, endpoint.At(target));
+        var request = new HttpRequestMessage(HttpMethod.Get, endpoint.At(IsLocal ? $"{target}&consistency=local" : target));
         if (cursor.After is { } after)
             request.Headers.TryAddWithoutValidation(RegisterWatch.LastEventId, after.ToString(CultureInfo.InvariantCulture));
         return request;

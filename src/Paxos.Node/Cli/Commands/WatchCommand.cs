@@ -18,18 +18,19 @@ internal static class WatchCommand
             Description = "Print only changes after this revision of an earlier put or delete [default: begin with the current values]",
             HelpName = "REV",
         };
+        var local = new Option<bool>("--local") { Description = "Begin with the node's own copy, which may be out of date" };
         return ClientCommand.Create(
             "watch",
             "Print the changes of registers until Ctrl-C, one per line: put|delete|reset REVISION KEY VALUE",
-            [key, prefix, from],
+            [key, prefix, from, local],
             (parsed, run, ct) =>
             {
                 var (what, isPrefix) = RegisterArguments.KeyOrPrefix(parsed, key, prefix);
-                return RunAsync(run, what, isPrefix, Revision(parsed.GetValue(from)), ct);
+                return RunAsync(run, what, isPrefix, Revision(parsed.GetValue(from)), parsed.GetValue(local), ct);
             });
     }
 
-    private static async Task<int> RunAsync(ClientRun run, string what, bool isPrefix, ulong? from, CancellationToken ct)
+    private static async Task<int> RunAsync(ClientRun run, string what, bool isPrefix, ulong? from, bool isLocal, CancellationToken ct)
     {
         using var node = run.Connect();
         var output = new StandardOutput(run.Terminal.Process.Output);
@@ -41,7 +42,10 @@ internal static class WatchCommand
             from,
             e => output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(e, TerminalJson.Line.WatchReport) : Printable.Line(Line(e))),
             (endpoint, why) => run.Error.WriteLineAsync(
-                $"{run.Name}: {endpoint.ToText()} has stopped sending changes ({why}). The watch continues at another node."));
+                $"{run.Name}: {endpoint.ToText()} has stopped sending changes ({why}). The watch continues at another node."))
+        {
+            IsLocal = isLocal,
+        };
         try
         {
             var watching = client.RunAsync(ct);

@@ -37,7 +37,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
         if (prefix.StartsWith('/'))
             RequestInputs.Warn(context, "The prefix begins with a slash, and no key does.");
         if (IsWatch(context))
-            return await WatchAsync(context, prefix, isPrefix: true, RequestInputs.Query("after", "limit", "consistency"));
+            return await WatchAsync(context, prefix, isPrefix: true, RequestInputs.Query("after", "limit"));
         OnlyInWatch.WarnIfPresent(context, "the request lacks watch=true");
         var page = await registers.RangeAsync(
             prefix, RequestTarget.Parameter(context, "after"), RegisterInputs.Limit(context), ConsistencyOf(context), context.RequestAborted);
@@ -50,7 +50,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     {
         var key = RequestTarget.Name(context);
         if (IsWatch(context))
-            return await WatchAsync(context, key, isPrefix: false, new(["consistency"], Conditions));
+            return await WatchAsync(context, key, isPrefix: false, new([], Conditions));
         OnlyInWatch.WarnIfPresent(context, "the request lacks watch=true");
         var conditions = Preconditions.Of(context);
         // RFC 9110, 13.2.1: the conditions do not apply to a request that fails without them.
@@ -110,7 +110,11 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     private Task<Problem?> WatchAsync(HttpContext context, string keyOrPrefix, bool isPrefix, RequestInputs ignored)
     {
         ignored.WarnIfPresent(context, "a watch does not take it");
-        return watch.HandleAsync(context, keyOrPrefix, isPrefix);
+        var consistency = RequestTarget.Parameter(context, "consistency")?.Trim() ?? Consistencies[0];
+        // Not an error, because a watch has always accepted any value.
+        if (!Consistencies.Contains(consistency, StringComparer.OrdinalIgnoreCase))
+            RequestInputs.Query("consistency").WarnIfPresent(context, $"it is none of {string.Join(", ", Consistencies)}");
+        return watch.HandleAsync(context, keyOrPrefix, isPrefix, isLocal: consistency.Equals("local", StringComparison.OrdinalIgnoreCase));
     }
 
     private static RegisterOptions OptionsOf(HttpContext context, Condition condition) =>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 
 namespace Paxos.Node.Http;
@@ -20,11 +21,14 @@ internal sealed class RegisterWatch(IRegisterStore registers, Func<bool> hasLead
     // An election takes less time, so the client should watch another node.
     private static readonly TimeSpan MaxWithoutLeader = TimeSpan.FromSeconds(10);
 
-    public async Task<Problem?> HandleAsync(HttpContext context, string keyOrPrefix, bool isPrefix)
+    public async Task<Problem?> HandleAsync(HttpContext context, string keyOrPrefix, bool isPrefix, bool isLocal)
     {
         var after = After(context.Request);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-        await using var events = registers.WatchAsync(keyOrPrefix, isPrefix, after, ended.Token).GetAsyncEnumerator(ended.Token);
+        var mode = new WatchMode { IsLocal = isLocal, Patience = MaxWithoutLeader };
+        var watch = (registers as ReplicatedRegisters)?.WatchAsync(keyOrPrefix, isPrefix, after, mode, ended.Token)
+            ?? registers.WatchAsync(keyOrPrefix, isPrefix, after, ended.Token);
+        await using var events = watch.GetAsyncEnumerator(ended.Token);
         var writer = new RegisterEventWriter(context.Response, isPrefix, clientHasId: after is not null);
         var next = events.MoveNextAsync().AsTask();
         // If the watch is refused at once, the response gets the error's status code. Otherwise the headers do not wait for the first

@@ -164,7 +164,8 @@ public sealed class LogSessionTests
 
         public Task<Value> QueryAsync(Value question, bool isLocal, CancellationToken ct) => throw new NotSupportedException();
 
-        public IAsyncEnumerable<TopicEvent> WatchAsync(string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct) =>
+        public IAsyncEnumerable<TopicEvent> WatchAsync(
+            string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct, WatchMode mode = default) =>
             throw new NotSupportedException();
     }
 }

@@ -94,7 +94,7 @@ public sealed class GroupLifeTests
     {
         var (life, catchUp) = (Open(First), new CatchUp(5000, 16));
         life.On(B.Id, new LogIsRead(0), effects);
-        Assert.Contains("reading its log", life.State.WhyNotReady(A.Id, catchUp, 0));
+        Assert.Contains("opening the log of group", life.State.WhyNotReady(A.Id, catchUp, 0));
         life.On(A.Id, new LogIsRead(0), effects);
         Assert.Null(life.State.WhyNotReady(A.Id, catchUp, 0));
     }

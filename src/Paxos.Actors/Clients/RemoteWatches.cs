@@ -1,0 +1,88 @@
+using System.Runtime.CompilerServices;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
+using Proto = Paxos.Actors.Wire.Proto;
+
+namespace Paxos.Actors.Clients;
+
+/// <summary>Watches at one member after another. No event is missing or repeated.</summary>
+internal sealed class RemoteWatches(ClientCalls client)
+{
+    private static readonly TimeSpan PauseBeforeReopening = TimeSpan.FromMilliseconds(100);
+
+    private readonly Platform platform = client.Sessions.Platform;
+
+    /// <param name="ask">Makes the call that asks for the next events.</param>
+    public async IAsyncEnumerable<Proto.WatchEvent> WatchAsync(
+        Func<Proto.WatchNext, Proto.Call> ask,
+        string keyOrPrefix,
+        bool isPrefix,
+        ulong? after,
+        bool isLocal,
+        [EnumeratorCancellation] CancellationToken ct)
+    {
+        var position = new WatchPosition(after, isPrefix);
+        var since = new StrongBox<long>(platform.Time.GetTimestamp());
+        var bound = client.InThisCluster();
+        while (true)
+        {
+            // Revisions of one cluster mean nothing in another, so the watch begins with a reset there.
+            if (bound.Sessions.ClusterLeft().IsCancellationRequested)
+                (bound, position) = (client.InThisCluster(), new WatchPosition(null, isPrefix));
+            var next = new Proto.WatchNext { Id = (ulong)platform.Random.NextInt64(), Key = keyOrPrefix };
+            (next.IsPrefix, next.IsLocal) = (isPrefix, isLocal);
+            if (position.Reopen() is { } from)
+                (next.HasAfter, next.After) = (true, from);
+            while (await NextAsync(bound, ask(next), since, ct).ConfigureAwait(false) is { } page)
+            {
+                var isBehind = false;
+                foreach (var @event in page.Items)
+                {
+                    isBehind = position.IsBehind(@event);
+                    if (isBehind)
+                        break;
+                    if (position.Take(@event))
+                        yield return @event;
+                }
+                if (isBehind)
+                {
+                    await Task.Delay(PauseBeforeReopening, platform.Time, ct).ConfigureAwait(false);
+                    break;
+                }
+                next = next.Clone();
+                next.Page++;
+            }
+        }
+    }
+
+    /// <returns>Null: the watch begins again, at this member or at another one.</returns>
+    /// <param name="since">The time of the last answer that was not <see cref="NotAppliedReason.NotMember"/>.</param>
+    private async Task<Proto.WatchPage?> NextAsync(ClientCalls bound, Proto.Call next, StrongBox<long> since, CancellationToken ct)
+    {
+        try
+        {
+            var page = (await bound.CallAsync(next, mayRepeat: false, ct).ConfigureAwait(false)).Events;
+            since.Value = platform.Time.GetTimestamp();
+            return page;
+        }
+        catch (WatchLostException)
+        {
+            return null;
+        }
+        catch (PaxosException e) when (MayPass(e, since.Value))
+        {
+            if (e is not NotAppliedException { Reason: NotAppliedReason.NotMember })
+                since.Value = platform.Time.GetTimestamp();
+            await Task.Delay(PauseBeforeReopening, platform.Time, ct).ConfigureAwait(false);
+            return null;
+        }
+    }
+
+    private bool MayPass(PaxosException failure, long since) => !client.Sessions.Stopped.IsCancellationRequested && failure switch
+    {
+        NotAppliedException { Reason: NotAppliedReason.Forbidden } => false,
+        // The client leaves a member that has failed, but not one on which only this group has stopped.
+        NotAppliedException { Reason: NotAppliedReason.NotMember } => platform.Time.GetElapsedTime(since) < client.Patience,
+        _ => failure is NotAppliedException or OutcomeUnknownException,
+    };
+}

@@ -1,0 +1,95 @@
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.State;
+using Paxos.Protocol.Log;
+
+namespace Paxos.Actors.Log;
+
+/// <summary>How fresh the resets of a watch are, and how long it waits for them. The default is that of an app's watch.</summary>
+internal readonly record struct WatchMode
+{
+    /// <summary>The message of a watch that has lost its <see cref="Patience"/> begins with this.</summary>
+    public const string NotCurrent = "This node cannot get the current state.";
+
+    public static readonly WatchMode Local = new() { IsLocal = true };
+
+    /// <summary>True: a reset has the node's own state, and needs no quorum.</summary>
+    public bool IsLocal { get; init; }
+
+    /// <summary>
+    /// For a caller that can go to another node: the watch waits this long for a quorum, and not at all for a node that starts. Null: it
+    /// waits as long as waiting can help.
+    /// </summary>
+    public TimeSpan? Patience { get; init; }
+}
+
+/// <summary>One watch of a log of this node. It begins a new watcher whenever the last one has fallen behind.</summary>
+/// <remarks>Invariant: a reset is as fresh as a linearizable read. A local one is at least as new as what the caller has seen.</remarks>
+internal sealed class LogWatch<TEvent>(
+    LogCalls calls, LogGroup group, TimeProvider time, Func<ulong?, BufferedWatcher<TEvent>> create, WatchMode mode)
+{
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
+
+    public async IAsyncEnumerable<TEvent> RunAsync(ulong? after, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var (from, seen, since) = (after, after ?? 0, time.GetTimestamp());
+        while (true)
+        {
+            var watcher = create(from);
+            using var ending = group.Ended.Register(() => watcher.End(Ended()));
+            try
+            {
+                if (!await TryBeginAsync(watcher, seen, since, ct).ConfigureAwait(false))
+                    continue;
+                await foreach (var @event in watcher.ReadAsync(ct).ConfigureAwait(false))
+                {
+                    seen = Math.Max(seen, watcher.IndexOf(@event));
+                    yield return @event;
+                }
+                (from, since) = (null, time.GetTimestamp());
+            }
+            finally
+            {
+                watcher.Close();
+            }
+        }
+    }
+
+    private static NotAppliedException Ended() => new(NotAppliedReason.NoQuorum, "The node has ended. Watch at another node.");
+
+    // Returns false, after a pause, if the node cannot serve the watcher yet.
+    private async Task<bool> TryBeginAsync(BufferedWatcher<TEvent> watcher, ulong seen, long since, CancellationToken ct)
+    {
+        if (group.Ended.IsCancellationRequested)
+            throw Ended();
+        try
+        {
+            watcher.NotBefore = mode.IsLocal ? seen
+                : watcher.After is null ? await calls.AskAsync(new IndexQuestion(), isLocal: false, ct).ConfigureAwait(false)
+                : null;
+            (await group.ClientAsync(ct).ConfigureAwait(false)).Tell(new Watch(watcher));
+            await watcher.WaitToReadAsync(ct).ConfigureAwait(false);
+            return true;
+        }
+        catch (NotAppliedException e) when (MayPass(e.Reason))
+        {
+            if (time.GetElapsedTime(since) >= mode.Patience)
+                throw new NotAppliedException(e.Reason, $"{WatchMode.NotCurrent} {e.Message}");
+        }
+        await Task.Delay(RetryAfter, time, ct).ConfigureAwait(false);
+        return false;
+    }
+
+    private bool MayPass(NotAppliedReason reason) => reason switch
+    {
+        NotAppliedReason.NoQuorum or NotAppliedReason.Overloaded => !group.Ended.IsCancellationRequested,
+        NotAppliedReason.Forming => mode.Patience is null,
+        _ => false,
+    };
+
+    private sealed class IndexQuestion : AwaitedQuestion<ulong>
+    {
+        protected override ulong Answer(Replica replica) => replica.Index;
+    }
+}

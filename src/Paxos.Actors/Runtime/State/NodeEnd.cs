@@ -1,0 +1,29 @@
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Actors.State;
+
+/// <summary>How calls fail when the node's actors have stopped. Nobody would answer them.</summary>
+internal static class NodeEnd
+{
+    /// <summary>Call it before a request is sent, because only then is it certainly not applied.</summary>
+    public static void ThrowIfEnded(CancellationToken ended)
+    {
+        if (ended.IsCancellationRequested)
+            throw new NotAppliedException(NotAppliedReason.NotMember, "This node's actor system has ended. Nothing was sent.");
+    }
+
+    public static NotAppliedException Unanswered() => new(NotAppliedReason.NoQuorum, "The node stopped before it answered.");
+
+    public static OutcomeUnknownException Unknown() => new("The node stopped before it answered. The call may have been applied.");
+
+    /// <summary>Waits for an actor's answer, and returns false if the node ends first.</summary>
+    /// <param name="limit">Actors have deadlines of their own. This one matters only if the actor is stuck.</param>
+    public static async Task<bool> IsAnsweredAsync(this StatusBoard node, Task answer, TimeSpan limit, CancellationToken ct)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, node.Ended);
+        await answer.WaitAsync(limit, node.Time, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!answer.IsCompleted)
+            ct.ThrowIfCancellationRequested();
+        return answer.IsCompleted;
+    }
+}

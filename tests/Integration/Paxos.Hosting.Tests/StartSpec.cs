@@ -1,0 +1,135 @@
+using Akka.Actor;
+using Akka.Hosting;
+using Akka.Persistence.Sql.Config;
+using Akka.Remote.Hosting;
+using LinqToDB;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Paxos.Actors;
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Hosting.Tests;
+
+/// <summary>A single node, a start that waits, and an app that has a journal of its own.</summary>
+public sealed class StartSpec : IDisposable
+{
+    private readonly TemporaryDirectory directory = new();
+    private readonly List<int> ports = [.. FreePorts.Take(2)];
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    public void Dispose() => directory.Dispose();
+
+    [Fact]
+    public async Task A_single_node_ignores_its_addresses_and_keeps_its_data()
+    {
+        foreach (var expected in (string?[])[null, "on"])
+        {
+            using var host = Build(
+                set => (set.SingleNode, set.Join, set.ClusterRole, set.UseSleepingScheduler) = (true, true, "paxos", true),
+                akka => akka.WithRemoting("0.0.0.0", ports[0], publicHostname: "example.com"));
+            await host.StartAsync(Ct);
+            var system = (ExtendedActorSystem)host.Services.GetRequiredService<ActorSystem>();
+            Assert.Equal(("127.0.0.1", "SleepingScheduler"), (system.Provider.DefaultAddress.Host, system.Scheduler.GetType().Name));
+            Assert.NotEqual(ports[0], system.Provider.DefaultAddress.Port);
+            Assert.Equal(expected, await SwitchOnAsync(host));
+        }
+    }
+
+    [Fact]
+    public async Task A_single_node_refuses_the_directory_of_a_larger_cluster()
+    {
+        await RunPairAsync(null);
+        using var single = Build(options => options.SingleNode = true);
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => single.StartAsync(Ct));
+        Assert.Contains("belongs to a cluster with the members", refusal.Message, StringComparison.Ordinal);
+        await single.Services.GetRequiredService<ActorSystem>().Terminate();
+        await RunPairAsync("on");
+
+        async Task RunPairAsync(string? expected)
+        {
+            using IHost a = Build(), b = Build(options => (options.Node, options.DataDirectory) = ("b", directory["b"]));
+            await Task.WhenAll(a.StartAsync(Ct), b.StartAsync(Ct));
+            Assert.Equal(expected, await SwitchOnAsync(a));
+            await b.StopAsync(Ct);
+        }
+    }
+
+    [Fact]
+    public async Task Temporary_data_is_only_for_a_single_node()
+    {
+        using var host = Build(options => options.TemporaryData = true);
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync(Ct));
+        Assert.Contains("must not forget its votes", $"{refusal}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_start_without_a_quorum_ends_with_the_hosts_timeout()
+    {
+        using var host = Build(startupTimeout: TimeSpan.FromSeconds(1));
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync(Ct));
+        Assert.Contains("The node is not ready", $"{failure}", StringComparison.Ordinal);
+        await host.Services.GetRequiredService<ActorSystem>().Terminate();
+    }
+
+    [Fact]
+    public async Task The_apps_data_options_do_not_move_the_journal_and_moved_records_come_back()
+    {
+        var (app, journal) = (directory["app.db"], Path.Combine(directory["a"], "journal.db"));
+        Assert.Null(await RunAsync());
+        Assert.False(File.Exists(app));
+        Assert.Equal("on", await RunAsync());
+
+        // An earlier version has left the files like this.
+        File.Copy(journal, app);
+        Execute("DELETE FROM journal");
+        var refusal = (await Assert.ThrowsAnyAsync<Exception>(RunAsync)).GetBaseException();
+        var incarnation = Assert.IsType<PaxosConfigurationException>(refusal).Message.Split("contains '")[1].Split('\'')[0];
+        var manual = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/operations/earlier-builds.md"), Ct);
+        Execute(manual.Split("```sql")[1].Split("```")[0].Replace("app.db", app).Replace("INCARNATION", incarnation));
+        Assert.Equal("on", await RunAsync());
+
+        async Task<string?> RunAsync()
+        {
+            var own = new DataOptionsSetup(new DataOptions().UseConnectionString(ProviderName.SQLiteMS, $"Data Source={app}"));
+            using var host = Build(options => options.SingleNode = true, akka => akka.AddSetup(own));
+            await host.StartAsync(Ct);
+            return await SwitchOnAsync(host);
+        }
+
+        void Execute(string sql)
+        {
+            using var connection = new SqliteConnection($"Data Source={journal};Pooling=False");
+            connection.Open();
+            using var command = new SqliteCommand(sql, connection);
+            command.ExecuteNonQuery();
+        }
+    }
+
+    // Returns the earlier value, and stops the host.
+    private static async Task<string?> SwitchOnAsync(IHost host)
+    {
+        var lamp = host.Services.GetRequiredService<IPaxos>().Register<string>("lamp");
+        var before = await lamp.ReadAsync(Ct);
+        await lamp.WriteAsync("on", Ct);
+        await host.StopAsync(Ct);
+        return before?.Value;
+    }
+
+    private IHost Build(Action<PaxosOptions>? change = null, Action<AkkaConfigurationBuilder>? more = null, TimeSpan? startupTimeout = null)
+    {
+        var members = new Dictionary<string, string> { ["a"] = $"127.0.0.1:{ports[0]}", ["b"] = $"127.0.0.1:{ports[1]}" };
+        var options = new PaxosOptions { Node = "a", Members = members, Bootstrap = true, WaitUntilReady = true };
+        options.DataDirectory = directory["a"];
+        change?.Invoke(options);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.Configure<HostOptions>(host => host.StartupTimeout = startupTimeout ?? TimeSpan.FromMinutes(2));
+        builder.Services.AddPaxos().AddAkka("app", akka =>
+        {
+            akka.WithPaxos(options);
+            more?.Invoke(akka);
+        });
+        return builder.Build();
+    }
+}
