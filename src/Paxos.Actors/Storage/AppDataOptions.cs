@@ -29,9 +29,8 @@ internal static class AppDataOptions
                 : throw new PaxosConfigurationException($"{Redirects} {UseMulti}");
         }
         // A node that has run with the setup is left to the checks of its journal. Other databases have none that the setup could bypass.
-        return provider.StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal) && !directory.IsFormed && !string.IsNullOrEmpty(connection)
-            ? throw new PaxosConfigurationException($"{Redirects} {UseMulti}")
-            : wanted;
+        var isPostgres = provider.StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal) && !string.IsNullOrEmpty(connection);
+        return isPostgres && !directory.IsFormed ? throw new PaxosConfigurationException($"{Redirects} {UseMulti}") : wanted;
     }
 
     /// <exception cref="PaxosConfigurationException">An earlier version has written the records into the app's database.</exception>
