@@ -44,6 +44,7 @@ internal static class NodeSetup
             platform: settings.Platform);
         try
         {
+            SingleNodeMark.Apply(settings, directory);
             directory.PrepareSnapshots();
             return (directory, Prepare(system, settings, setup, directory, ports));
         }

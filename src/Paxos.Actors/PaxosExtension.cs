@@ -92,6 +92,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 range => lists.ListAsync(range, CancellationToken.None),
                 setup.Users is null ? null : new CallerCheck(setup.Users, node.Board, Tls.Of(system) is { HasRules: true, AcceptsBoth: false })),
             ReceptionistActor.Name);
+        if (Settings.IsSingleNode && system.Settings.HasCluster)
+            JoinItself(system);
         _ = setup.Users?.KeepKnownAsync(node.Board.Ended);
         listeners = setup.Listeners.IsEmpty ? [] : new NodeListeners(this).Start(setup);
         // In this phase, the app has ended its own services, but the node has not left Akka.Cluster yet.
@@ -263,6 +265,9 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
 
     /// <summary>Completes when all listeners have started, and throws the exception of one that cannot start.</summary>
     internal Task ListeningAsync() => Task.WhenAll(listeners);
+
+    // The seed nodes of Akka.Cluster do not have the free port of a single node.
+    private static void JoinItself(ExtendedActorSystem system) => Akka.Cluster.Cluster.Get(system).Join(system.Provider.DefaultAddress);
 
     private async Task<Done> HandOverAsync(ActorSystem system)
     {

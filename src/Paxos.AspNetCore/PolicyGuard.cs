@@ -20,6 +20,8 @@ internal sealed class PolicyGuard(string policyName, Action<Exception> onBug)
         endpoint.RequestDelegate = context => ServeAsync(context, route);
         // Not IAuthorizeData, with which the routes would fail in an app without the middleware.
         endpoint.Metadata.Add(new AuthorizationPolicyBuilder().RequireAssertion(AdmitsAsync).Build());
+        // The output cache ignores Cache-Control. After its base policies, it applies the last policy and the last attribute.
+        endpoint.Metadata.Add(new OutputCacheAttribute { NoStore = true });
         endpoint.Metadata.Add(new NeverCached());
     });
 
@@ -80,7 +82,6 @@ internal sealed class PolicyGuard(string policyName, Action<Exception> onBug)
         }
     }
 
-    /// <summary>The output cache ignores <c>Cache-Control</c>, and uses the last policy of an endpoint after its base policies.</summary>
     private sealed class NeverCached : IOutputCachePolicy
     {
         public ValueTask CacheRequestAsync(OutputCacheContext context, CancellationToken cancellation)

@@ -99,21 +99,27 @@ internal sealed class KeptLease
     /// <param name="reason">Null: the owner has released it.</param>
     public void End(LossReason? reason)
     {
+        if (TryEnd(reason))
+            AlarmThreads.Cancel(clock.Platform, lost);
+    }
+
+    /// <summary>Returns true once, for the one that tells the owner about the loss.</summary>
+    public bool TryTellLoss() => Interlocked.Exchange(ref isLossTold, 1) == 0;
+
+    private bool TryEnd(LossReason? reason)
+    {
         lock (gate)
         {
             if (hold.HasEnded)
-                return;
+                return false;
             hold.End();
         }
         expiry.Dispose();
         if (!won.TrySetResult())
             LeaseMeter.OnEnded(reason);
         ended.TrySetResult(reason);
-        AlarmThreads.Cancel(clock.Platform, lost);
+        return true;
     }
-
-    /// <summary>Returns true once, for the one that tells the owner about the loss.</summary>
-    public bool TryTellLoss() => Interlocked.Exchange(ref isLossTold, 1) == 0;
 
     private void CheckWon()
     {
@@ -140,7 +146,8 @@ internal sealed class KeptLease
                 return;
             }
         }
-        End(LossReason.Expired);
+        if (TryEnd(LossReason.Expired))
+            AlarmThreads.CancelHere(lost);
     }
 
     private void AwaitExpiry() => expiry.Set(UntilExpiry + TimeSpan.FromMilliseconds(1));

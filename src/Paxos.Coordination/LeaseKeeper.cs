@@ -316,7 +316,8 @@ internal sealed class LeaseKeeper
         catch (Exception e) when (e is PaxosException or TimeoutException or ArgumentException)
         {
             // A place in a queue has no expiry, so its owner would wait for ever on a node that has failed.
-            if (e is NotAppliedException { Reason: NotAppliedReason.NotMember or NotAppliedReason.Forbidden })
+            var reason = (e as NotAppliedException)?.Reason;
+            if (reason == NotAppliedReason.Forbidden || (reason == NotAppliedReason.NotMember && calls.Sessions.IsMember))
                 Array.ForEach(Array.FindAll(renewed, lease => !lease.Won.IsCompleted), lease => lease.End(LossReason.Expired));
             _ = renewal.ContinueWith(static late => late.Exception, TaskScheduler.Default);
             return false;

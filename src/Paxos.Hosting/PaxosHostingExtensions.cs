@@ -30,6 +30,9 @@ public static class PaxosHostingExtensions
         builder.AddHocon(options.ToHocon(), HoconAddMode.Prepend);
         if (OwnAddress(builder.Configuration.Value) is { } own)
             builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("hostname", own.Host), ("port", own.Port)), HoconAddMode.Append);
+        // Our own transport does this by itself, also after WithRemoting.
+        if (options.SingleNode == true)
+            builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("hostname", SingleNode.Host), ("port", 0)), HoconAddMode.Prepend);
         if (options.Setup is { } setup)
             builder.AddSetup(setup);
         builder.WithGuard(NodeListenGuard.Check).WithDefaults();

@@ -34,7 +34,7 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
         var copies = new List<FrozenState>();
         foreach (var group in groups.Select(log => log.Group))
         {
-            if (last.Freeze(group) is (> 0 and var slot, var view))
+            if (last.Freeze(group) is var (slot, view) && slot > 0)
                 copies.Add(new FrozenState(group, slot, view));
             else if (group == GroupId.Default)
                 throw new NotAppliedException(

@@ -46,7 +46,7 @@ internal sealed class ClientCalls
         Sessions = other.Sessions with { ClusterLeft = () => boundTo };
     }
 
-    /// <summary>How long a watch bears with a member that no longer serves its group.</summary>
+    /// <summary>The timeout of a watch whose member no longer serves the group.</summary>
     public TimeSpan Patience { get; }
 
     public SessionContext Sessions { get; }

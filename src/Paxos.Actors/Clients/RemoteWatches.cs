@@ -22,7 +22,7 @@ internal sealed class RemoteWatches(ClientCalls client)
         [EnumeratorCancellation] CancellationToken ct)
     {
         var position = new WatchPosition(after, isPrefix);
-        var since = new StrongBox<long>(platform.Time.GetTimestamp());
+        var since = new StrongBox<long?>();
         var bound = client.InThisCluster();
         while (true)
         {
@@ -56,13 +56,13 @@ internal sealed class RemoteWatches(ClientCalls client)
     }
 
     /// <returns>Null: the watch begins again, at this member or at another one.</returns>
-    /// <param name="since">The time of the last answer that was not <see cref="NotAppliedReason.NotMember"/>.</param>
-    private async Task<Proto.WatchPage?> NextAsync(ClientCalls bound, Proto.Call next, StrongBox<long> since, CancellationToken ct)
+    /// <param name="since">When a series of refusals with <see cref="NotAppliedReason.NotMember"/> began, or null.</param>
+    private async Task<Proto.WatchPage?> NextAsync(ClientCalls bound, Proto.Call next, StrongBox<long?> since, CancellationToken ct)
     {
         try
         {
             var page = (await bound.CallAsync(next, mayRepeat: false, ct).ConfigureAwait(false)).Events;
-            since.Value = platform.Time.GetTimestamp();
+            since.Value = null;
             return page;
         }
         catch (WatchLostException)
@@ -71,18 +71,19 @@ internal sealed class RemoteWatches(ClientCalls client)
         }
         catch (PaxosException e) when (MayPass(e, since.Value))
         {
-            if (e is not NotAppliedException { Reason: NotAppliedReason.NotMember })
-                since.Value = platform.Time.GetTimestamp();
+            var isOut = e is NotAppliedException { Reason: NotAppliedReason.NotMember };
+            since.Value = isOut ? since.Value ?? platform.Time.GetTimestamp() : null;
             await Task.Delay(PauseBeforeReopening, platform.Time, ct).ConfigureAwait(false);
             return null;
         }
     }
 
-    private bool MayPass(PaxosException failure, long since) => !client.Sessions.Stopped.IsCancellationRequested && failure switch
+    private bool MayPass(PaxosException failure, long? since) => !client.Sessions.Stopped.IsCancellationRequested && failure switch
     {
         NotAppliedException { Reason: NotAppliedReason.Forbidden } => false,
         // The client leaves a member that has failed, but not one on which only this group has stopped.
-        NotAppliedException { Reason: NotAppliedReason.NotMember } => platform.Time.GetElapsedTime(since) < client.Patience,
+        NotAppliedException { Reason: NotAppliedReason.NotMember } =>
+            since is null || platform.Time.GetElapsedTime(since.Value) < client.Patience,
         _ => failure is NotAppliedException or OutcomeUnknownException,
     };
 }

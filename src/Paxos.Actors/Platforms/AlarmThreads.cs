@@ -1,7 +1,7 @@
 namespace Paxos.Actors.Platforms;
 
 /// <summary>Runs the callbacks of alarms and of lost locks without the thread pool, which the app may have blocked.</summary>
-/// <remarks>Invariant: while a callback waits, a thread exists that runs none. So a callback that blocks delays no other one.</remarks>
+/// <remarks>Invariant: while a callback is queued, at least one thread is idle. So a callback that blocks delays no other one.</remarks>
 internal static class AlarmThreads
 {
     private static readonly TimeSpan EndAfterIdle = TimeSpan.FromSeconds(10);
@@ -9,7 +9,10 @@ internal static class AlarmThreads
     // An object, because Monitor.Wait needs one.
     private static readonly object Gate = new();
     private static readonly Queue<Action> Waiting = new();
+    private static readonly Queue<Action> Awaited = new();
     private static int freeThreads;
+
+    private static bool HasWork => Waiting.Count + Awaited.Count > 0;
 
     /// <summary>Returns when the token shows the cancellation. Its callbacks are the app's, so they run on another thread.</summary>
     public static void Cancel(Platform platform, CancellationTokenSource source)
@@ -21,21 +24,16 @@ internal static class AlarmThreads
         else if (!source.IsCancellationRequested)
         {
             // CancelAsync would leave the callbacks, and with them all linked tokens, to the thread pool.
-            Run(() => CancelQuietly(source));
-            SpinWait.SpinUntil(() => source.IsCancellationRequested);
+            Run(() => CancelHere(source), isAwaited: true);
+            // The handle is set before the first callback runs.
+            source.Token.WaitHandle.WaitOne();
         }
     }
 
-    public static void Run(Action callback)
-    {
-        lock (Gate)
-        {
-            Waiting.Enqueue(callback);
-            Wake();
-        }
-    }
-
-    private static void CancelQuietly(CancellationTokenSource source)
+    /// <summary>
+    /// Runs the callbacks on this thread. An alarm calls this, because thousands may ring at once, and each would wait for a second thread.
+    /// </summary>
+    public static void CancelHere(CancellationTokenSource source)
     {
         try
         {
@@ -44,6 +42,16 @@ internal static class AlarmThreads
         catch (AggregateException)
         {
             // A callback of the app has thrown. All others have run, and the process must not end.
+        }
+    }
+
+    /// <param name="isAwaited">True: a thread waits for the callback to begin, so it comes first.</param>
+    public static void Run(Action callback, bool isAwaited = false)
+    {
+        lock (Gate)
+        {
+            (isAwaited ? Awaited : Waiting).Enqueue(callback);
+            Wake();
         }
     }
 
@@ -73,10 +81,10 @@ internal static class AlarmThreads
     {
         lock (Gate)
         {
-            while (Waiting.Count == 0 && Monitor.Wait(Gate, EndAfterIdle))
+            while (!HasWork && Monitor.Wait(Gate, EndAfterIdle))
                 continue;
             freeThreads--;
-            if (Waiting.TryDequeue(out var callback) && Waiting.Count > 0)
+            if ((Awaited.TryDequeue(out var callback) || Waiting.TryDequeue(out callback)) && HasWork)
                 Wake();
             return callback;
         }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Akka.Persistence.Sql.Config;
 using LinqToDB;
 using Paxos.Actors.Exceptions;
@@ -28,9 +29,18 @@ internal static class AppDataOptions
                 ? SqliteJournal.Section
                 : throw new PaxosConfigurationException($"{Redirects} {UseMulti}");
         }
-        // A node that has run with the setup is left to the checks of its journal. Other databases have none that the setup could bypass.
-        var isPostgres = provider.StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal) && !string.IsNullOrEmpty(connection);
-        return isPostgres && !directory.IsFormed ? throw new PaxosConfigurationException($"{Redirects} {UseMulti}") : wanted;
+        if (provider is "" || string.IsNullOrEmpty(connection))
+            return wanted;
+        // An app may share its own plugin with the node on purpose, and a node may have run with the setup for years.
+        var isShared = wanted == system.Settings.Config.GetString("akka.persistence.journal.plugin")
+            && !provider.StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal);
+        if (!isShared && !directory.IsFormed)
+            throw new PaxosConfigurationException($"{Redirects} {UseMulti}");
+        system.Log.Warning(
+            "The app's DataOptionsSetup overrides {0}.connection-string. If that names another database, set it to the one that has this "
+            + "node's records. {1}",
+            wanted, UseMulti);
+        return wanted;
     }
 
     /// <exception cref="PaxosConfigurationException">An earlier version has written the records into the app's database.</exception>

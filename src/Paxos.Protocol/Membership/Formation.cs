@@ -101,8 +101,8 @@ internal sealed class Formation
 
     public string? Reason { get; private set; }
 
-    /// <summary>True if the node refuses to be a member of a larger cluster.</summary>
-    public bool IsSingleNode { get; init; }
+    /// <summary>True if the node refuses its journal unless that belongs to a cluster of one.</summary>
+    public bool MustBeAlone { get; init; }
 
     /// <summary>True if the node was refused because it was removed or replaced, or because its cluster has a successor.</summary>
     public bool IsOut { get; private set; }
@@ -143,9 +143,9 @@ internal sealed class Formation
             Refuse(text.JournalLost());
             return null;
         }
-        if (IsSingleNode && Newest is { } stored && stored.Everyone.Count() > 1)
+        if (MustBeAlone && (Newest is null || Newest.Everyone.Length > 1))
         {
-            Refuse(RefusalText.NotSingle(stored));
+            Refuse(RefusalText.NotSingle(Newest));
             return null;
         }
         if (IsFoundingInVain)

@@ -62,9 +62,11 @@ internal sealed class RefusalText(Identity self)
             ? "If this node runs with paxos.healing.rejoin-after-restore = on, it soon sets its data aside, and joins the new cluster."
             : "To add the node, start it with a new, empty directory and --join, and run 'paxos members add'.");
 
-    public static string NotSingle(Configuration stored) =>
-        $"paxos.single-node is on, but this data directory belongs to a cluster with the members {Describe(stored)}. Turn that setting "
-        + "off, or give the single node another data directory.";
+    /// <param name="stored">Null: the node was still waiting for its cluster.</param>
+    public static string NotSingle(Configuration? stored) =>
+        "paxos.single-node is on, but this data directory belongs to a cluster "
+        + $"{(stored is null ? "that has not formed yet" : $"with the members {Describe(stored)}")}. "
+        + "Turn that setting off, or give the single node another data directory.";
 
     public string OfEarlierCluster(Member from) =>
         $"Node {Name(from)} belongs to an earlier cluster '{self.Cluster}', from before a restore or a recovery, and is ignored. To add it, "

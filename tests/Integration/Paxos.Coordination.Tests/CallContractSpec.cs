@@ -107,6 +107,7 @@ public sealed class CallContractSpec
     {
         await cluster["b"].Lock("taken").AcquireAsync();
         var queued = app.Paxos.Lock("taken").AcquireAsync();
+        var view = await app.Store.OpenViewAsync<string>("");
         await cluster.AllAppliedAsync();
         await CutOffAsync(cluster, "a");
         var earlier = app.Begin();
@@ -115,7 +116,7 @@ public sealed class CallContractSpec
 
         await AssertAsync(app.Begin(), AtOnce, Refused, Refused, Refused);
         await AssertAsync(earlier, Timeout, Refused, $"{Refused}|{Unknown}", Refused);
-        Assert.Equal(Refused, OutcomeOf(queued));
+        Assert.Equal((Refused, Refused), (OutcomeOf(queued), OutcomeOf(view.Completion)));
     });
 
     [Fact]

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Cluster.Hosting;
 using Akka.Hosting;
 using Akka.Persistence.Sql.Config;
 using Akka.Remote.Hosting;
@@ -38,6 +39,20 @@ public sealed class StartSpec : IDisposable
     }
 
     [Fact]
+    public async Task A_single_node_is_also_an_Akka_cluster_of_its_own()
+    {
+        using var host = Build(
+            options => options.SingleNode = true,
+            akka => akka.WithRemoting("127.0.0.1", ports[0])
+                .WithClustering(new() { SeedNodes = [$"akka.tcp://app@127.0.0.1:{ports[0]}"] }));
+        await host.StartAsync(Ct);
+        var isUp = new TaskCompletionSource();
+        Akka.Cluster.Cluster.Get(host.Services.GetRequiredService<ActorSystem>()).RegisterOnMemberUp(isUp.SetResult);
+        await isUp.Task.WaitAsync(TimeSpan.FromMinutes(1), Ct);
+        await host.StopAsync(Ct);
+    }
+
+    [Fact]
     public async Task A_single_node_refuses_the_directory_of_a_larger_cluster()
     {
         await RunPairAsync(null);
@@ -54,6 +69,19 @@ public sealed class StartSpec : IDisposable
             Assert.Equal(expected, await SwitchOnAsync(a));
             await b.StopAsync(Ct);
         }
+    }
+
+    [Fact]
+    public async Task A_member_of_a_cluster_refuses_the_directory_of_a_single_node()
+    {
+        using (var single = Build(options => options.SingleNode = true))
+        {
+            await single.StartAsync(Ct);
+            await SwitchOnAsync(single);
+        }
+        using var member = Build();
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => member.StartAsync(Ct));
+        Assert.Contains("would stay a cluster of its own", $"{refusal}", StringComparison.Ordinal);
     }
 
     [Fact]

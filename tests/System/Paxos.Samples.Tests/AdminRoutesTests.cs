@@ -3,6 +3,7 @@ using Akka.Hosting;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -21,6 +22,7 @@ public sealed class AdminRoutesTests
     [InlineData("fallback policy", true)]
     [InlineData("cached group", true)]
     [InlineData("anonymous group", false)]
+    [InlineData("anonymous group with attribute", false)]
     [InlineData("no middleware", false)]
     public async Task A_stranger_is_refused_after_an_operator_was_served(string variant, bool isRefusedByMiddleware)
     {
@@ -46,7 +48,9 @@ public sealed class AdminRoutesTests
         group.MapPaxosAdmin("operators");
         if (variant is "cached group")
             group.CacheOutput(policy => policy.Expire(TimeSpan.FromHours(1)));
-        if (variant is "anonymous group")
+        if (variant is "anonymous group with attribute")
+            group.WithMetadata(new OutputCacheAttribute());
+        if (variant.StartsWith("anonymous", StringComparison.Ordinal))
             group.AllowAnonymous();
         await app.StartAsync();
 

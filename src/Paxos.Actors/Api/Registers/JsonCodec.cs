@@ -20,8 +20,8 @@ public sealed class JsonCodec<T> : ICodec<T>
         if (!JsonSerializer.IsReflectionEnabledByDefault && options?.TypeInfoResolver is null)
         {
             throw new InvalidOperationException(
-                $"A {typeof(T).Name} is stored as JSON, but this app has turned reflection off in System.Text.Json. Set the project's "
-                + "property JsonSerializerIsReflectionEnabledByDefault to true. A file-based app needs the line "
+                $"The type {typeof(T).Name} is stored as JSON, but this app has turned reflection off in System.Text.Json. Set the "
+                + "project's property JsonSerializerIsReflectionEnabledByDefault to true. A file-based app needs the line "
                 + "'#:property PublishAot=false'.");
         }
         this.options = options ?? JsonSerializerOptions.Default;

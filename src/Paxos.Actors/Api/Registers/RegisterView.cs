@@ -1,4 +1,5 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
 
 namespace Paxos.Actors.Registers;
 
@@ -10,6 +11,7 @@ public sealed class RegisterView<T> : IAsyncDisposable
 {
     private static readonly TimeSpan PauseBeforeRetry = TimeSpan.FromMilliseconds(200);
 
+    private readonly SessionContext? context;
     private readonly CancellationTokenSource ending;
     private volatile Published published = new(RegisterViewState<T>.Empty);
     private readonly Func<CancellationToken> clusterLeft;
@@ -20,8 +22,9 @@ public sealed class RegisterView<T> : IAsyncDisposable
 
     private RegisterView(IRegisterStore store, string prefix, ICodec<T> codec)
     {
-        ending = CancellationTokenSource.CreateLinkedTokenSource((store as IHasContext)?.Context?.Stopped ?? default);
-        clusterLeft = (store as IHasContext)?.Context?.ClusterLeft ?? (() => default);
+        context = (store as IHasContext)?.Context;
+        ending = CancellationTokenSource.CreateLinkedTokenSource(context?.Stopped ?? default);
+        clusterLeft = context?.ClusterLeft ?? (() => default);
         Completion = RunAsync(store, prefix, codec, ending.Token);
     }
 
@@ -135,11 +138,20 @@ public sealed class RegisterView<T> : IAsyncDisposable
                 before.IsReplaced.SetResult(true);
             }
         }
-        catch (Exception e) when (e is NotAppliedException { Reason: not NotAppliedReason.Forbidden } or OutcomeUnknownException)
+        catch (PaxosException e) when (MayGoOn(e))
         {
             // The cluster is unreachable for now.
         }
     }
+
+    private bool MayGoOn(PaxosException failure) => failure switch
+    {
+        NotAppliedException { Reason: NotAppliedReason.Forbidden } => false,
+        // A member that has failed gets no changes any more, so the view would be stale for ever.
+        NotAppliedException { Reason: NotAppliedReason.NotMember } =>
+            context is not { IsMember: true, Stopped.IsCancellationRequested: false },
+        _ => failure is NotAppliedException or OutcomeUnknownException,
+    };
 
     private sealed record Published(RegisterViewState<T> State)
     {

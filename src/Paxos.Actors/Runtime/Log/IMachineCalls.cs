@@ -47,6 +47,9 @@ internal sealed record SessionContext(
 {
     public Holdings Holdings { get; init; } = new();
 
+    /// <summary>True if the process is a member. A client can go to another member if its own has failed.</summary>
+    public bool IsMember { get; init; }
+
     /// <summary>Returns a token that is canceled when a client leaves its present cluster for an unrelated one.</summary>
     public Func<CancellationToken> ClusterLeft { get; init; } = () => default;
 }

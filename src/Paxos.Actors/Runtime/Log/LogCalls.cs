@@ -20,6 +20,7 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
         settings.OperationTimeout, settings.Log.Sessions.SessionMaxInFlight, clock ?? settings.Time, settings.Platform, group.Ended)
     {
         Holdings = group.Holdings,
+        IsMember = true,
     };
 
     private bool ContinuesInline { get; init; }

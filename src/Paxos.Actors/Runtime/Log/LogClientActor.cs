@@ -397,7 +397,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         }
     }
 
-    // The leader has confirmed such a read, but this node has not applied the log up to there.
+    // A read also ends as overloaded if the leader has confirmed it, but this node has not applied the log up to there in time.
     private NotAppliedException Unanswered(CallRejection reason, long since) =>
         reason == CallRejection.Overloaded && node.Platform.Time.GetElapsedTime(since) >= node.Settings.OperationTimeout - SweepInterval
             ? new NotAppliedException(

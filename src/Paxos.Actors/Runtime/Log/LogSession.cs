@@ -206,6 +206,7 @@ internal sealed class LogSession
         var silence = Silence;
         if (MayHaveEnded(silence, timeout))
         {
+            AlarmThreads.CancelHere(ended);
             _ = CloseAsync();
             return;
         }

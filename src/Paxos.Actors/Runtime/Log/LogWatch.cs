@@ -9,7 +9,7 @@ namespace Paxos.Actors.Log;
 /// <summary>How fresh the resets of a watch are, and how long it waits for them. The default is that of an app's watch.</summary>
 internal readonly record struct WatchMode
 {
-    /// <summary>The message of a watch that has lost its <see cref="Patience"/> begins with this.</summary>
+    /// <summary>The start of the message when <see cref="Patience"/> has passed.</summary>
     public const string NotCurrent = "This node cannot get the current state.";
 
     public static readonly WatchMode Local = new() { IsLocal = true };
@@ -66,7 +66,7 @@ internal sealed class LogWatch<TEvent>(
         try
         {
             watcher.NotBefore = mode.IsLocal ? seen
-                : watcher.After is null ? await calls.AskAsync(new IndexQuestion(), isLocal: false, ct).ConfigureAwait(false)
+                : watcher.After is null ? await ReadIndexAsync(since, ct).ConfigureAwait(false)
                 : null;
             (await group.ClientAsync(ct).ConfigureAwait(false)).Tell(new Watch(watcher));
             await watcher.WaitToReadAsync(ct).ConfigureAwait(false);
@@ -79,6 +79,24 @@ internal sealed class LogWatch<TEvent>(
         }
         await Task.Delay(RetryAfter, time, ct).ConfigureAwait(false);
         return false;
+    }
+
+    private async Task<ulong> ReadIndexAsync(long since, CancellationToken ct)
+    {
+        var read = calls.AskAsync(new IndexQuestion(), isLocal: false, ct);
+        // The timeout of a read may be longer than the patience. Without any patience, there is one attempt.
+        var limit = mode.Patience > TimeSpan.Zero
+            ? TimeSpan.FromTicks(Math.Max(RetryAfter.Ticks, (mode.Patience.Value - time.GetElapsedTime(since)).Ticks))
+            : Timeout.InfiniteTimeSpan;
+        try
+        {
+            return await read.WaitAsync(limit, time, ct).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            _ = read.ContinueWith(static late => late.Exception, TaskScheduler.Default);
+            throw new NotAppliedException(NotAppliedReason.NoQuorum, "No quorum has answered in time. Watch at another node.");
+        }
     }
 
     private bool MayPass(NotAppliedReason reason) => reason switch

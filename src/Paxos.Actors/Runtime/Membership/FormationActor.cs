@@ -54,7 +54,7 @@ internal sealed class FormationActor : JournaledActor
             inheritedId: node.InheritedId)
         {
             Rules = node.Settings.NewestLogRules,
-            IsSingleNode = node.Settings.IsSingleNode,
+            MustBeAlone = node.Settings.IsSingleNode && !SingleNodeMark.IsIn(node.Settings),
             Rejoins = node.Settings is { AutoJoin: true, Healing: not null },
             Search = node.Settings.AutoJoin ? new ClusterSearch(node.Self) : null,
         };
@@ -379,7 +379,7 @@ internal sealed class FormationActor : JournaledActor
         if (now == told)
             return;
         told = now;
-        if (formation.Difference is { } difference)
+        if (formation.Difference is { } difference && !Node.Settings.IsSingleNode)
             Warn(difference);
         Context.Parent.Tell(now);
     }

@@ -15,7 +15,7 @@ internal sealed class PoolQueue
 
     private PoolQueue()
     {
-        // The first name is that of .NET 11.
+        // .NET 11 calls this method ExecuteDirectly.
         execute = (typeof(Task).GetMethod("ExecuteDirectly", Any) ?? Method(typeof(Task), "ExecuteFromThreadPool"))
             .CreateDelegate<Action<Task, Thread?>>();
         var pool = Field(typeof(ThreadPool), "s_workQueue").GetValue(null)!;
