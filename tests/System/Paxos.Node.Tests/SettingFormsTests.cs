@@ -85,6 +85,8 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (On, "zookeeper.", "enforce.auth.enabled enforce-quota read-only-mode reconfig exists-needs-read"),
         (Off, "", "leases tls.check-node-ids election.spread-leaders zookeeper.require-certificate"),
         (On, "", "auto-join healing.enabled client.refuse-other-clusters"),
+        (On, "", "single-node"),
+        (On with { With = "paxos.single-node = on" }, "", "temporary-data"),
         (On with { With = Heals }, "healing.", "rejoin-after-restore"),
         (Duration, "", "found-after"),
         (Duration with { With = Heals }, "healing.", "replace-after evict-after stable-after"),
