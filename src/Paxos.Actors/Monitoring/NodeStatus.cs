@@ -51,6 +51,9 @@ public sealed record NodeStatus(
     /// <summary>Null: self-healing is off on this node, or the node takes no part.</summary>
     public HealingStatus? Healing { get; init; }
 
+    /// <summary>The value of <c>paxos.election.preferred-leaders</c> on this node.</summary>
+    public IReadOnlyList<NodeId> PreferredLeaders { get; init; } = [];
+
     /// <summary>Problems and their remedies, such as a damaged file, two nodes with one id, or a majority without its disks.</summary>
     public IReadOnlyList<string> Notices { get; init; } = [];
 

@@ -139,9 +139,11 @@ internal sealed class GroupHost(
     private void Balance()
     {
         context.Stop(balancer);
-        var balanced = logs.Open.Where(log => !log.IsOptional).Select(log => Open[log.Group]).ToList();
-        var isWanted = balanced.Count > 1 && node.Settings.Log.SpreadLeaders && context.Child(LeaderHandoverActor.Name).IsNobody();
-        balancer = isWanted ? context.ActorOf(LeaderBalancerActor.Props(node, balanced), $"balancer-{++balancers}") : ActorRefs.Nobody;
+        var spread = logs.Open.Where(log => node.Settings.Log.SpreadLeaders && !log.IsOptional).Select(log => log.Group).ToHashSet();
+        var hasPreference = node.Board.Preferred.Named.Count > 0;
+        var moved = logs.Open.Where(log => hasPreference || spread.Contains(log.Group)).Select(log => Open[log.Group]).ToList();
+        var isWanted = (hasPreference || spread.Count > 1) && context.Child(LeaderHandoverActor.Name).IsNobody();
+        balancer = isWanted ? context.ActorOf(LeaderBalancerActor.Props(node, moved, spread), $"balancer-{++balancers}") : ActorRefs.Nobody;
         balancer.Tell(new ConnectivityChanged(connectivity));
     }
 }

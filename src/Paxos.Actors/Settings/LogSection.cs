@@ -60,6 +60,10 @@ public sealed class LogSection
         Turn = elections.Duration("turn");
         SpreadLeaders = elections.Flag("spread-leaders");
         SpreadInterval = elections.Duration("spread-interval");
+        PreferredLeaders = [.. elections.Texts("preferred-leaders").Distinct().Select(id => NodeId.IsValid(id)
+            ? new NodeId(id)
+            : throw elections.Wrong("preferred-leaders", $"has '{id}', which is not a node id"))];
+        PreferredAfter = PreferredLeaders.Count > 0 ? elections.Duration("preferred-after") : default;
         HandOverWithin = elections.Duration("hand-over-within");
         SnapshotChunkBytes = read.Number("snapshot-chunk-bytes", 1, MaxChunkBytes);
         WatchHistoryEvents = read.AtLeastOne("watch-history-events");
@@ -89,6 +93,10 @@ public sealed class LogSection
     public bool SpreadLeaders { get; }
 
     public TimeSpan SpreadInterval { get; }
+
+    internal IReadOnlyList<NodeId> PreferredLeaders { get; }
+
+    internal TimeSpan PreferredAfter { get; }
 
     /// <summary>How long the shutdown of a node waits until other nodes lead its groups.</summary>
     public TimeSpan HandOverWithin { get; }

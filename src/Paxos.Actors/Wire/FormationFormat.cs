@@ -39,6 +39,7 @@ internal static class FormationFormat
             Removed = heartbeat.Removed?.ToProto() ?? ByteString.Empty,
             AssumedSettings = UnsafeByteOperations.UnsafeWrap(heartbeat.AssumedSettings.Bytes),
             Obstacle = heartbeat.Obstacle ?? "",
+            IsPreferred = heartbeat.IsPreferred,
             Current = hello.Current is { } current ? UnsafeByteOperations.UnsafeWrap(current.Encode().Bytes) : ByteString.Empty,
         };
         if (heartbeat.StoredThrough is { } position)
@@ -78,7 +79,8 @@ internal static class FormationFormat
         proto.HasRoomBytes ? proto.RoomBytes : null,
         proto.Removed.IsEmpty ? null : proto.Removed.ToIncarnation(),
         new Value(proto.AssumedSettings.Memory),
-        proto.Obstacle is "" ? null : proto.Obstacle);
+        proto.Obstacle is "" ? null : proto.Obstacle,
+        proto.IsPreferred);
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {

@@ -18,6 +18,7 @@ namespace Paxos.Actors.Wire;
 /// <param name="Removed">The receiver's incarnation, if the sender knows that an operator has removed it.</param>
 /// <param name="AssumedSettings">The content of the sender's file of that name, for a new member. Empty: it has none.</param>
 /// <param name="Obstacle">See <see cref="Protocol.SingleDecree.StoreCondition.Obstacle"/>.</param>
+/// <param name="IsPreferred">True if the sender's own settings name it as a preferred leader.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -37,4 +38,5 @@ internal sealed record Heartbeat(
     long? RoomBytes = null,
     Incarnation? Removed = null,
     Value AssumedSettings = default,
-    string? Obstacle = null) : Message;
+    string? Obstacle = null,
+    bool IsPreferred = false) : Message;

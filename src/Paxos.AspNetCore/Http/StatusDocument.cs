@@ -20,7 +20,8 @@ internal sealed record StatusDocument(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Settled = false,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ZooKeeperDocument? ZooKeeper = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] HealingDocument? Healing = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Notices = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Notices = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? PreferredLeaders = null)
 {
     public static StatusDocument From(NodeStatus status, ZooKeeperDocument? zooKeeper) => new(
         status.Cluster,
@@ -34,7 +35,8 @@ internal sealed record StatusDocument(
         status.HasSettled,
         zooKeeper,
         HealingDocument.From(status.Healing),
-        status.Notices.Count > 0 ? status.Notices : null);
+        status.Notices.Count > 0 ? status.Notices : null,
+        status.PreferredLeaders.Count > 0 ? [.. status.PreferredLeaders.Select(node => node.ToString())] : null);
 
     public static string NameOf(NodeState state) => state switch
     {

@@ -106,6 +106,8 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (Word("json"), "", "log-format"),
         (Word("sha-256"), "", "zookeeper.digest-algorithm"),
         (List("x.example", "y.example"), "", "http-hosts zookeeper.sasl-users"),
+        (List("a", "b"), "election.", "preferred-leaders"),
+        (Duration with { With = "paxos.election.preferred-leaders = [a]" }, "election.", "preferred-after"),
         (List("h:1", "h:2"), "", "client.contacts"),
         (List("stock:1", "bank:2"), "log.", "skip-undecodable"),
         (Words("nodes", "http"), "", "insecure"),

@@ -6,11 +6,13 @@ using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Log;
 
-/// <summary>Balances the leaders, so that each node leads about the same number of groups.</summary>
-internal sealed class LeaderBalancerActor(NodeContext node, IReadOnlyCollection<OpenLog> logs) : UntypedActor, IWithTimers
+/// <summary>Hands groups to the preferred leaders, and balances them, so that equal nodes lead about the same number of groups.</summary>
+/// <param name="spread">The groups that are balanced.</param>
+internal sealed class LeaderBalancerActor(NodeContext node, IReadOnlyCollection<OpenLog> logs, IReadOnlySet<GroupId> spread)
+    : UntypedActor, IWithTimers
 {
     private readonly ILoggingAdapter logger = Context.GetLogger();
-    private readonly LeaderBalancer balancer = new(node.Self.Id);
+    private readonly LeaderBalancer balancer = new(node.Self.Id, PreferenceOf(node));
     private Connectivity view = Connectivity.Nobody;
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -35,13 +37,20 @@ internal sealed class LeaderBalancerActor(NodeContext node, IReadOnlyCollection<
         }
     }
 
+    private static LeaderPreference? PreferenceOf(NodeContext node) => node.Settings.Log is { PreferredLeaders.Count: > 0 } log
+        ? new(node.Board.Preferred.Includes, (int)Math.Min(Math.Ceiling(log.PreferredAfter / log.SpreadInterval), int.MaxValue))
+        : null;
+
     private void OnRound()
     {
-        if (balancer.OnRound(view, [.. logs.Select(log => log.Lead)]) is not var (handed, to))
+        List<GroupLead> leads = [.. logs.Select(log => log.Lead with { IsUnbalanced = !spread.Contains(log.Log.Group.Group) })];
+        if (balancer.OnRound(view, leads) is not var (handed, to))
             return;
+        var preferred = node.Board.Preferred;
+        var why = preferred.Includes(to) && !preferred.Includes(node.Self.Id) ? "is a preferred leader" : "leads fewer groups";
         foreach (var log in logs.Where(log => handed.Contains(log.Log.Group.Group)))
         {
-            logger.Info("Group {0}: handed to {1}, which leads fewer groups.", log.Log.Group.Group, to);
+            logger.Info("Group {0}: handed to {1}, which {2}.", log.Log.Group.Group, to, why);
             log.HandTo(to);
         }
     }
@@ -51,5 +60,6 @@ internal sealed class LeaderBalancerActor(NodeContext node, IReadOnlyCollection<
         public static readonly Round Instance = new();
     }
 
-    public static Props Props(NodeContext node, IReadOnlyCollection<OpenLog> logs) => Akka.Actor.Props.Create(() => new LeaderBalancerActor(node, logs));
+    public static Props Props(NodeContext node, IReadOnlyCollection<OpenLog> logs, IReadOnlySet<GroupId> spread) =>
+        Akka.Actor.Props.Create(() => new LeaderBalancerActor(node, logs, spread));
 }

@@ -226,6 +226,7 @@ internal sealed class FormationActor : JournaledActor
             Node.Board.MemoryOfVoters.Hear(from, heartbeat.MemoryBytes);
             Node.Board.GroupsOfPeers[from] = heartbeat.Protocols?.Keys ?? [];
             Node.Board.Disk.Hear(from.Id, heartbeat.RoomBytes);
+            Node.Board.Preferred.Hear(from.Id, heartbeat.IsPreferred);
             Node.Board.Decisions.ObstaclesOfPeers[from.Id] = heartbeat.Obstacle;
             if (directory.AssumedSettings.WarningAbout(from.Id, heartbeat.AssumedSettings) is { } warning)
                 Warn(warning);
@@ -432,7 +433,8 @@ internal sealed class FormationActor : JournaledActor
         RoomBytes: Node.Board.Disk.RoomBytes,
         Removed: formation.Stranger(peer) is { } stranger && Node.Board.Removed.Contains(stranger) ? stranger.Incarnation : null,
         AssumedSettings: directory.AssumedSettings.Content,
-        Obstacle: Node.Board.Decisions.Obstacle);
+        Obstacle: Node.Board.Decisions.Obstacle,
+        IsPreferred: Node.Board.Preferred.Includes(Node.Self.Id));
 
     private sealed record Beat : INoSerializationVerificationNeeded
     {

@@ -30,10 +30,13 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
         {
             HasSettled = HasSettled(),
             Healing = now.State == NodeState.Running ? board.Healing : null,
+            PreferredLeaders = board.Preferred.Named,
             Notices = now.State is NodeState.Refused or NodeState.Failed
                 ? []
-                : [.. board.Notices, .. board.Damage.Notices, .. NoticesOfDecisions(), .. Logs.All.SelectMany(NoticesOf)],
+                : [.. board.Notices, .. board.Damage.Notices, .. NoticesOfDecisions(), .. NoticesOfLeaders(), .. OfLogs()],
         };
+
+        IEnumerable<string> OfLogs() => Logs.All.SelectMany(NoticesOf);
 
         // A removed member is listed as long as a group still needs it.
         IEnumerable<NodeId> Others() => (described.Count > 0 ? described.Keys.SelectMany(configuration => configuration.Everyone) : settings.Members.Keys)
@@ -110,6 +113,9 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
     }
 
     private IEnumerable<string> NoticesOfDecisions() => (board.Decisions.Notice ?? board.Disk.Notice) is { } notice ? [notice] : [];
+
+    private IEnumerable<string> NoticesOfLeaders() =>
+        board.Preferred.Notices(Logs.All.Count > 0 ? Logs.Membership.State.InForce?.Configuration : null);
 
     // The first group stands for the whole node.
     private string? Awaited(GroupId group) => group == GroupId.Default ? board.Decisions.WhyNotReady ?? Votes.WhyNotReady() : null;

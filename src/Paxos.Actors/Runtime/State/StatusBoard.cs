@@ -55,6 +55,8 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     public DamageBoard Damage { get; } = new();
 
+    public PreferredLeaders Preferred { get; } = new(settings);
+
     /// <summary>Null unless the node has stopped because its files are gone.</summary>
     public LastCopy? LastCopy { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

@@ -33,6 +33,8 @@ internal static class StatusTable
             foreach (var peer in status.Peers.Where(peer => peer.Problem is not null))
                 yield return $"{status.Node}: does not hear {peer.Id} at {peer.Problem}";
         }
+        foreach (var preferred in all.Select(endpoint => string.Join(", ", endpoint.Status?.PreferredLeaders ?? [])).Except([""]))
+            yield return $"Preferred leaders: {preferred}";
         foreach (var line in HealingText.Of(HealingText.SourceIn(all), maxChanges: 1))
             yield return line;
         var servers = all

@@ -1,7 +1,11 @@
 namespace Paxos.Protocol.Log;
 
 /// <param name="Lag">Returns how many chosen slots a node lacks, or null if it has not reported or must not lead.</param>
-internal readonly record struct GroupLead(GroupId Group, NodeId Leader, Configuration Configuration, Func<NodeId, ulong?> Lag);
+internal readonly record struct GroupLead(GroupId Group, NodeId Leader, Configuration Configuration, Func<NodeId, ulong?> Lag)
+{
+    /// <summary>True if the group goes to a preferred leader, but is not moved to balance the nodes.</summary>
+    public bool IsUnbalanced { get; init; }
+}
 
 /// <summary>
 /// Balances how many groups each node leads. A node that leads at least two groups more than another hands over some of them. The transfer
@@ -11,7 +15,8 @@ internal readonly record struct GroupLead(GroupId Group, NodeId Leader, Configur
 /// Each step makes the difference smaller, so the balancing comes to an end. A node that takes over less than half of its new groups gets
 /// none for some rounds, longer after each failure.
 /// </remarks>
-internal sealed class LeaderBalancer(NodeId self)
+/// <param name="preference">Null: no node is preferred. Otherwise groups go to the preferred nodes, and are balanced among equals.</param>
+internal sealed class LeaderBalancer(NodeId self, LeaderPreference? preference = null)
 {
     /// <summary>A successor may lack at most this many chosen slots, because nobody serves the group until it has caught up.</summary>
     public const ulong MaxLag = 1000;
@@ -33,30 +38,46 @@ internal sealed class LeaderBalancer(NodeId self)
         Judge(groups);
         var steady = before;
         before = view;
-        var leads = groups.Where(group => group.Leader != default).CountBy(group => group.Leader).ToDictionary();
-        var mine = leads.GetValueOrDefault(self);
+        preference?.OnRound(view, groups);
+        var leads = groups.Where(group => group.Leader != default && !group.IsUnbalanced).CountBy(group => group.Leader).ToDictionary();
         // A node that was not heard in the last round, or has restarted since, may soon be gone again.
         var others = view.Heard
             .Where(heard => steady.Heard.TryGetValue(heard.Key, out var old) && old.Boot == heard.Value.Boot && MayBeAsked(heard.Key))
-            .OrderBy(heard => leads.GetValueOrDefault(heard.Key));
-        foreach (var (node, pong) in others)
+            .OrderBy(heard => leads.GetValueOrDefault(heard.Key))
+            .ToList();
+        if (preference?.Prefers(self) == false)
         {
-            var more = mine - leads.GetValueOrDefault(node);
+            foreach (var (node, pong) in others.Where(other => preference.IsStable(other.Key)))
+            {
+                if (Choose(groups, node, pong, MaxAtOnce) is [_, ..] handed)
+                    return last = (handed, node);
+            }
+        }
+        foreach (var (node, pong) in others.Where(other => IsEqual(other.Key)))
+        {
+            var more = leads.GetValueOrDefault(self) - leads.GetValueOrDefault(node);
             if (more < 2)
                 break;
-            var handed = groups
-                .Where(group => group.Leader == self
-                    && group.Configuration.IndexOfVoter(node) >= 0
-                    && group.Configuration.IsQuorumHeard(node, other => pong.Hears.AsSpan().Contains(other))
-                    && group.Lag(node) <= MaxLag)
-                .Select(group => group.Group)
-                .Take(failed.ContainsKey(node) ? 1 : Math.Clamp(more / (2 * (view.Heard.Count + 1)), 1, MaxAtOnce))
-                .ToList();
-            if (handed.Count > 0)
+            var count = Math.Clamp(more / (2 * (view.Heard.Count + 1)), 1, MaxAtOnce);
+            if (Choose(groups.Where(group => !group.IsUnbalanced), node, pong, count) is [_, ..] handed)
                 return last = (handed, node);
         }
         return null;
     }
+
+    private bool IsEqual(NodeId other) =>
+        preference is null || (preference.Prefers(self) ? preference.IsStable(other) : !preference.Prefers(other));
+
+    private List<GroupId> Choose(IEnumerable<GroupLead> groups, NodeId node, Pong pong, int count) =>
+    [
+        .. groups
+            .Where(group => group.Leader == self
+                && group.Configuration.IndexOfVoter(node) >= 0
+                && group.Configuration.IsQuorumHeard(node, other => pong.Hears.AsSpan().Contains(other))
+                && group.Lag(node) <= MaxLag)
+            .Select(group => group.Group)
+            .Take(failed.ContainsKey(node) ? 1 : count),
+    ];
 
     // A transfer takes less time than a round, so the result of the last one is known.
     private void Judge(IReadOnlyList<GroupLead> groups)
