@@ -72,8 +72,9 @@ public sealed class GuestSpec : IAsyncLifetime
         Assert.Equal("akka.io.pinned-dispatcher", await pinned.Ask<string>("dispatcher", Bound, Ct));
         var ours = Tree(((ExtendedActorSystem)system).Guardian).Skip(1).Except([own, pinned]).OfType<LocalActorRef>().ToList();
         Assert.Contains(ours, actor => actor.Path.Elements.Count > 3);
+        string[] waitForDisk = ["/user/paxos/roles/learner", "/user/paxos/scrub", "/user/paxos/files"];
         Assert.All(ours, actor => Assert.Equal(
-            actor.Path.ToStringWithoutAddress() == "/user/paxos/roles/learner" ? "paxos.journal-dispatcher" : "paxos-dispatcher",
+            waitForDisk.Contains(actor.Path.ToStringWithoutAddress()) ? "paxos.journal-dispatcher" : "paxos-dispatcher",
             actor.Cell.Dispatcher.Id));
     }
 

@@ -12,20 +12,20 @@ public sealed class ReadmeTests
         global using Microsoft.Extensions.DependencyInjection;
         """;
 
-    private static string GlobalUsings => Blocks("docs/guide/hosting.md", 5)[1];
+    private static string GlobalUsings => Blocks("docs/guide/hosting.md", 6)[1];
 
     [Fact]
     public void The_example_in_the_README_compiles() => Compile(WebUsings, Program(Blocks("README.md", 1)));
 
     [Fact]
     public void The_page_on_hosting_begins_with_the_example_of_the_README() =>
-        Assert.Equal(Blocks("README.md", 1)[0], Blocks("docs/guide/hosting.md", 5)[0]);
+        Assert.Equal(Blocks("README.md", 1)[0], Blocks("docs/guide/hosting.md", 6)[0]);
 
     [Theory]
     [InlineData("guide/actors.md", 2)]
     [InlineData("guide/akka-cluster.md", 6)]
     [InlineData("guide/app.md", 4)]
-    [InlineData("guide/hosting.md", 5)]
+    [InlineData("guide/hosting.md", 6)]
     [InlineData("guide/leases.md", 1)]
     [InlineData("guide/registers.md", 4)]
     [InlineData("guide/zookeeper.md", 1)]
