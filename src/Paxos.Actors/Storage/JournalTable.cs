@@ -156,11 +156,11 @@ internal sealed class JournalTable : IJournalStore
         var ids = new List<string>();
         while (reader.Read())
         {
-            // A damaged index may lead to no row. The check of the pages reports that.
+            // A damaged index may lead to no row, or to one id twice. The check of the pages reports that.
             if (!reader.IsDBNull(0))
                 ids.Add(reader.GetString(0));
         }
-        return ids;
+        return [.. ids.Distinct()];
     }
 
     /// <summary>Checks all pages of the file. Returns the first mistake, or null.</summary>

@@ -279,8 +279,11 @@ public sealed class ClientSpec
             await Assert.ThrowsAsync<NotAppliedException>(() => client.Registers.WriteAsync("lamp", Blue, idempotencyKey: "k"));
             await Assert.ThrowsAsync<NotAppliedException>(() => client.Registers.ReadAsync("lamp"));
             await Assert.ThrowsAsync<NotAppliedException>(() => client.DecideAsync("color", "blue"));
+            // A watch waits for a member until the actor system ends.
             await using var changes = client.Registers.WatchAsync("lamp", isPrefix: false).GetAsyncEnumerator();
-            await Assert.ThrowsAsync<NotAppliedException>(async () => await changes.MoveNextAsync());
+            var first = changes.MoveNextAsync().AsTask();
+            await app.Terminate();
+            await Assert.ThrowsAsync<NotAppliedException>(() => first);
         }
         finally
         {
