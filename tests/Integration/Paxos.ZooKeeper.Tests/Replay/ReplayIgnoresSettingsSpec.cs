@@ -21,6 +21,7 @@ public sealed class ReplayIgnoresSettingsSpec
     {
         ["paxos.memory-bytes"] = "1MiB",
         ["paxos.decisions.disk-reserve-bytes"] = "1",
+        ["paxos.election.preferred-leaders"] = "[a]",
         ["paxos.http-address"] = "\"127.0.0.1:1\"",
         ["paxos.http-hosts"] = "[example.com]",
         ["paxos.insecure"] = "[nodes]",
@@ -45,7 +46,8 @@ public sealed class ReplayIgnoresSettingsSpec
     private static readonly (string Reason, string[] Names)[] Fixed =
     [
         ("The data directory refuses another value.", ["paxos.cluster", "paxos.node", "paxos.protocol", "paxos.registers.groups"]),
-        ("It says where the log is.", ["paxos.data-dir", ".connection-string"]),
+        ("The data directory of a cluster refuses it.", ["paxos.single-node"]),
+        ("It says where the log is.", ["paxos.data-dir", "paxos.temporary-data", ".connection-string"]),
         ("It only says how nodes find each other.", ["paxos.founders", "paxos.address", ".method", ".service-name", ".port-name"]),
         ("The node would be no member.", ["paxos.cluster-role"]),
         ("It excludes paxos.bootstrap, and only an empty node reads it.", ["paxos.join"]),
