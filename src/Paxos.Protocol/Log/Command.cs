@@ -8,7 +8,13 @@ internal abstract record Command
     // An estimate for the kind and four numbers, most of them small.
     private const int ApplyBytes = 24;
 
+    // Precedes the kind of a command with an origin.
+    private const ulong WithOrigin = 12;
+
     private Command() { }
+
+    /// <summary>Only for <see cref="Apply"/> and <see cref="Keyed"/>, and only with <see cref="LogRules.AppsNumberWrites"/>.</summary>
+    public Origin? Origin { get; init; }
 
     /// <summary>Opens a session. Its number is the position of this command among all commands of the log.</summary>
     /// <param name="Token">A random number. A retry with the same token gets the same session.</param>
@@ -77,7 +83,13 @@ internal abstract record Command
 
     public Value Encode()
     {
-        var writer = new CanonicalWriter(this is Apply { Payload: var payload } ? ApplyBytes + payload.Bytes.Length : 64);
+        var bytes = this is Apply { Payload: var payload } ? ApplyBytes + payload.Bytes.Length : 64;
+        var writer = new CanonicalWriter(bytes + (Origin is null ? 0 : Origin.Bytes));
+        if (Origin is not null)
+        {
+            writer.Number(WithOrigin);
+            Origin.Write(writer);
+        }
         switch (this)
         {
             case Open m:
@@ -147,7 +159,10 @@ internal abstract record Command
         try
         {
             var reader = new CanonicalReader(value.Bytes.Span);
-            return reader.Number() switch
+            var (kind, origin) = (reader.Number(), default(Origin));
+            if (kind == WithOrigin)
+                (origin, kind) = (Origin.Read(ref reader), reader.Number());
+            return kind switch
             {
                 0 => new Open(reader.Incarnation().Number, (ulong)UInt128.Min(ReadOptional(ref reader), ulong.MaxValue)),
                 1 => new KeepAlive(reader.Number(), ReadOptional(ref reader)),
@@ -155,8 +170,9 @@ internal abstract record Command
                 3 => new Apply(reader.Number(), reader.Number(), reader.Number(), Tail(value, ref reader))
                 {
                     Generation = (ulong)ReadOptional(ref reader),
+                    Origin = origin,
                 },
-                4 => ReadKeyed(value, ref reader),
+                4 => ReadKeyed(value, origin, ref reader),
                 5 => new UseRules(reader.Number()),
                 6 => new Skip(reader.Number()),
                 7 => new Succeed(Succession.Read(ref reader)),
@@ -210,7 +226,7 @@ internal abstract record Command
         WriteOptional(writer, keyed.Generation);
     }
 
-    private static Keyed ReadKeyed(Value value, ref CanonicalReader reader)
+    private static Keyed ReadKeyed(Value value, Origin? origin, ref CanonicalReader reader)
     {
         var (key, payload, nonce) = (reader.Text(), Tail(value, ref reader), ReadOptional(ref reader));
         var hasSlot = reader.Remaining >= 16;
@@ -218,6 +234,7 @@ internal abstract record Command
         return new Keyed(key, payload, nonce, hasSlot ? (ulong)both : null, (ulong)(both >> 64))
         {
             Generation = (ulong)ReadOptional(ref reader),
+            Origin = origin,
         };
     }
 

@@ -12,7 +12,7 @@ namespace Paxos.Protocol.Log;
 internal static class LogRules
 {
     /// <summary>The highest number that this version supports.</summary>
-    public const ulong Newest = 10;
+    public const ulong Newest = 11;
 
     /// <summary>A command that a deposed leader left behind is not applied if its idempotency key is unknown.</summary>
     internal const ulong LateKeysAreRefused = 1;
@@ -94,4 +94,7 @@ internal static class LogRules
 
     /// <summary>A replica stops before a command that it cannot decode, instead of recording a failure.</summary>
     public const ulong UndecodableCommandsStop = 10;
+
+    /// <summary>Replicas apply one copy of a command with an <see cref="Origin"/>, and snapshots record the results.</summary>
+    public const ulong AppsNumberWrites = 11;
 }

@@ -15,9 +15,13 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
     private const int MaxConfigurations = 64;
     private const int MaxFailures = 8;
 
+    // The writes of apps get this fraction of the memory for the results of sessions.
+    private const int AppsDivisor = 4;
+
     private readonly IStateMachine machine;
     private readonly Sessions sessions;
     private readonly IdempotencyKeys keys;
+    private readonly AppWrites apps = new();
     private readonly Generations generations = new();
     private readonly RunningDigest digest;
     private readonly MachineOutput output;
@@ -175,9 +179,11 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
             RevokedThrough = generations.RevokedThrough,
             Settings = Settings,
             Version = Version,
+            ForgottenWrites = apps.Forgotten,
         },
         sessions.Freeze(),
         keys.Freeze(),
+        apps.Freeze(),
         machine.Freeze());
 
     /// <summary>Replaces the state. After an exception, the replica must not be used any more.</summary>
@@ -188,7 +194,8 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
     {
         sessions.Clear();
         keys.Clear();
-        var state = ReplicaSnapshot.Read(snapshot, sessions, keys);
+        apps.Clear();
+        var state = ReplicaSnapshot.Read(snapshot, sessions, keys, apps);
         (AppliedSlot, Rules, Ballot, TimeMs, commands, Index, _, _, _) = state;
         Use(state.Settings ?? Settings);
         UseVersion(state.Version);
@@ -227,6 +234,9 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         {
             commands++;
             var command = Command.Decode(encoded);
+            // Releases without these rules cannot decode such a command.
+            if (command is { Origin: not null } && Rules < LogRules.AppsNumberWrites)
+                continue;
             if (command is null || ApplyToReplica(command, batch.WallMs, effects))
                 continue;
             var result = Apply(command, batch.WallMs, isLate, effects);
@@ -364,9 +374,9 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
             case Command.Apply m:
                 if (sessions.Answer(m, TimeMs) is { } answer)
                     return answer;
-                var result = generations.Refuse(m.Generation)
-                    ?? (IsOverQuota(m.Payload) ? OverQuota : Call(m.Payload, NextContext(wallMs, m.Session, m.Sequence), effects));
-                sessions.Keep(m, result, resultBytes);
+                var result = AnswerOfApp(m) ?? KeepForApp(m, generations.Refuse(m.Generation)
+                    ?? (IsOverQuota(m.Payload) ? OverQuota : Call(m.Payload, NextContext(wallMs, m.Session, m.Sequence), effects)));
+                sessions.Keep(m, result, resultBytes - apps.Bytes);
                 return result;
             case Command.Keyed m:
                 var payload = XxHash128.HashToUInt128(m.Payload.Bytes.Span);
@@ -381,16 +391,25 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
                 // late, an unknown key is new or has expired, because no log time has passed since the leader proposed it.
                 if (isLate && Rules >= LogRules.LateKeysAreRefused)
                     return new Result(ResultKind.TooLate, default);
-                if (Refuse(m, payload) is { } refusal)
+                if ((AnswerOfApp(m) ?? Refuse(m, payload)) is { } refusal)
                     return refusal;
                 var first = Call(m.Payload, NextContext(wallMs, session: 0, sequence: 0), effects);
                 if (Rules >= LogRules.RefusalsLeaveKeysFree && first.Kind == ResultKind.Done && machine.AsksForRetry(first.Value))
                     return KeepRefusal(m, payload, ResultKind.Busy);
                 keys.Keep(new KeptResult(m.Key, payload, TimeMs, first, AppliedSlot));
-                return first;
+                return KeepForApp(m, first);
             default:
                 return default;
         }
+    }
+
+    private Result? AnswerOfApp(Command command) => command.Origin is { } write ? apps.Answer(write) : null;
+
+    private Result KeepForApp(Command command, Result result)
+    {
+        if (command.Origin is { } write)
+            apps.Keep(write, result, TimeMs, resultBytes / AppsDivisor);
+        return result;
     }
 
     // Returns null if a command with an unknown key is to be applied.

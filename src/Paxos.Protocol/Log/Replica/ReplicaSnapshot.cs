@@ -27,10 +27,13 @@ internal sealed record ReplicaState(
 
     /// <summary>The version of the state machine that is in force, whatever newer ones the writer of the snapshot has.</summary>
     public int Version { get; init; }
+
+    public AppliedBefore ForgottenWrites { get; init; }
 }
 
 /// <summary>The complete state of a replica at one moment. Equal replicas write equal bytes.</summary>
-internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] sessions, KeptResult[] keys, ISnapshotView machine) : ISnapshotView
+internal sealed class ReplicaSnapshot(
+    ReplicaState state, SessionState[] sessions, KeptResult[] keys, AppState[] apps, ISnapshotView machine) : ISnapshotView
 {
     private const ulong Format = 3;
 
@@ -56,11 +59,13 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
                 writer.Number(kept.Slot);
             SnapshotFrames.Write(snapshot, writer);
         }
+        if (state.Rules >= LogRules.AppsNumberWrites)
+            Write(snapshot, writer, apps);
         machine.Write(snapshot);
     }
 
     /// <summary>Reads everything except the state machine, which comes next in the stream.</summary>
-    public static ReplicaState Read(Stream snapshot, Sessions sessions, IdempotencyKeys keys)
+    public static ReplicaState Read(Stream snapshot, Sessions sessions, IdempotencyKeys keys, AppWrites apps)
     {
         try
         {
@@ -70,6 +75,10 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
                 sessions.Restore(ReadSession(SnapshotFrames.Read(snapshot), state.Rules));
             for (; keyCount > 0; keyCount--)
                 keys.Restore(ReadKey(SnapshotFrames.Read(snapshot), state.Rules));
+            apps.Forgotten = state.ForgottenWrites;
+            var appCount = state.Rules < LogRules.AppsNumberWrites ? 0 : new CanonicalReader(SnapshotFrames.Read(snapshot)).Number();
+            for (; appCount > 0; appCount--)
+                apps.Restore(ReadApp(SnapshotFrames.Read(snapshot)));
             return state;
         }
         catch (Exception e) when (e is FormatException or ArgumentException)
@@ -152,6 +161,8 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
             state.Settings!.Write(writer);
         if (state.Rules >= LogRules.MachinesHaveVersions)
             writer.Number((ulong)state.Version);
+        if (state.Rules >= LogRules.AppsNumberWrites)
+            Write(writer, state.ForgottenWrites);
         SnapshotFrames.Write(snapshot, writer);
     }
 
@@ -190,6 +201,8 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
             state = state with { Settings = ReplicatedSettings.Read(ref reader) };
         if (rules >= LogRules.MachinesHaveVersions)
             state = state with { Version = (int)Math.Min(reader.Number(), int.MaxValue) };
+        if (rules >= LogRules.AppsNumberWrites)
+            state = state with { ForgottenWrites = ReadTimes(ref reader) };
         return (state, sessions, keys);
     }
 
@@ -201,12 +214,7 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
         writer.Incarnation(new Incarnation(session.Token));
         writer.Number(session.DeadlineMs);
         writer.Number(session.AcknowledgedThrough);
-        writer.Number((ulong)session.Results.Length);
-        foreach (var (sequence, result) in session.Results)
-        {
-            writer.Number(sequence);
-            Write(writer, result);
-        }
+        Write(writer, session.Results);
         if (rules >= LogRules.SessionsHaveTimeouts)
             writer.Number(session.TimeoutMs);
         // Last in the frame, because earlier versions ignore trailing bytes.
@@ -218,9 +226,7 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
     {
         var reader = new CanonicalReader(frame);
         var (number, token, deadline, acknowledged) = (reader.Number(), reader.Incarnation().Number, reader.Number(), reader.Number());
-        var results = new (ulong, Result)[reader.Count(leastBytes: 3)];
-        for (var i = 0; i < results.Length; i++)
-            results[i] = (reader.Number(), ReadResult(ref reader));
+        var results = ReadResults(ref reader);
         return new SessionState(number, token, deadline, acknowledged, results, rules < LogRules.SessionsHaveTimeouts ? 0 : reader.Number())
         {
             IsMarkedAsApp = reader.Remaining > 0 && reader.Flag(),
@@ -232,6 +238,53 @@ internal sealed class ReplicaSnapshot(ReplicaState state, SessionState[] session
         var reader = new CanonicalReader(frame);
         return new KeptResult(
             reader.Text(), reader.Incarnation().Number, reader.Number(), ReadResult(ref reader), rules < LogRules.ResultsHaveByteLimits ? 0 : reader.Number());
+    }
+
+    private static void Write(Stream snapshot, CanonicalWriter writer, AppState[] apps)
+    {
+        writer.Number((ulong)apps.Length);
+        SnapshotFrames.Write(snapshot, writer);
+        foreach (var app in apps)
+        {
+            writer.Incarnation(new Incarnation(app.App));
+            writer.Number(app.EndedThrough);
+            Write(writer, app.Forgotten);
+            Write(writer, app.Applied);
+            Write(writer, app.Results);
+            SnapshotFrames.Write(snapshot, writer);
+        }
+    }
+
+    private static AppState ReadApp(byte[] frame)
+    {
+        var reader = new CanonicalReader(frame);
+        return new(reader.Incarnation().Number, reader.Number(), ReadTimes(ref reader), ReadTimes(ref reader), ReadResults(ref reader));
+    }
+
+    private static void Write(CanonicalWriter writer, AppliedBefore times)
+    {
+        writer.Number(times.AnyMs);
+        writer.Number(times.RepeatMs);
+    }
+
+    private static AppliedBefore ReadTimes(ref CanonicalReader reader) => new(reader.Number(), reader.Number());
+
+    private static void Write(CanonicalWriter writer, (ulong Number, Result Result)[] results)
+    {
+        writer.Number((ulong)results.Length);
+        foreach (var (number, result) in results)
+        {
+            writer.Number(number);
+            Write(writer, result);
+        }
+    }
+
+    private static (ulong, Result)[] ReadResults(ref CanonicalReader reader)
+    {
+        var results = new (ulong, Result)[reader.Count(leastBytes: 3)];
+        for (var i = 0; i < results.Length; i++)
+            results[i] = (reader.Number(), ReadResult(ref reader));
+        return results;
     }
 
     private static void Write(CanonicalWriter writer, Result result)

@@ -31,6 +31,12 @@ internal enum ResultKind : byte
 
     /// <summary>The state machine had no room in this slot. No copy of this call is applied, but a new call may use its key.</summary>
     Busy,
+
+    /// <summary>
+    /// This copy of an app's write was not applied, but another one may have been. The app has given the write up, or the log has had no
+    /// room for what it knew of it.
+    /// </summary>
+    Superseded,
 }
 
 /// <summary>
@@ -102,7 +108,7 @@ internal sealed record Notified(ulong Index, string Topic, Value Notification) :
 internal sealed record SnapshotWanted(ulong Slot) : Effect.Told;
 
 /// <summary>Another node asks for a piece of this snapshot, or of the newest one if it is gone.</summary>
-internal sealed record SnapshotAsked(NodeId To, ulong Slot, ulong Offset) : Effect.Told;
+internal sealed record SnapshotAsked(NodeId To, ulong Slot, ulong Offset, int Chunks = 1) : Effect.Told;
 
 internal sealed record ChunkReceived(ulong Slot, ulong Offset, ulong Total, Value Bytes) : Effect.Told;
 
