@@ -9,6 +9,9 @@ namespace Paxos.Actors.Settings;
 /// <summary>The settings of <c>paxos.log</c> and <c>paxos.election</c>. reference.conf describes each one.</summary>
 public sealed class LogSection
 {
+    private readonly int burstPages;
+    private readonly long burstBytes;
+
     /// <exception cref="PaxosConfigurationException">A setting is missing or invalid.</exception>
     public LogSection(Config log, Config election)
         : this(log, election, MemoryBudget.OfProcess)
@@ -66,6 +69,9 @@ public sealed class LogSection
         PreferredAfter = PreferredLeaders.Count > 0 ? elections.Duration("preferred-after") : default;
         HandOverWithin = elections.Duration("hand-over-within");
         SnapshotChunkBytes = read.Number("snapshot-chunk-bytes", 1, MaxChunkBytes);
+        // An app may pass a section without the defaults.
+        burstPages = log.HasPath("burst-pages") ? read.AtLeastOne("burst-pages") : 1;
+        burstBytes = budget.Of(MemoryShare.Peers);
         WatchHistoryEvents = read.AtLeastOne("watch-history-events");
         WatchHistoryBytes = read.AtLeastOne("watch-history-bytes");
         WatchBuffer = read.AtLeastOne("watch-buffer");
@@ -113,6 +119,13 @@ public sealed class LogSection
 
     /// <summary>The slot of each group in <c>skip-undecodable</c>.</summary>
     internal IReadOnlyDictionary<GroupId, ulong> SkipsUndecodableThrough { get; }
+
+    /// <summary>
+    /// Returns the pages that may answer one request. All groups and the decisions may catch up together, each with two bursts. These
+    /// must fit into half of the queue for a peer.
+    /// </summary>
+    internal int BurstPages(int groups) =>
+        (int)Math.Clamp(burstBytes / 4 / (groups + 1) / Math.Max(Options.PageBytes, SnapshotChunkBytes), 1, burstPages);
 
     private static Dictionary<GroupId, ulong> ReadSkipped(Config log, SettingReader read)
     {

@@ -63,4 +63,8 @@ internal static class BasicFormat
             converted.Add(convert(item));
         return converted.MoveToImmutable();
     }
+
+    public static Proto.Burst? ToProto(this Burst burst) => burst == default ? null : new() { End = burst.End, IsFirst = burst.IsFirst };
+
+    public static Burst FromProto(this Proto.Burst? burst) => burst is null ? default : new Burst(burst.End, burst.IsFirst);
 }

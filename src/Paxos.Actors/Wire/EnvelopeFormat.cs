@@ -79,7 +79,7 @@ internal static class EnvelopeFormat
                 EpochFormat.Write(envelope.Message, proto);
                 break;
             case FetchRows m:
-                proto.FetchRows = new Proto.FetchRows { After = m.After };
+                proto.FetchRows = new Proto.FetchRows { After = m.After, MorePages = m.MorePages };
                 break;
             case Rows m:
                 proto.Rows = StoreFormat.ToProto(m);
@@ -127,7 +127,7 @@ internal static class EnvelopeFormat
             Proto.Envelope.MessageOneofCase.Chosen => new Chosen(proto.Chosen.Value.FromProto()),
             Proto.Envelope.MessageOneofCase.Copy => EpochFormat.FromProto(proto.Copy),
             Proto.Envelope.MessageOneofCase.Copies => EpochFormat.FromProto(proto.Copies),
-            Proto.Envelope.MessageOneofCase.FetchRows => new FetchRows(proto.FetchRows.After),
+            Proto.Envelope.MessageOneofCase.FetchRows => new FetchRows(proto.FetchRows.After) { MorePages = proto.FetchRows.MorePages },
             Proto.Envelope.MessageOneofCase.Rows => StoreFormat.FromProto(proto.Rows),
             Proto.Envelope.MessageOneofCase.ListNames =>
                 new ListNames(proto.ListNames.Id, proto.ListNames.Epoch, ListFormat.FromProto(proto.ListNames.Range)),

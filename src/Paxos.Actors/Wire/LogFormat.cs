@@ -21,22 +21,23 @@ internal static class LogFormat
                     proto.StateDigest.StateHash = hash;
                 break;
             case ConfirmRead m:
-                proto.ConfirmRead = new Proto.ConfirmRead { Id = m.Id };
+                proto.ConfirmRead = new Proto.ConfirmRead { Id = m.Id, Vouched = m.IsVouched ? m.Vouched.ToProto() : null };
                 break;
             case ReadConfirmed m:
                 proto.ReadConfirmed = new Proto.ReadConfirmed { Id = m.Id, Slot = m.Slot };
                 break;
             case Fetch m:
-                proto.Fetch = new Proto.Fetch { From = m.From };
+                proto.Fetch = new Proto.Fetch { From = m.From, MorePages = m.MorePages };
                 break;
             case Trimmed m:
                 proto.Trimmed = new Proto.Trimmed { Through = m.Through };
                 break;
             case FetchSnapshot m:
-                proto.FetchSnapshot = new Proto.FetchSnapshot { Slot = m.Slot, Offset = m.Offset };
+                proto.FetchSnapshot = new Proto.FetchSnapshot { Slot = m.Slot, Offset = m.Offset, MorePages = m.MorePages };
                 break;
             case SnapshotChunk m:
                 proto.SnapshotChunk = new Proto.SnapshotChunk { Slot = m.Slot, Offset = m.Offset, Total = m.Total, Bytes = m.Bytes.ToProto() };
+                proto.SnapshotChunk.Burst = m.Burst.ToProto();
                 break;
             case Refused m:
                 proto.Refused = new Proto.Refused
@@ -54,7 +55,7 @@ internal static class LogFormat
                 proto.Transfer = new Proto.Transfer { Id = m.Id, To = m.To.ToString() };
                 break;
             case Entries m:
-                proto.Entries = new Proto.Entries { First = m.First };
+                proto.Entries = new Proto.Entries { First = m.First, Burst = m.Burst.ToProto() };
                 foreach (var entry in m.Items.AsSpan())
                     proto.Entries.Items.Add(ToProto(entry));
                 break;
@@ -69,17 +70,19 @@ internal static class LogFormat
         MessageCase.Submit => new Submit(proto.Submit.Id, proto.Submit.Commands.Convert(BasicFormat.FromProto)),
         MessageCase.StateDigest when proto.StateDigest is var m =>
             new StateDigest(m.Slot, m.Digest, m.WantsAnswer) { StateHash = m.HasStateHash ? m.StateHash : null },
-        MessageCase.ConfirmRead => new ConfirmRead(proto.ConfirmRead.Id),
+        MessageCase.ConfirmRead when proto.ConfirmRead is var m =>
+            new ConfirmRead(m.Id) { Vouched = m.Vouched?.FromProto() ?? Ballot.None },
         MessageCase.ReadConfirmed => new ReadConfirmed(proto.ReadConfirmed.Id, proto.ReadConfirmed.Slot),
-        MessageCase.Fetch => new Fetch(proto.Fetch.From),
+        MessageCase.Fetch => new Fetch(proto.Fetch.From) { MorePages = proto.Fetch.MorePages },
         MessageCase.Trimmed => new Trimmed(proto.Trimmed.Through),
-        MessageCase.FetchSnapshot => new FetchSnapshot(proto.FetchSnapshot.Slot, proto.FetchSnapshot.Offset),
-        MessageCase.SnapshotChunk when proto.SnapshotChunk is var m => new SnapshotChunk(m.Slot, m.Offset, m.Total, m.Bytes.FromProto()),
+        MessageCase.FetchSnapshot when proto.FetchSnapshot is var m => new FetchSnapshot(m.Slot, m.Offset) { MorePages = m.MorePages },
+        MessageCase.SnapshotChunk when proto.SnapshotChunk is var m =>
+            new SnapshotChunk(m.Slot, m.Offset, m.Total, m.Bytes.FromProto()) { Burst = m.Burst.FromProto() },
         MessageCase.Refused when proto.Refused is var m =>
             new Refused(m.Id, (Refusal)m.Why, ToNodeOrNobody(m.Leader), m.Lacking.Convert(BasicFormat.ToNodeId)),
         MessageCase.Reconfigure => new Reconfigure(proto.Reconfigure.Id, FormationFormat.FromProto(proto.Reconfigure.Next)),
         MessageCase.Transfer => new Transfer(proto.Transfer.Id, BasicFormat.ToNodeId(proto.Transfer.To)),
-        MessageCase.Entries => new Entries(proto.Entries.First, proto.Entries.Items.Convert(FromProto)),
+        MessageCase.Entries when proto.Entries is var m => new Entries(m.First, m.Items.Convert(FromProto)) { Burst = m.Burst.FromProto() },
         _ => null,
     };
 

@@ -24,7 +24,14 @@ internal static class StoreFormat
             items.Text(name);
             items.Bytes(value.Bytes.Span);
         }
-        return new Proto.Rows { Source = rows.Source.ToProto(), After = rows.After, Items = Wrap(items), State = Wrap(state) };
+        return new Proto.Rows
+        {
+            Source = rows.Source.ToProto(),
+            After = rows.After,
+            Items = Wrap(items),
+            State = Wrap(state),
+            Burst = rows.Burst.ToProto(),
+        };
     }
 
     public static Rows FromProto(Proto.Rows proto)
@@ -33,7 +40,10 @@ internal static class StoreFormat
         for (var reader = new CanonicalReader(proto.Items.Span); reader.Remaining > 0;)
             items.Add(new ChosenRow(reader.Text(), new Value(reader.Bytes().ToArray())));
         var state = new CanonicalReader(proto.State.Span);
-        return new Rows(proto.Source.FromProto(), proto.After, items.DrainToImmutable(), StoreState.Read(ref state));
+        return new Rows(proto.Source.FromProto(), proto.After, items.DrainToImmutable(), StoreState.Read(ref state))
+        {
+            Burst = proto.Burst.FromProto(),
+        };
     }
 
     public static Proto.AcceptorBatch ToProto(AcceptorBatch batch) => new() { Events = { batch.Events.Select(ToProto) } };

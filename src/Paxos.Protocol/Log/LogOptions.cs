@@ -35,6 +35,9 @@ public sealed record LogOptions
     /// </summary>
     public int PageBytes { get; init; } = 256 * 1024;
 
+    /// <summary>The maximum number of pages or chunks that answer one request, see <see cref="BurstSize"/>.</summary>
+    internal int BurstPages { get; init; } = 1;
+
     /// <summary>Writing this many bytes of a snapshot costs about as much as one slot in the log.</summary>
     public const int SlotBytes = 4096;
 
@@ -94,4 +97,7 @@ public sealed record LogOptions
     /// and longer after failed elections.
     /// </summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Returns the number of pages that answer a request with this <see cref="Fetch.MorePages"/>.</summary>
+    internal int PagesFor(int morePages) => 1 + Math.Clamp(morePages, 0, BurstPages - 1);
 }

@@ -13,7 +13,29 @@ public sealed record Submit(ulong Id, EquatableArray<Value> Commands) : Message
 /// <summary>Client to leader. Asks which slot a node must have applied to answer a read that begins now.</summary>
 public sealed record ConfirmRead(ulong Id) : Message
 {
-    public override string ToString() => $"ConfirmRead({Id})";
+    /// <summary>The ballot that the sender had promised after the read began, see <see cref="Vouch"/>. None: it does not say.</summary>
+    internal Ballot Vouched { get; init; }
+
+    internal bool IsVouched => Vouched != Ballot.None;
+
+    public override string ToString() => $"ConfirmRead({Id}{(IsVouched ? $", vouched {Vouched}" : "")})";
+}
+
+/// <summary>
+/// Client to local acceptor. Asks it to send the <see cref="ConfirmRead"/>, together with its promise. If this node and the leader are a
+/// quorum, the leader then needs no other node's answer, and the read takes one round trip.
+/// </summary>
+internal sealed record Vouch(ulong Id, NodeId Leader) : Message
+{
+    public override string ToString() => $"Vouch({Id}, to {Leader})";
+}
+
+/// <summary>Proposer to local clients. Says how their reads get the fastest answer. Safety does not depend on it.</summary>
+/// <param name="RoundTripMs">About how long a round of reads takes. 0: the voters are near.</param>
+/// <param name="Vouches">True if reads are to take the way of a <see cref="Vouch"/>.</param>
+internal sealed record ReadRoute(ulong RoundTripMs, bool Vouches) : Message
+{
+    public static readonly ReadRoute Near = new(0, Vouches: false);
 }
 
 /// <summary>Any node that has applied this slot may answer the read.</summary>
@@ -82,6 +104,9 @@ public sealed record LeaderIs(NodeId Leader, Ballot Ballot) : Message
 public sealed record Entries(ulong First, EquatableArray<Entry> Items) : Message
 {
     public ulong Last => First + (ulong)Items.Count - 1;
+
+    /// <summary>Its end is a slot.</summary>
+    internal Burst Burst { get; init; }
 
     public override string ToString() => $"Entries({First}: {string.Join(", ", Items)})";
 }
@@ -156,12 +181,20 @@ public sealed record LogIsRead(ulong Through) : Message
 /// <summary>Acceptor to local learner. A page of fetched entries is written, so the learner may ask for the next.</summary>
 public sealed record Kept : Message
 {
+    /// <summary>The last slot of the page.</summary>
+    internal ulong Last { get; init; }
+
+    internal Burst Burst { get; init; }
+
     public override string ToString() => "Kept";
 }
 
 /// <summary>Learner to acceptor. Asks for the chosen entries from this slot on.</summary>
 public sealed record Fetch(ulong From) : Message
 {
+    /// <summary>How many more pages than one the sender asks for. Earlier versions send one.</summary>
+    internal int MorePages { get; init; }
+
     public override string ToString() => $"Fetch({From})";
 }
 
@@ -176,6 +209,9 @@ public sealed record Trimmed(ulong Through) : Message
 /// <param name="Offset">The number of bytes before the piece.</param>
 public sealed record FetchSnapshot(ulong Slot, ulong Offset) : Message
 {
+    /// <inheritdoc cref="Fetch.MorePages"/>
+    internal int MorePages { get; init; }
+
     public override string ToString() => $"FetchSnapshot({Slot}, {Offset})";
 }
 
@@ -183,6 +219,11 @@ public sealed record FetchSnapshot(ulong Slot, ulong Offset) : Message
 /// <param name="Total">The size of the whole snapshot in bytes.</param>
 public sealed record SnapshotChunk(ulong Slot, ulong Offset, ulong Total, Value Bytes) : Message
 {
+    internal ulong End => Offset + (ulong)Bytes.Bytes.Length;
+
+    /// <summary>Its end is an offset.</summary>
+    internal Burst Burst { get; init; }
+
     public override string ToString() => $"SnapshotChunk({Slot}, {Offset}+{Bytes.Bytes.Length} of {Total})";
 }
 
@@ -196,5 +237,5 @@ internal static class SharedMessages
     public static bool IsForLearner(Message message) =>
         message is Missing or LogIsRead or Kept or Trimmed or FetchSnapshot or SnapshotChunk or WhenApplied;
 
-    public static bool IsForClients(Message message) => message is Refused or ReadConfirmed or LeaderIs;
+    public static bool IsForClients(Message message) => message is Refused or ReadConfirmed or LeaderIs or ReadRoute;
 }

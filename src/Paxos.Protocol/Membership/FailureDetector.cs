@@ -50,7 +50,13 @@ internal sealed record Connectivity(ImmutableSortedDictionary<NodeId, Pong> Hear
     /// <summary>The state machines of this process that have a version above 0.</summary>
     public EquatableArray<MachineVersion> Versions { get; init; }
 
+    /// <inheritdoc cref="RoundTrips.Distant"/>
+    public ImmutableDictionary<NodeId, ulong> Distant { get; init; } = ImmutableDictionary<NodeId, ulong>.Empty;
+
     public bool Hears(NodeId node) => Heard.ContainsKey(node);
+
+    /// <summary>Returns the <see cref="RoundTrip.Ms"/> to the node.</summary>
+    public ulong RoundTripMs(NodeId node) => Distant.GetValueOrDefault(node);
 
     /// <inheritdoc cref="Pong.LacksDecisions"/>
     public bool LacksDecisions(NodeId node) => Heard.TryGetValue(node, out var pong) && pong.LacksDecisions;

@@ -52,6 +52,9 @@ internal sealed class Acceptor(NodeId self, LogOptions options) : IJournaledRole
                 // The answer is true even if the promise is not durable yet, so it need not wait for the write.
                 effects.SendNow(from, m.Ballot == promised ? new Confirmed(m.Ballot, m.Round) : new Nack(m.Ballot, promised));
                 break;
+            case Vouch m when from == self:
+                effects.SendNow(m.Leader, new ConfirmRead(m.Id) { Vouched = promised });
+                break;
             case Fetch m:
                 On(from, m, effects);
                 break;
@@ -215,7 +218,7 @@ internal sealed class Acceptor(NodeId self, LogOptions options) : IJournaledRole
         if (chosenThrough > before)
             TellLearner(before + 1, effects);
         // Waits for the writes, so a node that catches up does not ask faster than its disk can store.
-        effects.Send(self, new Kept());
+        effects.Send(self, new Kept { Last = message.Last, Burst = message.Burst });
     }
 
     private void On(NodeId from, Fetch fetch, Effects effects)
@@ -224,8 +227,17 @@ internal sealed class Acceptor(NodeId self, LogOptions options) : IJournaledRole
             effects.SendNow(from, new Trimmed(trimmedThrough));
         else if (from == self)
             TellLearner(fetch.From, effects);
-        else if (fetch.From <= chosenThrough)
-            effects.SendNow(from, ChosenFrom(fetch.From, options.PageBytes));
+        else
+            SendPages(from, fetch, effects);
+    }
+
+    private void SendPages(NodeId to, Fetch fetch, Effects effects)
+    {
+        var pages = new List<Entries>();
+        for (var slot = fetch.From; slot <= chosenThrough && pages.Count < options.PagesFor(fetch.MorePages); slot = pages[^1].Last + 1)
+            pages.Add(ChosenFrom(slot, options.PageBytes));
+        for (var i = 0; i < pages.Count; i++)
+            effects.SendNow(to, pages[i] with { Burst = Burst.Of(i, pages.Count, pages[^1].Last) });
     }
 
     // An entry can be chosen by other acceptors before it is durable here. Only a configuration must be durable first.

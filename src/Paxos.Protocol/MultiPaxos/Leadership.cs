@@ -76,6 +76,13 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
             Announce(effects);
         else if (learnersToldThrough < chosenThrough)
             AnnounceToLearners(effects);
+        PaceWaiting(now, effects);
+    }
+
+    private void PaceWaiting(Now now, Effects effects)
+    {
+        if (Service is not null)
+            context.PaceWaiting(slots.Count, now, effects);
     }
 
     private Entry? NextEntry(Now now)
@@ -128,22 +135,23 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
         own.Retries = 0;
         context.Clock.Start(applied.TimeMs, group.HearsQuorum, now, effects);
         Propose(now, effects);
-        StartReads(effects);
+        StartReads(now, effects);
     }
 
-    public void StartReads(Effects effects)
+    public void StartReads(Now now, Effects effects)
     {
-        if (Service is null || !reads.HasWaiting || reads.IsUnderWay)
-            return;
-        reads.Start(group.Configuration, chosenThrough);
-        AskToConfirm(effects);
-        context.Retry.Start(effects);
+        if (Service is not null && reads.TryStart(group.Configuration, chosenThrough, now))
+        {
+            AskToConfirm(effects);
+            context.Retry.Start(effects);
+        }
+        PaceWaiting(now, effects);
     }
 
-    public void On(NodeId from, Confirmed confirmed, Effects effects)
+    public void On(NodeId from, Confirmed confirmed, Now now, Effects effects)
     {
         reads.Confirm(from, confirmed.Round, group.Configuration, effects);
-        StartReads(effects);
+        StartReads(now, effects);
     }
 
     public void On(NodeId from, Learned learned, Now now, Effects effects)

@@ -31,7 +31,7 @@ internal sealed class MultiPaxosProtocol(int roundsBlock = 1) : ILogProtocol
 
     public Role? ReceiverOf(Message message, bool isOwn, bool votes) => message switch
     {
-        Prepare or Accept or Confirm or Fetch or Trim or Observe => Role.Acceptor,
+        Prepare or Accept or Confirm or Vouch or Fetch or Trim or Observe => Role.Acceptor,
         // The acceptor says what it lacks, and only then does the learner ask other nodes.
         Chosen => votes ? Role.Acceptor : Role.Learner,
         Entries => votes && !isOwn ? Role.Acceptor : Role.Learner,
@@ -40,7 +40,7 @@ internal sealed class MultiPaxosProtocol(int roundsBlock = 1) : ILogProtocol
         _ => Role.Proposer,
     };
 
-    public bool IsVote(Message message) => message is Promise or Accepted or Confirmed or Learned;
+    public bool IsVote(Message message) => message is Promise or Accepted or Confirmed or Learned or ConfirmRead { IsVouched: true };
 
     public bool StartsElection(Message message) => message is TakeOver;
 

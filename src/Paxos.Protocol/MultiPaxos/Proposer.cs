@@ -105,7 +105,7 @@ internal sealed class Proposer : ILeadingRole
                 StepDown(effects);
                 break;
             case Confirmed m when leadership?.Ballot == m.Ballot:
-                leadership.On(from, m, effects);
+                leadership.On(from, m, now, effects);
                 break;
             case Learned m:
                 leadership?.On(from, m, now, effects);
@@ -131,8 +131,8 @@ internal sealed class Proposer : ILeadingRole
                 Refuse(from, m.Id, effects);
                 break;
             case ConfirmRead m:
-                context.Reads.Add(from, m.Id);
-                leadership?.StartReads(effects);
+                context.Reads.Add(from, m.Id, isVouched: m.Vouched == own.Ballot);
+                leadership?.StartReads(now, effects);
                 break;
             case Reconfigure m when leadership?.Service is null:
                 Refuse(from, m.Id, effects);
@@ -171,6 +171,11 @@ internal sealed class Proposer : ILeadingRole
                 break;
             case Timer.Tick when context.Clock.OnTimer(now, effects):
                 leadership!.Propose(now, effects);
+                break;
+            case Timer.Pace:
+                context.Pace.OnFired();
+                leadership?.StartReads(now, effects);
+                leadership?.Propose(now, effects);
                 break;
         }
         Settle(effects);
@@ -324,6 +329,7 @@ internal sealed class Proposer : ILeadingRole
     {
         if (IsInTheWay)
             context.Retry.Start(effects);
+        context.FollowDistances(Leader, effects);
         if (Leader == toldLeader)
             return;
         toldLeader = Leader;

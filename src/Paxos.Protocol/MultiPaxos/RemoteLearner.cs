@@ -13,6 +13,7 @@ internal sealed class RemoteLearner(NodeId self, Configuration configuration, IL
             base.On(from, message, now, effects);
             return;
         }
+        Now = now;
         if (chosen.WantsLearned)
             effects.SendNow(from, new Learned(AppliedThrough, IsInMemory: true));
         if (chosen.IsToVote)

@@ -25,6 +25,9 @@ public enum Timer
 
     /// <summary>Asks the leader again to adopt the members of the first group.</summary>
     Follow,
+
+    /// <summary>Sends commands or reads that have waited to share a message with later ones.</summary>
+    Pace,
 }
 
 /// <summary>An action that a role requests. The host carries it out.</summary>

@@ -40,7 +40,7 @@ internal sealed class CommittedEntries(NodeId self, ServerLog log, Voting voting
         if (fetched.First <= log.TrimmedThrough)
             effects.Send(self, fetched);
         TellLearner(Math.Max(fetched.First, log.TrimmedThrough + 1), effects);
-        effects.Send(self, new Kept());
+        effects.Send(self, new Kept { Last = fetched.Last });
     }
 
     // An entry can be committed by other servers before it is durable here. Only a configuration must be durable first, because the node

@@ -5,10 +5,14 @@ namespace Paxos.Protocol.Raft;
 /// with an empty log.
 /// </summary>
 /// <param name="next">A guess of the first slot that the member lacks.</param>
-internal sealed class Follower(Member member, ulong next, RetryDelays retry)
+internal sealed class Follower(Member member, ulong next, RetryDelays retry, int burstPages = 1)
 {
     // Each member has its own. With the timeout of a fast member, copies of unanswered entries would fill the link to a slow one.
     private readonly AnswerTimes answers = new(retry);
+
+    // The unanswered messages that reach the end of the window of slots. A member that catches up gets pages of many small entries.
+    private readonly Queue<(ulong Last, ulong SentMs)> pages = new();
+    private readonly BurstSize bursts = new(burstPages);
 
     // True until the end of the common log is found. Meanwhile, there is only one message at a time.
     private bool isProbing = true;
@@ -41,11 +45,15 @@ internal sealed class Follower(Member member, ulong next, RetryDelays retry)
     {
         if (isProbing)
             return request is null && IsBehind(log);
-        return Next <= log.Last ? Next - Match <= (ulong)window : toldCommitted < log.Committed;
+        if (Next > log.Last)
+            return toldCommitted < log.Committed;
+        return Next - Match <= (ulong)window || (pages.Count > 0 && pages.Count < bursts.Pages);
     }
 
-    public void OnSent(ulong last, ulong committed, Now now)
+    public void OnSent(ulong last, ulong committed, int window, Now now)
     {
+        if (!isProbing && last >= Next && last - Match >= (ulong)window)
+            pages.Enqueue((last, now.MonotonicMs));
         toldCommitted = committed;
         if (!isProbing)
             Next = last + 1;
@@ -60,8 +68,10 @@ internal sealed class Follower(Member member, ulong next, RetryDelays retry)
         request ??= new Unanswered(now, answers.Wait());
     }
 
-    public void OnMatch(Appended answer, Now now)
+    public void OnMatch(Appended answer, ulong roundTripMs, Now now)
     {
+        while (pages.TryPeek(out var page) && page.Last <= answer.Slot)
+            bursts.OnArrived(1, now.MonotonicMs - pages.Dequeue().SentMs, roundTripMs);
         if (timed is var (slot, sentMs) && answer.Slot >= slot)
         {
             answers.Add(now.MonotonicMs - sentMs, request is { IsRepeated: true } ? request.WaitMs : 0);
@@ -82,6 +92,7 @@ internal sealed class Follower(Member member, ulong next, RetryDelays retry)
             return false;
         isProbing = true;
         (request, timed) = (null, null);
+        EndBurst();
         // There is one refusal for each term in which the logs differ, not one for each slot (P 5.3).
         Next = Math.Max(Match, log.LastUpTo(answer.HintSlot, answer.HintTerm)) + 1;
         return true;
@@ -108,6 +119,13 @@ internal sealed class Follower(Member member, ulong next, RetryDelays retry)
         if (!isProbing)
             Next = Match + 1;
         isProbing = true;
+        EndBurst();
+    }
+
+    private void EndBurst()
+    {
+        pages.Clear();
+        bursts.OnTimeout();
     }
 
     public void Write(CanonicalWriter writer)

@@ -74,6 +74,7 @@ internal sealed class Leadership(ulong term, ServerLog log, CommittedEntries com
         while (InFlight < options.Window && Service?.NextEntry(Ballot, InFlight, now) is { } entry)
             Append(entry, effects);
         Replication.Send(now, effects);
+        PaceWaiting(now, effects);
     }
 
     /// <summary>A member has answered, or this server's own disk has written an entry.</summary>
@@ -98,20 +99,21 @@ internal sealed class Leadership(ulong term, ServerLog log, CommittedEntries com
     /// The commit index of this leader includes everything that was acknowledged before, because it has committed an entry of its own term.
     /// A majority must still confirm that there was no later leader when the read arrived (T 6.4).
     /// </summary>
-    public void StartReads(Effects effects)
+    public void StartReads(Now now, Effects effects)
     {
-        if (Service is null || !reads.HasWaiting || reads.IsUnderWay)
-            return;
-        reads.Start(group.Configuration, log.Committed);
-        AskToConfirm(effects);
-        reads.Confirm(self, reads.Round, group.Configuration, effects);
-        context.Retry.Start(effects);
+        if (Service is not null && reads.TryStart(group.Configuration, log.Committed, now))
+        {
+            AskToConfirm(effects);
+            reads.Confirm(self, reads.Round, group.Configuration, effects);
+            context.Retry.Start(effects);
+        }
+        PaceWaiting(now, effects);
     }
 
-    public void On(NodeId from, HeartbeatAnswer answer, Effects effects)
+    public void On(NodeId from, HeartbeatAnswer answer, Now now, Effects effects)
     {
         reads.Confirm(from, answer.Round, group.Configuration, effects);
-        StartReads(effects);
+        StartReads(now, effects);
     }
 
     public void On(NodeId from, Reconfigure message, Now now, Effects effects)
@@ -191,7 +193,13 @@ internal sealed class Leadership(ulong term, ServerLog log, CommittedEntries com
             context.Retry.Start(effects);
         Propose(now, effects);
         TellSuccessor(effects);
-        StartReads(effects);
+        StartReads(now, effects);
+    }
+
+    private void PaceWaiting(Now now, Effects effects)
+    {
+        if (Service is not null)
+            context.PaceWaiting(InFlight, now, effects);
     }
 
     private void Append(Entry entry, Effects effects)

@@ -28,7 +28,8 @@ internal sealed class RaftProtocol(bool hasPreVotes = true) : ILogProtocol
         _ => Role.Server,
     };
 
-    public bool IsVote(Message message) => message is PreVoted or Voted or Appended or HeartbeatAnswer;
+    public bool IsVote(Message message) =>
+        message is PreVoted or Voted or Appended or HeartbeatAnswer or ConfirmRead { IsVouched: true };
 
     public bool StartsElection(Message message) => message is TimeoutNow;
 

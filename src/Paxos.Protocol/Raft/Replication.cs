@@ -64,7 +64,7 @@ internal sealed class Replication(ulong term, ServerLog log, LeaderContext conte
         foreach (var node in group.Configuration.Everyone.AsSpan())
         {
             if (node != self && !followers.ContainsKey(node))
-                followers.Add(node, new Follower(group.Configuration.Find(node)!.Value, log.Last + 1, options.Retry));
+                followers.Add(node, new Follower(group.Configuration.Find(node)!.Value, log.Last + 1, options.Retry, options.BurstPages));
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class Replication(ulong term, ServerLog log, LeaderContext conte
         {
             if (answer.IsMatch)
             {
-                follower.OnMatch(answer, now);
+                follower.OnMatch(answer, group.Connectivity.RoundTripMs(from), now);
                 Progress.Add(from, follower.Match, isInMemory: false);
             }
             else if (follower.OnRefusal(answer, log))
@@ -131,7 +131,7 @@ internal sealed class Replication(ulong term, ServerLog log, LeaderContext conte
         EquatableArray<Written> entries = previous < log.Last ? log.From(follower.Next, options.PageBytes) : default;
         var message = new AppendEntries(term, previous, log.TermAt(previous), entries, log.Committed);
         effects.SendNow(follower.Member.Id, message);
-        follower.OnSent(message.Last, log.Committed, now);
+        follower.OnSent(message.Last, log.Committed, options.Window, now);
     }
 
     // LeaderService forgets the progress of nodes that join too slowly, and waits for their next answer.

@@ -113,7 +113,10 @@ internal sealed class Server : ILeadingRole, IStoredLog
                 effects.SendNow(from, new HeartbeatAnswer(voting.Term, m.Round));
                 break;
             case HeartbeatAnswer m when leadership?.Term == m.Term:
-                leadership.On(from, m, effects);
+                leadership.On(from, m, now, effects);
+                break;
+            case Vouch m when from == self:
+                effects.SendNow(m.Leader, new ConfirmRead(m.Id) { Vouched = new Ballot(voting.Term, m.Leader) });
                 break;
             case PreVote m:
                 voting.On(from, m, effects);
@@ -188,6 +191,11 @@ internal sealed class Server : ILeadingRole, IStoredLog
             case Timer.Tick when context.Clock.OnTimer(now, effects):
                 leadership!.Propose(now, effects);
                 break;
+            case Timer.Pace:
+                context.Pace.OnFired();
+                leadership?.StartReads(now, effects);
+                leadership?.Propose(now, effects);
+                break;
         }
         Settle(effects);
     }
@@ -210,8 +218,8 @@ internal sealed class Server : ILeadingRole, IStoredLog
                 Refuse(from, m.Id, Leader, effects);
                 break;
             case ConfirmRead m:
-                context.Reads.Add(from, m.Id);
-                leadership.StartReads(effects);
+                context.Reads.Add(from, m.Id, isVouched: m.Vouched.Round == leadership.Term);
+                leadership.StartReads(now, effects);
                 break;
             case Reconfigure m when leadership?.Service is null:
                 Refuse(from, m.Id, Leader, effects);
@@ -255,6 +263,7 @@ internal sealed class Server : ILeadingRole, IStoredLog
     {
         if (voting.WantsLeader)
             context.Retry.Start(effects);
+        context.FollowDistances(Leader, effects);
         if (Leader == toldLeader)
             return;
         toldLeader = Leader;

@@ -27,6 +27,6 @@ public enum Invariant
     /// <summary>A value is in a quorum of journals before a client learns that it is chosen.</summary>
     AcknowledgedIsDurable,
 
-    /// <summary>A read that returns "undecided" began before a value was chosen.</summary>
+    /// <summary>A read that returns "undecided" began before a value was chosen. A read of the log misses no applied slot.</summary>
     Linearizable,
 }

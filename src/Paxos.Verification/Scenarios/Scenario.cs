@@ -95,6 +95,9 @@ internal sealed record LogSetup(TestedProtocol Protocol, LogOptions Options, Imm
 
     /// <summary>True: the founders have agreed on <see cref="Configuration.FirstRules"/>.</summary>
     public bool HasFirstRules { get; init; }
+
+    /// <summary>True: the nodes take each other to be far away, so followers vouch for their reads.</summary>
+    public bool IsDistant { get; init; }
 }
 
 /// <summary>Ends a run that takes too long.</summary>

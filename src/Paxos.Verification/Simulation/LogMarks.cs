@@ -5,6 +5,8 @@ internal static class LogMarks
     public const string Snapshot = "a node caught up by a snapshot";
     public const string Fetched = "a node fetched what it had missed";
     public const string Read = "a read was confirmed";
+    public const string Vouched = "a follower vouched for its own read";
+    public const string Burst = "a node caught up in a burst of pages";
     public const string CrashKept = "a crash kept a write that nobody had heard of";
     public const string CrashLost = "a crash lost a write that nobody had heard of";
     public const string Expired = "a command met an expired session";
@@ -46,7 +48,7 @@ internal static class LogMarks
         Snapshot, Fetched, Read, CrashKept, CrashLost, Expired, SessionEnded, OwnTimeout, KeyExpired, AskedAgain, Repeated, Reconfigured, RemovedItself,
         RemovedWhileNeeded, Promoted, Replaced, DiskLost, ChangeReported, ChangeWaited, DoneLater, DiskLostAhead, Retired, PassedOver, OldCopy, OldCopyRefused,
         CameDamaged, Transfer, TransferRefused, StartedWhileDeleting, RulesUsed, KeyUsedAgain, KeyStillKept, TooLate,
-        SettingsChanged, VersionUsed, StoppedAtVersion, StoppedAtCommand,
+        SettingsChanged, VersionUsed, StoppedAtVersion, StoppedAtCommand, Vouched, Burst,
     ];
 }
 

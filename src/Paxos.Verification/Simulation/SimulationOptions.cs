@@ -143,6 +143,13 @@ public sealed record SimulationOptions
     [JsonInclude]
     internal bool Rots { get; init; }
 
+    /// <summary>
+    /// The nodes take their peers to be this many milliseconds away, so they overlap their rounds, vouch for reads and catch up in bursts.
+    /// The network does not depend on it, because safety must not either.
+    /// </summary>
+    [JsonInclude]
+    internal ulong RoundTripMs { get; init; }
+
     /// <summary>True: nodes come and go, and only self-healing changes the members. <see cref="NewVersionFrom"/> must be zero.</summary>
     public bool Heals { get; init; }
 
@@ -172,6 +179,7 @@ public sealed record SimulationOptions
                 SnapshotSoonestSlots = new Random(~seed).Next(240) is < 60 and var soonest ? soonest + 1 : LogOptions.Default.SnapshotSoonestSlots,
                 RetainSlots = random.Next(0, 30),
                 PromoteWithin = random.Next(0, 30),
+                BurstPages = 4,
             },
             Loss = calm ? 0 : random.NextDouble() * 0.1,
             Duplication = random.NextDouble() * 0.1,
@@ -203,6 +211,7 @@ public sealed record SimulationOptions
             HandsDecisionsOn = new Random(~seed / 24).Next(3) == 0,
             WaitsForDecisions = new Random(~seed / 53).Next(8) != 0,
             EndsAreSeen = new Random(~seed / 37).Next(4) == 0,
+            RoundTripMs = new Random(~(seed * 193)).Next(12) switch { 0 => 4, 1 => 8, 2 or 3 => 80, _ => 0 },
             Groups = new Random(~(seed * 179)).Next(8) switch { 0 => 3, 1 => 2, _ => 1 },
         };
         // A generator of its own keeps the other values of a seed the same.

@@ -71,6 +71,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (Size, "sqlite-journal.", "commit-bytes replay-bytes delete-bytes"),
         (Size, "segment-journal.", "segment-bytes compaction-bytes commit-bytes replay-bytes"),
         (Size, "zookeeper.", "max-watch-bytes max-buffered-bytes max-request-bytes"),
+        (Number, "log.", "burst-pages"),
         (Number, "limits.nodes.", "max-connections max-connections-per-address max-handshakes"),
         (Number, "limits.http.", "max-connections max-connections-per-address max-requests-per-second"),
         (Number, "decisions.", "max-in-flight rounds-a-block max-loaded page-names"),

@@ -21,7 +21,12 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
     // No caller waits for a commit. With this delay, a single client does not share the disk with a third sync for each decision.
     private static readonly TimeSpan CommitDelay = TimeSpan.FromMilliseconds(100);
 
-    private readonly StoreLearner learner = new(group.Node.Self, store, group.Node.Settings.DecisionPageBytes, group.Node.Board.IsHeard);
+    private readonly StoreLearner learner = new(
+        group.Node.Self, store, group.Node.Settings.DecisionPageBytes, group.Node.Board.IsHeard, group.Node.BurstPages)
+    {
+        RoundTripMs = peer => group.Node.Board.Hearing.RoundTripMs(peer),
+    };
+
     private readonly CopyLimit limit = new(group, Context.GetLogger());
     private readonly HoleRepair repair = new(store);
     private readonly StoreUpkeep upkeep = new(group.Node, store, Context.GetLogger());
@@ -135,7 +140,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
     {
         if (store.Damage is not null || !limit.AdmitsPage(page, store.State.Head))
             return;
-        learner.On(from, page, Effects);
+        learner.On(from, page, Effects, Node.Now);
         limit.Count(Effects.OfType<RowsMarked>().SelectMany(marked => marked.Items).Sum(row => row.Bytes));
     }
 

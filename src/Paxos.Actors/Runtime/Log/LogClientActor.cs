@@ -161,11 +161,11 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         if (!(command.IsUrgent || HasRoom(command.Done, command.Payload)) || !TryBegin(command.Done, command.Rules, "This needs"))
             return;
         if (command.Key is { } key)
-            client.SubmitKeyed(lastCall, key, command.Payload, now, effects, command.RepeatedWithinMs, command.Generation);
+            client.SubmitKeyed(lastCall, key, command.Payload, now, effects, command.RepeatedWithinMs, command.Generation, command.Origin);
         else if (command.IsUrgent)
             client.SubmitUrgent(lastCall, command.Payload, now, effects);
         else
-            client.Submit(lastCall, command.Payload, now, effects, command.Generation);
+            client.Submit(lastCall, command.Payload, now, effects, command.Generation, command.Origin);
     }
 
     private void OnCommand(SessionCommand command)

@@ -52,8 +52,11 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
     public bool ServesSnapshot { get => servesSnapshot; set => servesSnapshot = value; }
 
     public LogOptions Options => IsOfMembership
-        ? Settings.Options with { Group = log.Group, Settings = log.Settings }
-        : Settings.Options with { Group = log.Group, Settings = log.Settings, Promotes = false, FirstEpoch = start.FirstEpoch };
+        ? OwnOptions
+        : OwnOptions with { Promotes = false, FirstEpoch = start.FirstEpoch };
+
+    private LogOptions OwnOptions =>
+        Settings.Options with { Group = log.Group, Settings = log.Settings, BurstPages = Group.Node.BurstPages };
 
     /// <summary>True for the group whose log has the changes of the members.</summary>
     public bool IsOfMembership => log == Group.Node.Board.Logs.Membership;

@@ -270,6 +270,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         log.Board.OnApplied(applied);
         log.Board.Chosen = learner.ChosenThrough;
         log.Board.Index = replica.Index;
+        log.Board.AppliedTimeMs = replica.TimeMs;
         time.OnApplied(replica.TimeMs, replica.TimeOrigin);
     }
 

@@ -15,6 +15,9 @@ internal sealed record LogCommand(Value Payload, string? Key, Completion Done, u
     /// <inheritdoc cref="CallOptions.Generation"/>
     public ulong Generation { get; init; }
 
+    /// <summary>Null: the command is not a numbered write of an app.</summary>
+    public Origin? Origin { get; init; }
+
     /// <summary>The command renews or closes a session, so other calls must not crowd it out.</summary>
     public bool IsUrgent { get; init; }
 }

@@ -23,6 +23,7 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
     private readonly NodeContext node;
     private readonly GroupId group;
     private readonly FailureDetector detector;
+    private readonly RoundTrips trips = new();
     private readonly Effects effects = new();
     private readonly Outbox outbox = new();
     private Membership membership;
@@ -44,6 +45,8 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private Connectivity View => detector.View with { Distant = trips.Distant };
+
     // The leader gives a joining node its vote unless it lacks decisions.
     private bool WouldStopDecisions => membership.Current.Joining.Contains(node.Self.Id)
         && !node.Board.Disk.HasRoom(node.Self.Id)
@@ -52,7 +55,7 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
     protected override void PreStart()
     {
         // Without peers the view never changes, but the proposers must know the rules that this process supports.
-        Context.Parent.Tell(new ConnectivityChanged(detector.View));
+        Context.Parent.Tell(new ConnectivityChanged(View));
         Self.Tell(HeartbeatRound.Instance);
     }
 
@@ -72,10 +75,12 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
             Delivery delivery => detector.On(delivery.From, delivery.Message, effects),
             _ => false,
         };
+        if (message is Delivery { Message: Pong pong, From: var peer })
+            changed |= trips.OnPong(peer, pong, node.Now.MonotonicMs);
         outbox.Add(effects, this);
         effects.Clear();
         if (changed)
-            Context.Parent.Tell(new ConnectivityChanged(detector.View));
+            Context.Parent.Tell(new ConnectivityChanged(View));
     }
 
     // Each round schedules the next one, so that a busy node has fewer rounds, and not several at once.
@@ -97,6 +102,8 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
     // Does not use a GroupContext, because another group may need a member that this group does not know.
     void IHost.Send(NodeId to, Message message)
     {
+        if (message is Ping ping)
+            trips.OnPing(ping, node.Now.MonotonicMs);
         foreach (var member in membership.Listened)
         {
             if (member.Id != to)

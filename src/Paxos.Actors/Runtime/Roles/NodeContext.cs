@@ -61,6 +61,9 @@ internal sealed class NodeContext(
 
     public TimeSpan UntilDue(TimeSpan due) => Time == Platform.Time || due < LookAtClockEvery ? due : LookAtClockEvery;
 
+    /// <inheritdoc cref="Protocol.Log.LogOptions.BurstPages"/>
+    public int BurstPages => Settings.Log.BurstPages(Board.Logs.All.Count);
+
     public Now Now => new((ulong)Time.GetElapsedTime(0).TotalMilliseconds, (ulong)Time.GetUtcNow().ToUnixTimeMilliseconds());
 
     /// <summary>Returns a random delay. The lock is needed because a seeded <see cref="Random"/> is not thread-safe.</summary>

@@ -63,6 +63,9 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
 
     public ulong Rules { get => Volatile.Read(ref rules); set => Volatile.Write(ref rules, value); }
 
+    /// <summary>The log's time after the last applied slot. A stale value is too early, which only makes the log more careful.</summary>
+    public ulong AppliedTimeMs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Null until the learner starts.</summary>
     public LogTimeEstimate? Time { get; set; }
 

@@ -17,6 +17,8 @@ internal sealed class ClientCall(ulong callId, ulong order, Value payload, bool 
     /// <summary>See <see cref="Command.Revoke"/>.</summary>
     public ulong Generation { get; set; }
 
+    public Origin? Origin { get; set; }
+
     /// <summary>The command as it is sent, or null before <see cref="Bind"/>.</summary>
     public Value? Encoded { get; private set; }
 

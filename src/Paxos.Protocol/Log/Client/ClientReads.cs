@@ -6,55 +6,95 @@ namespace Paxos.Protocol.Log;
 /// </summary>
 internal sealed class ClientReads(LogClientOptions settings)
 {
+    // After a round without an answer, reads avoid the local acceptor for this many retry intervals, because it may be down.
+    private const ulong DirectRetries = 16;
+
     // Sorted, so that outcomes are reported in the order of the calls.
     private readonly SortedDictionary<ulong, Waiting> reads = [];
-    private ulong round;
-    private ulong sentMs;
+
+    // The unanswered rounds, the oldest first.
+    private readonly Queue<(ulong Id, ulong SentMs)> rounds = new();
+    private readonly Pacing pacing = new(nearLimit: 1, ReadRounds.Window);
+    private readonly PaceTimer pace = new();
+
+    // The reads that no round serves yet.
+    private readonly List<Waiting> unasked = [];
     private ulong patienceMs;
     private int hops;
     private ulong applied;
+
+    // This node, if its acceptor is to vouch for the rounds. Otherwise default.
+    private NodeId voucher;
+    private ulong directUntilMs;
 
     public int Count => reads.Count;
 
     public bool Contains(ulong callId) => reads.ContainsKey(callId);
 
-    public void Add(ulong callId) => reads.Add(callId, new Waiting());
+    public void Add(ulong callId)
+    {
+        var read = new Waiting();
+        reads.Add(callId, read);
+        unasked.Add(read);
+    }
 
-    public bool IsRound(ulong id) => round != 0 && id == round;
+    public bool IsRound(ulong id) => rounds.Any(round => round.Id == id);
+
+    public void On(NodeId self, ReadRoute route) => (pacing.RoundTripMs, voucher) = (route.RoundTripMs, route.Vouches ? self : default);
+
+    public void OnPaceTimer() => pace.OnFired();
 
     public void Flush(NodeId leader, ref ulong lastId, Now now, Effects effects)
     {
-        if (round == 0 && leader != default && reads.Values.Any(read => read.Slot is null))
-            Ask(leader, ref lastId, now, effects);
+        if (unasked.Count == 0 || leader == default)
+            return;
+        if (!pacing.MayStart(rounds.Count, now.MonotonicMs))
+        {
+            pace.Start(pacing.HeldUntilMs(rounds.Count), now, effects);
+            return;
+        }
+        if (rounds.Count == 0)
+            (patienceMs, hops) = (settings.RetryAfterMs, 0);
+        Ask(leader, ref lastId, now, effects);
     }
 
-    /// <summary>Repeats the round, because its answer may be lost or its leader may be gone.</summary>
+    /// <summary>Replaces the rounds with a new one, because their answers may be lost or their leader may be gone.</summary>
     public void Again(NodeId leader, ref ulong lastId, Now now, Effects effects, bool onlyOverdue)
     {
-        if (round == 0 || leader == default || (onlyOverdue && now.MonotonicMs - sentMs < patienceMs))
+        if (!rounds.TryPeek(out var oldest) || leader == default || (onlyOverdue && now.MonotonicMs - oldest.SentMs < patienceMs))
             return;
         patienceMs = onlyOverdue ? Math.Min(patienceMs * 2, settings.RetryAfterMs * 16) : settings.RetryAfterMs;
         hops = 0;
-        Restart(leader, ref lastId, now, effects);
+        if (onlyOverdue)
+            directUntilMs = now.MonotonicMs + (DirectRetries * settings.RetryAfterMs);
+        rounds.Clear();
+        Ask(leader, ref lastId, now, effects);
     }
 
     /// <summary>Sends the round to the real leader. The limit is needed, because two nodes may name each other as the leader.</summary>
     public void Redirect(NodeId leader, ref ulong lastId, Now now, Effects effects)
     {
-        if (leader != default && ++hops <= LogClient.MaxHops)
-            Restart(leader, ref lastId, now, effects);
+        if (leader == default || ++hops > LogClient.MaxHops)
+            return;
+        rounds.Clear();
+        Ask(leader, ref lastId, now, effects);
     }
 
     public void OnConfirmed(ReadConfirmed confirmed, Effects effects)
     {
+        var isAnyLeft = false;
         foreach (var read in reads.Values)
         {
             if (read.Slot is null && read.FirstRound != 0 && read.FirstRound <= confirmed.Id)
                 read.Slot = confirmed.Slot;
+            isAnyLeft |= read.Slot is null && read.FirstRound != 0;
         }
-        // The late answer to an earlier round may have served all reads of this one.
-        if (confirmed.Id == round || !reads.Values.Any(read => read.Slot is null && read.FirstRound != 0))
-            (round, patienceMs, hops) = (0, 0, 0);
+        // The late answer to an earlier round may have served all reads of the later ones.
+        while (rounds.TryPeek(out var oldest) && (oldest.Id <= confirmed.Id || !isAnyLeft))
+        {
+            rounds.Dequeue();
+            (patienceMs, hops) = (settings.RetryAfterMs, 0);
+        }
         TellReady(effects);
     }
 
@@ -71,7 +111,7 @@ internal sealed class ClientReads(LogClientOptions settings)
     {
         foreach (var callId in reads.Where(read => read.Value.Slot is null && read.Value.FirstRound != 0).Select(read => read.Key).ToList())
             Fail(callId, CallRejection.Overloaded, effects);
-        round = 0;
+        rounds.Clear();
     }
 
     public void GiveUp(ulong callId, Effects effects) =>
@@ -80,29 +120,25 @@ internal sealed class ClientReads(LogClientOptions settings)
 
     private void Fail(ulong callId, CallRejection reason, Effects effects)
     {
-        reads.Remove(callId);
+        if (reads.Remove(callId, out var failed) && failed.FirstRound == 0)
+            unasked.Remove(failed);
         effects.Tell(new ReadFailed(callId, reason));
         if (!reads.Values.Any(read => read.Slot is null))
-            round = 0;
+            rounds.Clear();
     }
 
     private void Ask(NodeId leader, ref ulong lastId, Now now, Effects effects)
     {
-        patienceMs = settings.RetryAfterMs;
-        hops = 0;
-        Restart(leader, ref lastId, now, effects);
-    }
-
-    private void Restart(NodeId leader, ref ulong lastId, Now now, Effects effects)
-    {
-        round = ++lastId;
-        sentMs = now.MonotonicMs;
-        foreach (var read in reads.Values)
-        {
-            if (read.FirstRound == 0)
-                read.FirstRound = round;
-        }
-        effects.Send(leader, new ConfirmRead(round));
+        var round = ++lastId;
+        rounds.Enqueue((round, now.MonotonicMs));
+        pacing.OnStarted(now.MonotonicMs);
+        foreach (var read in unasked)
+            read.FirstRound = round;
+        unasked.Clear();
+        if (voucher != default && voucher != leader && now.MonotonicMs >= directUntilMs)
+            effects.Send(voucher, new Vouch(round, leader));
+        else
+            effects.Send(leader, new ConfirmRead(round));
     }
 
     private void TellReady(Effects effects)

@@ -46,10 +46,10 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
     /// <summary>Adds a command for the state machine. <see cref="Flush"/> sends it.</summary>
     /// <param name="callId">The host's number for the call. It must not have been used before.</param>
     /// <param name="generation">As in <see cref="Command.Apply.Generation"/>.</param>
-    public void Submit(ulong callId, Value payload, Now now, Effects effects, ulong generation = 0)
+    public void Submit(ulong callId, Value payload, Now now, Effects effects, ulong generation = 0, Origin? origin = null)
     {
         if (Add(callId, payload, isNumbered: true, now, effects) is { } call)
-            call.Generation = generation;
+            (call.Generation, call.Origin) = (generation, origin);
     }
 
     /// <summary>Adds a small command that must get through an overloaded node. Only the session's limit applies, so other calls cannot crowd it out.</summary>
@@ -59,13 +59,19 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
     /// <param name="repeatedWithinMs">As in <see cref="Command.Keyed"/>.</param>
     /// <param name="generation">As in <see cref="Command.Apply.Generation"/>.</param>
     public void SubmitKeyed(
-        ulong callId, string key, Value payload, Now now, Effects effects, ulong repeatedWithinMs = 0, ulong generation = 0)
+        ulong callId, string key, Value payload, Now now, Effects effects,
+        ulong repeatedWithinMs = 0, ulong generation = 0, Origin? origin = null)
     {
         // Each call sends its own copy, even if another call has the same key and payload. The other call's copy may have been applied
         // before this call began.
         if (Add(callId, payload, isNumbered: false, now, effects) is not { } call)
             return;
-        Bind(call, new Command.Keyed(key, payload, unchecked(token + orders), applied, repeatedWithinMs) { Generation = generation });
+        var keyed = new Command.Keyed(key, payload, unchecked(token + orders), applied, repeatedWithinMs)
+        {
+            Generation = generation,
+            Origin = origin,
+        };
+        Bind(call, keyed);
         keys.OnCallBegun(key);
     }
 
@@ -128,6 +134,9 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
                     ResendAll(now, effects);
                 }
                 break;
+            case ReadRoute m:
+                reads.On(from, m);
+                break;
             case ReadConfirmed m when m.Id <= lastId:
                 reads.OnConfirmed(m, effects);
                 break;
@@ -180,6 +189,11 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
 
     public void OnTimer(Timer timer, Now now, Effects effects)
     {
+        if (timer == Timer.Pace)
+        {
+            reads.OnPaceTimer();
+            Flush(now, effects);
+        }
         if (timer != Timer.Retry)
             return;
         isTimerRunning = false;
@@ -297,7 +311,11 @@ internal sealed class LogClient(UInt128 token, LogClientOptions settings, LogSet
         if (call.Encoded is not null)
             byId.Remove(call.Id);
         Acknowledge();
-        Bind(call, new Command.Apply(session.Number, session.NextSequence(), acknowledged, call.Payload) { Generation = call.Generation });
+        Bind(call, new Command.Apply(session.Number, session.NextSequence(), acknowledged, call.Payload)
+        {
+            Generation = call.Generation,
+            Origin = call.Origin,
+        });
     }
 
     // Nobody waits for these commands any more, so the log may forget their results.

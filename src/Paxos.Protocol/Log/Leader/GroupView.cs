@@ -17,6 +17,15 @@ internal sealed class GroupView(NodeId self, Configuration configuration)
 
     public bool HearsQuorumOf(Configuration other) => other.IsQuorumHeard(self, Connectivity.Hears);
 
+    /// <summary>Returns the <see cref="RoundTrip.Ms"/> within which a quorum of the voters answers this node.</summary>
+    public ulong QuorumRoundTripMs()
+    {
+        if (Connectivity.Distant.IsEmpty)
+            return 0;
+        var trips = Configuration.Voters.Where(voter => Hears(voter.Id)).Select(voter => Connectivity.RoundTripMs(voter.Id));
+        return trips.Order().Take(Configuration.Rule.Phase2).LastOrDefault();
+    }
+
     public bool Hears(NodeId node) => node == self || Connectivity.Hears(node);
 
     /// <summary>

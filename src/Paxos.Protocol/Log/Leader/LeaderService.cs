@@ -82,8 +82,9 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
             return OwnBatch(ballot, upgrades.Take(), now);
         if (queue.IsEmpty && !clock.IsTickWanted)
             return null;
-        if (inFlight >= options.EagerSlots && !queue.FillsSlot)
+        if (!context.Slots.MayStart(inFlight, now.MonotonicMs) && !queue.FillsSlot)
             return null;
+        context.Slots.OnStarted(now.MonotonicMs);
         return NextBatch(ballot, queue.IsEmpty ? default : queue.Take(), now);
     }
 

@@ -5,86 +5,143 @@ namespace Paxos.Protocol.Log;
 /// quorum has not, no other leader can have chosen anything before the round started. So a read joins only a round that starts after it has
 /// arrived. "Paxos Made Live" uses a lease instead.
 /// </summary>
+/// <remarks>
+/// A voter may also confirm the ballot for a read of its own node, before that read leaves (<see cref="Vouch"/>). That confirmation is
+/// later than the beginning of this read, but perhaps not of the others in the round. So it counts for this read alone.
+/// </remarks>
 internal sealed class ReadRounds
 {
-    private List<(NodeId From, ulong Id)> arrived = [];
-    private List<(NodeId From, ulong Id)> confirming = [];
-    private Quorum confirmed;
-    private ulong round;
-    private ulong mark;
+    /// <summary>The maximum number of rounds under way, at a leader or at a client.</summary>
+    public const int Window = 64;
 
-    public bool IsUnderWay => confirming.Count > 0;
+    // The rounds with unanswered reads, the oldest first.
+    private readonly List<Started> started = [];
+    private List<Request> arrived = [];
+    private ulong lastRound;
 
-    public bool HasWaiting => arrived.Count > 0;
+    public Pacing Pacing { get; } = new(nearLimit: 1, Window);
 
-    public void Add(NodeId from, ulong id) => arrived.Add((from, id));
+    public bool IsUnderWay => started.Count > 0;
 
-    /// <summary>The number of the round under way, or of the last one.</summary>
-    public ulong Round => round;
+    /// <summary>The number of the newest round under way. Its confirmations count for the earlier rounds too.</summary>
+    public ulong Round => started[^1].Number;
 
-    /// <summary>Starts a round for all waiting reads. The leader must then ask the voters to confirm that it still leads.</summary>
-    public void Start(Configuration configuration, ulong chosenThrough)
+    /// <summary>Returns when the waiting reads may start a round, or null if none waits for that.</summary>
+    public ulong? HeldUntilMs => arrived.Count > 0 ? Pacing.HeldUntilMs(started.Count) : null;
+
+    /// <param name="isVouched">True if the asker has confirmed the ballot of this leader after the read began.</param>
+    public void Add(NodeId from, ulong id, bool isVouched = false) => arrived.Add(new Request(from, id, isVouched));
+
+    /// <summary>Starts a round for all waiting reads, if one is due. The leader must then ask the voters to confirm it.</summary>
+    public bool TryStart(Configuration configuration, ulong chosenThrough, Now now)
     {
-        Assertion.Holds(!IsUnderWay, Assertion.Linearizable, "A round of reads starts before the last one has ended.");
-        (confirming, arrived) = (arrived, confirming);
-        confirmed = new Quorum(configuration);
-        mark = chosenThrough;
-        round++;
+        if (arrived.Count == 0 || !Pacing.MayStart(started.Count, now.MonotonicMs))
+            return false;
+        Pacing.OnStarted(now.MonotonicMs);
+        started.Add(new Started(++lastRound, chosenThrough, arrived) { Confirmed = new Quorum(configuration) });
+        arrived = [];
+        return true;
     }
 
-    public bool IsConfirmedBy(NodeId voter) => confirmed.Contains(voter);
+    public bool IsConfirmedBy(NodeId voter) => started[^1].Confirmed.Contains(voter);
 
-    /// <summary>A voter confirms the leader in a round. After a quorum, the reads of the round are answered.</summary>
+    /// <summary>A voter confirms the leader in a round, and so in the earlier ones. The reads that have a quorum are answered.</summary>
     public void Confirm(NodeId voter, ulong confirmedRound, Configuration configuration, Effects effects)
     {
-        if (!IsUnderWay || confirmedRound != round || !confirmed.Add(voter) || confirmed.Count < configuration.Rule.Phase2)
-            return;
-        foreach (var (asker, id) in confirming)
-            effects.SendNow(asker, new ReadConfirmed(id, mark));
-        confirming.Clear();
+        foreach (var round in started)
+        {
+            if (round.Number <= confirmedRound && confirmedRound <= lastRound && round.Confirmed.Add(voter))
+                Answer(round, configuration, effects);
+        }
+        started.RemoveAll(static round => round.Reads.Count == 0);
     }
 
-    /// <summary>Ends the round, because the voters may have changed. Its reads join the next one.</summary>
+    private static void Answer(Started round, Configuration configuration, Effects effects)
+    {
+        var unanswered = 0;
+        for (var i = 0; i < round.Reads.Count; i++)
+        {
+            var (read, quorum) = (round.Reads[i], round.Confirmed);
+            if (read.IsVouched)
+                quorum.Add(read.From);
+            if (quorum.Count >= configuration.Rule.Phase2)
+                effects.SendNow(read.From, new ReadConfirmed(read.Id, round.Mark));
+            else
+                round.Reads[unanswered++] = read;
+        }
+        round.Reads.RemoveRange(unanswered, round.Reads.Count - unanswered);
+    }
+
+    /// <summary>
+    /// Ends the rounds, because the voters may have changed. Their reads join the next one. No asker counts any more, because another
+    /// incarnation may have its name now.
+    /// </summary>
     public void Restart()
     {
-        arrived.AddRange(confirming);
-        confirming.Clear();
+        arrived = [.. arrived.Concat(started.SelectMany(round => round.Reads)).Select(read => read with { IsVouched = false })];
+        started.Clear();
     }
 
     public void RefuseAll(NodeId leader, Effects effects)
     {
         Restart();
-        foreach (var (from, id) in arrived)
-            effects.SendNow(from, new Refused(id, Refusal.NotLeader, leader));
+        foreach (var read in arrived)
+            effects.SendNow(read.From, new Refused(read.Id, Refusal.NotLeader, leader));
         arrived.Clear();
     }
 
     public void Write(CanonicalWriter writer)
     {
-        foreach (var list in (ReadOnlySpan<List<(NodeId From, ulong Id)>>)[arrived, confirming])
+        Write(arrived, writer);
+        writer.Number(lastRound);
+        writer.Number((ulong)started.Count);
+        foreach (var round in started)
         {
-            writer.Number((ulong)list.Count);
-            foreach (var (from, id) in list)
-            {
-                writer.Node(from);
-                writer.Number(id);
-            }
+            writer.Number(round.Number);
+            writer.Number(round.Mark);
+            Write(round.Reads, writer);
+            round.Confirmed.Write(writer);
         }
-        confirmed.Write(writer);
-        writer.Number(round);
-        writer.Number(mark);
     }
 
     public void Read(Configuration configuration, ref CanonicalReader reader)
     {
-        foreach (var list in (ReadOnlySpan<List<(NodeId From, ulong Id)>>)[arrived, confirming])
+        arrived = ReadRequests(ref reader);
+        lastRound = reader.Number();
+        started.Clear();
+        for (var count = reader.Number(); count > 0; count--)
         {
-            list.Clear();
-            for (var count = reader.Number(); count > 0; count--)
-                list.Add((reader.Node(), reader.Number()));
+            var round = new Started(reader.Number(), reader.Number(), ReadRequests(ref reader));
+            round.Confirmed = Quorum.Read(configuration, ref reader);
+            started.Add(round);
         }
-        confirmed = Quorum.Read(configuration, ref reader);
-        round = reader.Number();
-        mark = reader.Number();
+    }
+
+    private static void Write(List<Request> reads, CanonicalWriter writer)
+    {
+        writer.Number((ulong)reads.Count);
+        foreach (var (from, id, isVouched) in reads)
+        {
+            writer.Node(from);
+            writer.Number(id);
+            writer.Flag(isVouched);
+        }
+    }
+
+    private static List<Request> ReadRequests(ref CanonicalReader reader)
+    {
+        var reads = new List<Request>();
+        for (var count = reader.Number(); count > 0; count--)
+            reads.Add(new Request(reader.Node(), reader.Number(), reader.Flag()));
+        return reads;
+    }
+
+    private readonly record struct Request(NodeId From, ulong Id, bool IsVouched);
+
+    /// <param name="Mark">The last chosen slot when the round started.</param>
+    private sealed record Started(ulong Number, ulong Mark, List<Request> Reads)
+    {
+        // A field, because a property would return a copy.
+        public Quorum Confirmed;
     }
 }

@@ -15,7 +15,7 @@ internal enum CatchUpState
 }
 
 /// <summary>What a learner that is behind has asked for. It asks one node at a time, and the next one after a timeout.</summary>
-internal sealed class CatchUpRequest(RetryDelays retry)
+internal sealed class CatchUpRequest(RetryDelays retry, int burstPages = 1)
 {
     private int turn;
     private ulong snapshotSlot;
@@ -33,14 +33,18 @@ internal sealed class CatchUpRequest(RetryDelays retry)
     /// <summary>The snapshot has arrived up to this offset, without a gap.</summary>
     public ulong ReceivedBytes { get; private set; }
 
-    public FetchSnapshot NextChunk()
+    public BurstSize Bursts { get; } = new(burstPages);
+
+    /// <param name="now">The time of the request.</param>
+    /// <param name="offset">Null: the first offset that is missing.</param>
+    public FetchSnapshot NextChunk(Now now = default, ulong? offset = null)
     {
         Assertion.Holds(State != CatchUpState.Idle, Assertion.Progress, "The learner asks for a chunk, but has no source.");
         Assertion.Holds(
             State == CatchUpState.Downloading || ReceivedBytes == 0,
             Assertion.Agreement,
             "A download continues with the offset of another snapshot.");
-        return new FetchSnapshot(snapshotSlot, ReceivedBytes);
+        return new FetchSnapshot(snapshotSlot, offset ?? ReceivedBytes) { MorePages = Bursts.Ask(now) - 1 };
     }
 
     public void FetchEntries(NodeId source, ulong firstSlot)
@@ -48,6 +52,9 @@ internal sealed class CatchUpRequest(RetryDelays retry)
         (Source, FirstSlot) = (source, firstSlot);
         RestartDownload();
     }
+
+    /// <summary>The next request is due only when the entries up to this slot have arrived.</summary>
+    public void Await(ulong slot) => FirstSlot = Math.Max(FirstSlot, slot);
 
     public void RestartDownload() => (snapshotSlot, ReceivedBytes) = (0, 0);
 

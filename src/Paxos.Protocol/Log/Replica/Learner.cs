@@ -20,7 +20,7 @@ internal class Learner(
     // The acceptor of this node has all chosen entries up to this slot.
     private ulong logThrough;
 
-    private readonly CatchUpRequest request = new(options.Retry);
+    private readonly CatchUpRequest request = new(options.Retry, options.BurstPages);
     private readonly SnapshotSchedule snapshots = new(options);
 
     // The slot of the newest snapshot on this node's disk, and whether BringLogUp has requested a newer one.
@@ -59,6 +59,9 @@ internal class Learner(
 
     protected NodeId Self => self;
 
+    // The time of the last message or timer. Only the size of bursts depends on it.
+    protected Now Now { private get; set; }
+
     // Nothing is missing on this node up to this slot.
     private ulong Through => keepsLog ? Math.Min(logThrough, AppliedThrough) : AppliedThrough;
 
@@ -82,6 +85,7 @@ internal class Learner(
 
     public virtual void On(NodeId from, Message message, Now now, Effects effects)
     {
+        Now = now;
         switch (message)
         {
             case Missing m when from == self:
@@ -96,14 +100,14 @@ internal class Learner(
             case Entries m:
                 On(from, m, effects);
                 break;
-            case Kept when from == self:
-                ContinueCatchUp(effects);
+            case Kept m when from == self:
+                OnPage(m.Last, m.Burst, effects);
                 break;
             case Trimmed m:
                 OnTrimmed(from, m, effects);
                 break;
             case FetchSnapshot m:
-                effects.Tell(new SnapshotAsked(from, m.Slot, m.Offset));
+                effects.Tell(new SnapshotAsked(from, m.Slot, m.Offset, options.PagesFor(m.MorePages)));
                 break;
             case SnapshotChunk m:
                 On(from, m, effects);
@@ -148,8 +152,29 @@ internal class Learner(
         }
         // The acceptor sends fetched entries together with new ones, so not every message answers a request. The learner waits for Kept.
         // Otherwise, it would fetch the same slots many times.
-        if (from != self || mark <= Through)
+        if (from != self)
+            OnPage(entries.Last, entries.Burst, effects);
+        else if (mark <= Through)
             ContinueCatchUp(effects);
+    }
+
+    private void OnPage(ulong last, Burst burst, Effects effects)
+    {
+        if (request.State != CatchUpState.Fetching || (burst == default && last < request.FirstSlot))
+        {
+            ContinueCatchUp(effects);
+            return;
+        }
+        var isAnswer = burst.IsFirst && last >= request.FirstSlot && Through >= last;
+        request.Bursts.OnPage(last, burst, Connectivity.RoundTripMs(request.Source), Now);
+        if (isAnswer && mark > burst.End && Through <= burst.End)
+        {
+            AskEntries(request.Source, burst.End + 1, effects);
+            return;
+        }
+        if (isAnswer)
+            request.Await(burst.End);
+        ContinueCatchUp(effects);
     }
 
     private void ContinueCatchUp(Effects effects)
@@ -336,9 +361,18 @@ internal class Learner(
     {
         if (timer != Timer.Retry)
             return;
+        Now = now;
         if (mark <= Through)
         {
             request.End();
+            return;
+        }
+        var wasBurst = request.Bursts.Pages > 1;
+        request.Bursts.OnTimeout();
+        // Only the order of the chunks may have been wrong. Another source would begin the snapshot again.
+        if (wasBurst && request.State == CatchUpState.Downloading)
+        {
+            AskSnapshot(effects);
             return;
         }
         Ask(request.OnTimeout(Sources, self), effects, isRepeated: true);
@@ -371,26 +405,35 @@ internal class Learner(
         if (chunk.Slot <= AppliedThrough || !request.TryTake(from, chunk))
             return;
         effects.Tell(new ChunkReceived(chunk.Slot, chunk.Offset, chunk.Total, chunk.Bytes));
-        if (request.ReceivedBytes < chunk.Total)
-            AskSnapshot(effects);
-        else
+        request.Bursts.OnPage(chunk.End, chunk.Burst, Connectivity.RoundTripMs(from), Now);
+        if (request.ReceivedBytes >= chunk.Total)
             effects.StopTimer(Timer.Retry);
+        else if (chunk.Burst == default)
+            AskSnapshot(effects);
+        else if (chunk.Burst.IsFirst && chunk.Burst.End < chunk.Total)
+            AskSnapshot(effects, chunk.Burst.End);
     }
 
     private void Ask(NodeId node, Effects effects, bool isRepeated = false)
     {
         Assertion.Holds(mark > Through, Assertion.Progress, "The learner asks for an entry that nobody has reported as chosen.");
-        request.FetchEntries(node == default || node == self ? Other() : node, Through + 1);
         // The local acceptor may have more entries, and its message may be lost.
         if (AppliedThrough < logThrough || isRepeated)
             AskOwnLog(effects);
-        effects.SendNow(request.Source, new Fetch(request.FirstSlot));
-        effects.StartTimer(Timer.Retry, request.Timeout, request.Timeout * 1.5);
+        AskEntries(node == default || node == self ? Other() : node, Through + 1, effects);
     }
 
-    private void AskSnapshot(Effects effects)
+    private void AskEntries(NodeId source, ulong firstSlot, Effects effects)
     {
-        effects.SendNow(request.Source, request.NextChunk());
+        request.FetchEntries(source, firstSlot);
+        effects.SendNow(source, new Fetch(firstSlot) { MorePages = request.Bursts.Ask(Now) - 1 });
+        var timeout = request.Timeout + request.Bursts.Patience + TimeSpan.FromMilliseconds(Connectivity.RoundTripMs(source));
+        effects.StartTimer(Timer.Retry, timeout, timeout * 1.5);
+    }
+
+    private void AskSnapshot(Effects effects, ulong? offset = null)
+    {
+        effects.SendNow(request.Source, request.NextChunk(Now, offset));
         effects.StartTimer(Timer.Retry, options.Retry.Max, options.Retry.Max * 1.5);
     }
 

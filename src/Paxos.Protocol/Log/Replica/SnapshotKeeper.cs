@@ -127,7 +127,12 @@ internal sealed class SnapshotKeeper(Learner learner, ISnapshotSource state, ISn
     private void Serve(SnapshotAsked asked)
     {
         var isThere = store.SizeOf(asked.Slot) > 0;
-        if (store.Read(isThere ? asked.Slot : store.Newest, isThere ? asked.Offset : 0) is { } chunk)
-            send(asked.To, chunk);
+        if (store.Read(isThere ? asked.Slot : store.Newest, isThere ? asked.Offset : 0) is not { } chunk)
+            return;
+        List<SnapshotChunk> chunks = [chunk];
+        while (chunks.Count < asked.Chunks && chunk.End < chunk.Total && store.Read(chunk.Slot, chunk.End) is { } next)
+            chunks.Add(chunk = next);
+        for (var i = 0; i < chunks.Count; i++)
+            send(asked.To, chunks[i] with { Burst = Burst.Of(i, chunks.Count, chunk.End) });
     }
 }

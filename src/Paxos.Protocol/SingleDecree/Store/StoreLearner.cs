@@ -9,13 +9,21 @@ namespace Paxos.Protocol.SingleDecree;
 /// Each commit is followed by its mark, so the <see cref="Outbox"/> enforces this.
 /// </remarks>
 /// <param name="hears">Returns false for a node that is down. It affects only the speed.</param>
-internal sealed class StoreLearner(Member self, IChosenStore store, int pageBytes, Predicate<NodeId> hears)
+/// <param name="burstPages">The maximum number of pages that answer one request.</param>
+internal sealed class StoreLearner(Member self, IChosenStore store, int pageBytes, Predicate<NodeId> hears, int burstPages = 1)
 {
+    private readonly BurstSize bursts = new(burstPages);
     private readonly SortedDictionary<NodeId, Announced> announced = [];
 
     // For each source, the page of a move that waits for rows.
     private readonly SortedDictionary<NodeId, CopiesArrived> awaited = [];
     private ulong marked;
+
+    // The rows after this position were asked for before the rows up to it had arrived.
+    private Cursor? askedAhead;
+
+    /// <summary>Returns the <see cref="RoundTrip.Ms"/> to a node. It affects only the speed.</summary>
+    public Func<NodeId, ulong> RoundTripMs { private get; init; } = _ => 0;
 
     public void Recover(Event @event)
     {
@@ -58,6 +66,11 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
         var cursor = store.State.CursorOf(voter);
         var isStalled = cursor == last?.Cursor && cursor < last.Head;
         announced[voter.Id] = new Announced(voter, last?.Head ?? head, head, cursor, isStalled);
+        if (isStalled && askedAhead?.Source == voter)
+        {
+            askedAhead = null;
+            bursts.OnTimeout();
+        }
         if (cursor < head)
             Fetch(voter, effects);
     }
@@ -71,37 +84,67 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
             Fetch(page.Source, effects);
     }
 
-    public void On(NodeId from, Message message, Effects effects)
+    public void On(NodeId from, Message message, Effects effects, Now now = default)
     {
         switch (message)
         {
-            // A request for a hole gets no answer, because an empty page would cause the same request at once.
-            case FetchRows m when m.After < store.State.Head && store.ReadAfter(m.After, pageBytes) is [_, ..] rows:
-                effects.Send(from, new Rows(self, m.After, new([.. rows]), store.State));
+            case FetchRows m:
+                SendPages(from, m, effects);
                 break;
             case Rows m when m.Source.Id == from && Continues(m):
-                On(m, effects);
+                On(m, now, effects);
                 break;
         }
+    }
+
+    // A request for a hole gets no answer, because an empty page would cause the same request at once.
+    private void SendPages(NodeId to, FetchRows request, Effects effects)
+    {
+        var pages = new List<Rows>();
+        for (var after = request.After; after < store.State.Head && pages.Count <= Math.Clamp(request.MorePages, 0, burstPages - 1);)
+        {
+            if (store.ReadAfter(after, pageBytes) is not [_, ..] rows)
+                break;
+            pages.Add(new Rows(self, after, new([.. rows]), store.State));
+            after = pages[^1].End;
+        }
+        for (var i = 0; i < pages.Count; i++)
+            effects.Send(to, pages[i] with { Burst = Burst.Of(i, pages.Count, pages[^1].End) });
     }
 
     // A page that begins after the cursor would leave a gap. Of two answers to a repeated request, only one causes the next request.
     private bool Continues(Rows page) => page.After == store.State.CursorOf(page.Source);
 
-    private void On(Rows page, Effects effects)
+    private void On(Rows page, Now now, Effects effects)
     {
         var absent = FillHoles(page.Items);
-        var reached = new Cursor(page.Source, page.After + (ulong)page.Items.Count);
+        var reached = new Cursor(page.Source, page.End);
         var before = store.State;
         store.Append(absent, Infer(before.AddCopies(absent.Count, reached).Advance(reached), page.Source, page.State));
         Mark(absent, effects);
         ReportTaken(effects);
+        bursts.OnPage(page.End, page.Burst, RoundTripMs(page.Source.Id), now);
 
         var waiting = awaited.Values.Select(wanted => wanted.Source).ToList();
         foreach (var source in waiting.Where(source => store.State.CursorOf(source) != before.CursorOf(source)))
-            Fetch(source, effects);
+            Continue(source, page, now, effects);
         if (NextSource() is { } next && !waiting.Contains(next) && (next == page.Source || !IsBehind(page.Source)))
-            Fetch(next, effects);
+            Continue(next, page, now, effects);
+    }
+
+    // Asks the source for its next rows, unless they are on their way.
+    private void Continue(Member source, Rows page, Now now, Effects effects)
+    {
+        var after = store.State.CursorOf(source);
+        if (source == page.Source && after == page.End && page.Burst != default)
+        {
+            var end = new Cursor(source, page.Burst.End);
+            if (page.Burst.IsFirst && end.Position < page.State.Head)
+                (askedAhead, after) = (end, end.Position);
+            else if (after < end.Position || askedAhead == end)
+                return;
+        }
+        effects.SendNow(source.Id, new FetchRows(after) { MorePages = bursts.Ask(now) - 1 });
     }
 
     // All stores have about the same rows. These two rules save a new member from reading each store, and the others from reading its own.

@@ -5,12 +5,20 @@ namespace Paxos.Protocol.SingleDecree;
 /// <summary>Asks a learner for the rows of its store after a position.</summary>
 internal sealed record FetchRows(ulong After) : EpochMessage
 {
+    /// <summary>How many more pages than one the sender asks for. Earlier versions send one.</summary>
+    public int MorePages { get; init; }
+
     public override string ToString() => $"FetchRows(after {After})";
 }
 
 /// <summary>Answers a <see cref="FetchRows"/> with consecutive rows. A durable mark covers all of <paramref name="State"/>.</summary>
 internal sealed record Rows(Member Source, ulong After, EquatableArray<ChosenRow> Items, StoreState State) : EpochMessage
 {
+    /// <summary>The position of the last row.</summary>
+    public ulong End => After + (ulong)Items.Count;
+
+    public Burst Burst { get; init; }
+
     public override string ToString() => $"Rows(after {After} of {State.Head}, {Items})";
 }
 

@@ -66,6 +66,8 @@ internal sealed class CheckedMultiPaxos : CheckedProtocol
         Prepare or Accept or Chosen => letter.IsIgnored && letter.IsIgnoredAfterCrash,
         Promise m => m.Ballot != letter.Ballot || (letter is { HasPages: false, IsSelfSlow: false } && letter.IsIgnored),
         Accepted m => m.Ballot != letter.Ballot || (!letter.IsSelfSlow && letter.IsIgnored),
+        Confirm => letter.IsIgnored && letter.IsIgnoredAfterCrash,
+        Confirmed m => m.Ballot != letter.Ballot,
         // Once the change is proposed, the leader does not need to know any more how much of the log the others have.
         Learned => letter.HasProposedChange || letter.IsIgnored,
         _ => false,

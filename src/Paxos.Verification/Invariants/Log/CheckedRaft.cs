@@ -68,6 +68,7 @@ internal sealed class CheckedRaft : CheckedProtocol
     {
         Voted m => !m.IsGranted,
         Appended m => cause is AppendEntries old && m.Term > old.Term,
+        HeartbeatAnswer m => cause is Heartbeat old && m.Term > old.Term,
         _ => false,
     };
 

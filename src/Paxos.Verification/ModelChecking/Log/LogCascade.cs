@@ -68,6 +68,18 @@ internal sealed class LogCascade(LogCast cast, LogNode before, int doomAt) : ICh
                     leading!.Act(effects => cast.Isolate(before.Place, (ILeadingRole)leading.Running, effects));
                 leading!.Act(effects => leading.Running.OnTimer(Timer.Stand, default, effects));
                 break;
+            case LogMove.Read:
+                node = node with { HasRead = true };
+                foreach (var leader in cast.Nodes.Take(cast.Options.Proposers))
+                    Take(self, new Vouch(1, leader));
+                break;
+            case LogMove.Deliver when letter!.Value.Message is ConfirmRead read:
+                // A refusal would change nothing, so the read waits in the network.
+                if (node.HasRead || leading?.Running is not ILeadingRole role || (role.Leader != self && !role.IsStanding))
+                    break;
+                node = node with { HasRead = true };
+                Take(cast.Nodes[letter.Value.From], read);
+                break;
             case LogMove.Deliver:
                 Take(cast.Nodes[letter!.Value.From], letter.Value.Message);
                 break;
@@ -125,6 +137,10 @@ internal sealed class LogCascade(LogCast cast, LogNode before, int doomAt) : ICh
     public void Send(NodeId to, Message message)
     {
         if (cast.Tested.SlotOf(message) > (ulong)cast.Options.Slots)
+            return;
+        if (message is ReadConfirmed confirmed)
+            Facts.Add(new Fact(FactKind.ReadAnswered, self, confirmed.Slot, Ballot.None, default));
+        if (cast.Options.Reads > 0 && message is ReadConfirmed or Refused)
             return;
         cast.Check.Sent(this, message);
         if (cast.Check.IsRefusal(message, cause))

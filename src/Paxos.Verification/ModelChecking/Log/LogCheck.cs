@@ -22,6 +22,8 @@ public static class LogCheck
 
     private sealed class LogSearch : NetworkSearch<Step>
     {
+        private const int Reader = 2;
+
         private readonly LogCheckOptions options;
         private readonly LogCast cast;
         private readonly LogFacts facts;
@@ -59,8 +61,11 @@ public static class LogCheck
                         Act(state, place, LogMove.Deliver, letter);
                 }
                 var node = model[state[place]];
-                if (cast.MayStand(place) && node.Stood < options.Ballots)
+                if (cast.MayStand(place) && node.Stood < options.Ballots && !AwaitsChange(node))
                     Act(state, place, LogMove.Stand, -1);
+                // A read that begins earlier is part of a check with fewer slots.
+                if (options.Reads > 0 && place == Reader && !node.HasRead && facts.LearnedThrough(state[Facts]) == (ulong)options.Slots)
+                    Act(state, place, LogMove.Read, -1);
                 if (node.IsDoomed || MayCrash(state))
                     Act(state, place, LogMove.Crash, -1);
                 if (node.Snapshots < options.Snapshots && node.Applied.Count > 0)
@@ -70,6 +75,10 @@ public static class LogCheck
                 }
             }
         }
+
+        // Elections that race with the change are left to the checks without a read, because both together have too many states.
+        private bool AwaitsChange(LogNode node) =>
+            options is { Reads: > 0, Reconfigurations: > 0 } && node.Place > 0 && node.Applied.Count < options.Slots - 1;
 
         private bool MayCrash(ReadOnlySpan<int> state) => state[Crashes] < options.Crashes;
 
@@ -90,6 +99,11 @@ public static class LogCheck
             BeginNext(state, place, result.After, isCrash);
             if (result.After != state[place])
                 RemoveDeadMessages(place);
+            if (step.Move == LogMove.Read)
+            {
+                var began = new Fact(FactKind.ReadBegan, default, facts.LearnedThrough(state[Facts]), default, default);
+                Next[Facts] = facts.Add(Next[Facts], facts.Id(began));
+            }
             Add(result);
             foreach (var letter in MessagesTo(place, Next))
                 AnswerAtOnce(place, letter);

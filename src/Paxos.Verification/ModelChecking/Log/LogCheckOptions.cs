@@ -46,6 +46,12 @@ public sealed record LogCheckOptions
     /// <summary>True: the first configuration sets log rules. The log must switch to them before its first command.</summary>
     internal bool HasFirstRules { get; init; }
 
+    /// <summary>
+    /// 1: when the last slot is applied, node c begins a read, vouches for it, and asks every node that may lead. If the configuration
+    /// changes, c is the voter that is removed, and the other nodes stand only for the last slot.
+    /// </summary>
+    internal int Reads { get; init; }
+
     /// <summary>The check gives up after this many states.</summary>
     public int MaxStates { get; init; } = 10_000_000;
 

@@ -19,6 +19,12 @@ internal enum FactKind
 
     /// <summary>A learner has applied the entry.</summary>
     Learned,
+
+    /// <summary>The read has begun, and the slot is the highest one that a learner had applied by then.</summary>
+    ReadBegan,
+
+    /// <summary>A leader has said that the answer to the read must include this slot.</summary>
+    ReadAnswered,
 }
 
 /// <summary>Something that has happened. A fact is never removed.</summary>
@@ -38,6 +44,15 @@ internal sealed class LogFacts(Configuration genesis, int slots)
     public bool Contains(int set, int fact) => sets.Contains(set, fact);
 
     public Fact this[int fact] => facts[fact];
+
+    /// <summary>Returns the highest slot that a learner has applied.</summary>
+    public ulong LearnedThrough(int set)
+    {
+        var through = 0UL;
+        foreach (var fact in sets[set])
+            through = facts[fact].Kind == FactKind.Learned ? Math.Max(through, facts[fact].Slot) : through;
+        return through;
+    }
 
     /// <summary>Returns the broken invariant, or null. The result for each set is cached.</summary>
     public BrokenInvariant? Judge(int set)
@@ -59,7 +74,16 @@ internal sealed class LogFacts(Configuration genesis, int slots)
             ?? AcknowledgedIsDurable(learned, chosen)
             ?? Agreement(learned)
             ?? Validity(all, [.. learned, .. chosen])
-            ?? RulesComeFirst(chosen);
+            ?? RulesComeFirst(chosen)
+            ?? Linearizable(all);
+    }
+
+    private static BrokenInvariant? Linearizable(List<Fact> all)
+    {
+        var least = all.Find(fact => fact.Kind == FactKind.ReadBegan).Slot;
+        return all.Find(fact => fact.Kind == FactKind.ReadAnswered && fact.Slot < least) is { Kind: FactKind.ReadAnswered } stale
+            ? new(Invariant.Linearizable, $"{stale.Node} confirmed a read at {stale.Slot}, but {least} had been learned before it began")
+            : null;
     }
 
     // A slot's configuration is the last one chosen before it.

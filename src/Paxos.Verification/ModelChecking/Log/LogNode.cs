@@ -60,11 +60,15 @@ internal sealed record LogNode
     /// <summary>The last ballot at which this leader proposed the next configuration.</summary>
     public Ballot Changed { get; init; }
 
+    /// <summary>True if this node has begun the read, or has taken it as a leader. The transport delivers it at most once.</summary>
+    public bool HasRead { get; init; }
+
     public bool IsDoomed => Roles.Any(role => role.IsDoomed);
 
     private string Key => key ??=
         $"{Place}|{string.Join('|', Roles)}|{Snapshot.Slot}|{Hex(Snapshot.State)}"
-        + $"|{string.Join(',', Applied.Select(entry => $"{entry.Kind}{Hex(entry.Value)}"))}|{Awaited}|{Snapshots}|{History}|{Stood}|{Asked}|{AskedToChange}|{Changed}";
+        + $"|{string.Join(',', Applied.Select(entry => $"{entry.Kind}{Hex(entry.Value)}"))}"
+        + $"|{Awaited}|{Snapshots}|{History}|{Stood}|{Asked}|{AskedToChange}|{Changed}|{HasRead}";
 
     /// <summary>Null: the node has no such role.</summary>
     public LogRoleState? Find(Role role) => Roles.FirstOrDefault(state => state.Role == role);
@@ -87,6 +91,7 @@ internal sealed record LogNode
         Asked = other.Asked;
         AskedToChange = other.AskedToChange;
         Changed = other.Changed;
+        HasRead = other.HasRead;
     }
 
     private static string Hex(Value value) => Convert.ToHexString(value.Bytes.Span);

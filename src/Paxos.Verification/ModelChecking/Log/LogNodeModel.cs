@@ -15,6 +15,9 @@ internal enum LogMove
 
     /// <summary>The learner writes a durable snapshot of its state, and the log is trimmed up to it.</summary>
     Trim,
+
+    /// <summary>The node begins a linearizable read.</summary>
+    Read,
 }
 
 /// <summary>A message in the network of the check. The network is a set, as described at <see cref="Checking.Letter"/>.</summary>
@@ -88,6 +91,7 @@ internal sealed class LogNodeModel(LogCast cast, LogFacts facts)
             Entries m => m.Last <= node.Snapshot.Slot + (ulong)node.Applied.Count && its.IsIgnored && its.IsIgnoredAfterCrash,
             SnapshotChunk m => m.Slot <= node.Snapshot.Slot,
             Fetch => false,
+            ConfirmRead => node.HasRead,
             _ => cast.Check.IsDead(its),
         };
     }

@@ -25,6 +25,8 @@ internal sealed class NodeHost
     private ScenarioClient client = null!;
     private ScenarioReplica replica = null!;
     private ILeadingRole leading = null!;
+    private const ulong DistantMs = 80;
+
     private Connectivity told = Connectivity.Nobody;
     private readonly Dictionary<Role, IJournaledRole> journaled = [];
     private readonly bool votes;
@@ -81,6 +83,9 @@ internal sealed class NodeHost
     public ulong Trimmed { get; private set; }
 
     public string? LastAnswer => client.LastAnswer;
+
+    private ImmutableDictionary<NodeId, ulong> Distant =>
+        field ??= scene.Nodes.Where(node => node != this).ToImmutableDictionary(node => node.Id, _ => DistantMs);
 
     public bool HasUnanswered => client.HasUnanswered;
 
@@ -178,6 +183,8 @@ internal sealed class NodeHost
                     heard => heard.Value with { Reports = heard.Value.Reports.Where(reported => reported.Node != missed).ToImmutableArray() }),
             };
         }
+        if (scene.Setup.IsDistant)
+            view = view with { Distant = Distant };
         if (view == told)
             return (false, []);
         var changed = !view.Heard.Keys.SequenceEqual(told.Heard.Keys);

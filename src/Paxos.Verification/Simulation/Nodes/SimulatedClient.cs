@@ -161,9 +161,10 @@ internal sealed class SimulatedClient : IHost
             submitted.Add(submit.Id, submit.Commands);
             log.Group.Invariants.Submitted(submit.Commands);
         }
-        else if (message is ConfirmRead read)
+        else if (((message as ConfirmRead)?.Id ?? (message as Vouch)?.Id) is { } round)
         {
-            rounds.Add(read.Id, log.Group.Invariants.LearnedThrough);
+            world.Marks.Hit(message is Vouch, LogMarks.Vouched);
+            rounds.Add(round, log.Group.Invariants.LearnedThrough);
         }
         world.Send(node, to, message, log.Group);
     }

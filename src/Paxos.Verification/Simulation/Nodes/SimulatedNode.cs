@@ -94,7 +94,9 @@ internal sealed class SimulatedNode
 
     public CheckedReplica? Replica => Log.Replica;
 
-    public Connectivity Connectivity => detector!.View;
+    public Connectivity Connectivity => world.Options.RoundTripMs is > 0 and var ms
+        ? detector!.View with { Distant = detector.View.Heard.Keys.ToImmutableDictionary(peer => peer, _ => ms) }
+        : detector!.View;
 
     /// <summary>The wall clock is wrong on purpose, because no deadline of the log may depend on it.</summary>
     public Now Now => new(

@@ -52,7 +52,10 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
         if (role == Learner)
         {
             world.Marks.Hit(store.State.Head > LastMark, StoreMarks.Unmarked);
-            learner = new StoreLearner(node.Self, store, PageBytes, other => node.Connectivity.Hears(other));
+            learner = new StoreLearner(node.Self, store, PageBytes, other => node.Connectivity.Hears(other), world.Options.Log.BurstPages)
+            {
+                RoundTripMs = _ => world.Options.RoundTripMs,
+            };
             repair = new HoleRepair(store);
             role.Start(new OfStoreLearner(learner, store, world), learner.Start);
             return;

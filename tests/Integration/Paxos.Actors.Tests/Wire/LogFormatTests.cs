@@ -49,6 +49,11 @@ public sealed class LogFormatTests
         new Confirm(Ballot, 5),
         new Confirmed(Ballot, 5),
         new Fetch(9),
+        new Fetch(9) { MorePages = 3 },
+        new FetchSnapshot(9, 1) { MorePages = 3 },
+        new SnapshotChunk(9, 1, 9, Value.FromUtf8("ab")) { Burst = new Burst(5, IsFirst: true) },
+        new Entries(3, ImmutableArray.Create(Put)) { Burst = new Burst(5, IsFirst: false) },
+        new ConfirmRead(1) { Vouched = new Ballot(2, Three.Voters[0].Id) },
         new Trimmed(9),
         new FetchSnapshot(9, 1),
         new SnapshotChunk(9, 1, 3, Value.FromUtf8("ab")),
@@ -81,6 +86,7 @@ public sealed class LogFormatTests
     // Only sent between the roles of one node.
     private static readonly Type[] Local =
     [
+        typeof(Vouch), typeof(ReadRoute),
         typeof(LeaderIs), typeof(Trim), typeof(WhenApplied), typeof(Applied), typeof(InForce), typeof(Due), typeof(Missing), typeof(LogIsRead), typeof(Kept), typeof(Resign), typeof(Observe),
         typeof(Observed),
     ];

@@ -49,6 +49,24 @@ public sealed class LogCheckTests(ITestOutputHelper output)
         Every_invariant_holds_in_every_state_of_the_log(
             new LogCheckOptions { Protocol = protocol, Slots = 3, Crashes = 0, HasFirstRules = true }, states, depth);
 
+    [Theory]
+    [InlineData("paxos", 2, 0, 0, 114_889, 23)]
+    [InlineData("raft", 2, 1, 0, 257_770, 27)]
+    [Trait("Tier", "ci")]
+    public void A_read_for_which_a_follower_vouches_is_linearizable(
+        string protocol, int slots, int crashes, int changes, int states, int depth) =>
+        Every_invariant_holds_in_every_state_of_the_log(
+            LogCheckOptions.For(protocol) with { Reads = 1, Slots = slots, Crashes = crashes, Reconfigurations = changes },
+            states,
+            depth);
+
+    [Theory]
+    [InlineData(2, 1, 0, 2_986_287, 27)]
+    [InlineData(4, 0, 1, 4_722_672, 35)]
+    [Trait("Tier", "nightly")]
+    public void That_read_is_linearizable_after_a_crash_or_a_change_of_voters(int slots, int crashes, int changes, int states, int depth) =>
+        A_read_for_which_a_follower_vouches_is_linearizable("paxos", slots, crashes, changes, states, depth);
+
     [Fact]
     public void A_check_of_the_log_that_hits_its_cap_shows_nothing()
     {

@@ -23,6 +23,8 @@ namespace Paxos.Verification.Tests.SeededBugs;
 /// </summary>
 internal sealed class Core : IDisposable
 {
+    private const BindingFlags AnyProperty = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.IgnoreCase;
+
     private static readonly MetadataReference[] References =
     [
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
@@ -84,7 +86,7 @@ internal sealed class Core : IDisposable
         var its = Activator.CreateInstance(type);
         foreach (var (name, value) in options.Select(option => (option.Key, (object)option.Value)).Concat(others))
         {
-            var property = type.GetProperty(name, BindingFlags.Public | BindingFlags.Instance | BindingFlags.IgnoreCase)
+            var property = type.GetProperty(name, AnyProperty)
                 ?? throw new InvalidDataException($"The exhaustive check has no option '{name}'.");
             property.SetValue(its, value);
         }
