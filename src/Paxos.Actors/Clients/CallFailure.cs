@@ -23,8 +23,10 @@ internal static class CallFailure
         HasSessions = true,
         ExceptionType = (failure as CommandFailedException)?.ExceptionType ?? "",
         RevokedThrough = (failure as RevokedException)?.Through ?? 0,
+        RefusesNumber = failure is NumberRefusedException,
         Failure = failure switch
         {
+            NumberRefusedException => NotApplied + (uint)NotAppliedReason.Forming,
             RevokedException => NotApplied + (uint)NotAppliedReason.Overloaded,
             NotAppliedException e => NotApplied + (uint)e.Reason,
             SessionExpiredException => SessionExpired,

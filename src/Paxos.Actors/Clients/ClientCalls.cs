@@ -148,7 +148,13 @@ internal sealed class ClientCalls
     {
         ct.ThrowIfCancellationRequested();
         ThrowIfEnded();
-        var pending = new PendingCall(call, mayRepeat, isLimited) { IsRenewal = isRenewal, ClusterLeft = boundTo };
+        var pending = new PendingCall(call, mayRepeat, isLimited)
+        {
+            IsRenewal = isRenewal,
+            ClusterLeft = boundTo,
+            // The other commands renew or close something, which may happen twice.
+            WantsNumber = isLimited && call.CallCase is Proto.Call.CallOneofCase.Command or Proto.Call.CallOneofCase.MachineCommand,
+        };
         actor.Tell(pending, ActorRefs.NoSender);
         await using var whenCanceled = ct.UnsafeRegister(static (pending, ct) => ((PendingCall)pending!).Cancel(ct), pending).ConfigureAwait(false);
         await using var whenEnded = ended.UnsafeRegister(

@@ -1,3 +1,5 @@
+using System.IO.Hashing;
+using System.Text;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
@@ -6,6 +8,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Users;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -16,16 +19,47 @@ internal sealed class GatheredCalls(NodeContext node)
     // By the client actor of their group.
     private readonly Dictionary<IActorRef, List<object>> gathered = [];
 
+    // Of the message whose calls are gathered.
+    private (UInt128 App, ulong EndedThrough, ulong SentAfterMs) writer;
+
+    public void Begin(Proto.Calls calls, User? user)
+    {
+        var app = new UInt128(calls.Caller, calls.Writer);
+        // No user gets the results of another one.
+        if (user is not null && calls.Writer != 0)
+            app ^= XxHash128.HashToUInt128(Encoding.UTF8.GetBytes(user.Name));
+        writer = (app, calls.EndedThrough, calls.SentAfterMs);
+    }
+
+    /// <summary>Returns null if the call has no number.</summary>
+    /// <exception cref="NumberRefusedException">The group's log rules are too old.</exception>
+    public Origin? OriginOf(Proto.Call call, LogGroup group)
+    {
+        if (!call.IsNumbered)
+            return null;
+        if (group.Board.Rules < LogRules.AppsNumberWrites)
+            throw new NumberRefusedException();
+        // In this order, so that a pause between the two only makes the age longer.
+        var logMs = group.Board.AppliedTimeMs;
+        var nowMs = (ulong)node.Platform.NowMs;
+        // The log's time is never faster than a clock. The factor covers clocks with different rates.
+        var ageMs = 2 * (Math.Min(call.AgeMs, int.MaxValue) + nowMs - Math.Min(nowMs, writer.SentAfterMs));
+        return new Origin(writer.App, call.Id, writer.EndedThrough, logMs - Math.Min(logMs, ageMs), IsRepeat: call.AgeMs > 0);
+    }
+
     public LogCommand NewCommand(Proto.Call call, LogGroup group, Value command, ReplyBox box, User? user, ulong rules = 0)
     {
         var key = call.IdempotencyKey is "" ? null : call.IdempotencyKey;
         LogCalls.CheckKey(key);
         if (key is not null && user is not null)
             key = user.OwnKey(key);
+        var origin = OriginOf(call, group);
         var span = call.TraceParent is "" ? null : Spans.Begin(Spans.Apply, call.TraceParent, node.Settings, group.Group);
         return new LogCommand(command, key, new CommandCall(call.Id, box) { Span = span }, rules)
         {
-            RepeatedWithinMs = call.RepeatedWithinMs,
+            // The number shows a repetition even if the log has forgotten the key.
+            RepeatedWithinMs = origin is null ? call.RepeatedWithinMs : 0,
+            Origin = origin,
             Generation = call.Generation,
         };
     }
@@ -50,3 +84,6 @@ internal sealed class GatheredCalls(NodeContext node)
         gathered.Clear();
     }
 }
+
+/// <summary>A group does not take numbered writes yet. The client then sends the write without a number, so no app sees this.</summary>
+internal sealed class NumberRefusedException() : Exception("A group of this member has not switched to the newest log rules yet.");

@@ -13,7 +13,11 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
 
     public Proto.Call Call => call;
 
-    public bool MayRepeat => mayRepeat;
+    /// <summary>True if the call may be sent to another member, because it may run twice or the log applies one copy.</summary>
+    public bool MayRepeat => mayRepeat || call.IsNumbered;
+
+    /// <summary>True if the call is a write that gets a number, if its member supports that.</summary>
+    public bool WantsNumber { get; set; }
 
     public bool IsLimited => isLimited;
 
@@ -30,6 +34,19 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
     /// <summary>The member that the call was last sent to. Null: the call has not been sent yet.</summary>
     public Address? SentTo { get; set; }
 
+    /// <summary>When the first copy left.</summary>
+    public TimeSpan SentAt { get; set; }
+
+    /// <summary>When the call is to be sent to another member. Null: its member is expected to answer.</summary>
+    public TimeSpan? RepeatAt { get; set; }
+
+    /// <summary>The members that have an additional copy, see <see cref="OverdueCalls"/>.</summary>
+    public HashSet<Address> CopiedTo => field ??= [];
+
+    public bool IsWatch => call.CallCase is Proto.Call.CallOneofCase.Watch or Proto.Call.CallOneofCase.MachineWatch;
+
+    public bool IsOfDecision => call.CallCase is Proto.Call.CallOneofCase.Decide or Proto.Call.CallOneofCase.Read;
+
     public bool IsWaiting { get; set; }
 
     /// <summary>True if the call was sent more than once. If one member did not apply it, another member may still have done so.</summary>
@@ -41,7 +58,23 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
         or Proto.Call.CallOneofCase.SessionCommand
         or Proto.Call.CallOneofCase.Decide;
 
-    public void Complete(Proto.Reply reply) => done.TrySetResult(reply);
+    /// <summary>Ends the call with a member's reply. A refusal of one copy says nothing about the others.</summary>
+    public void Complete(Proto.Reply reply)
+    {
+        if (WasRepeated && Changes && reply.Failed is { } failed && IsOfOneCopy(failed))
+        {
+            Fail(new OutcomeUnknownException(
+                $"The call was sent to two members. One did not apply it: {failed.Message} The other one may have applied it."));
+        }
+        else
+        {
+            done.TrySetResult(reply);
+        }
+    }
+
+    // The log refuses every later copy of a revoked write, and would have answered with the result of an earlier one.
+    private bool IsOfOneCopy(Proto.CallFailed failed) => !(call.IsNumbered && failed.RevokedThrough > 0)
+        && CallFailure.FromProto(failed) is NotAppliedException or SessionExpiredException or ArgumentException;
 
     public void Cancel(CancellationToken ct) => done.TrySetCanceled(ct);
 

@@ -13,6 +13,7 @@ using Paxos.Actors.Transport;
 using Paxos.Actors.Users;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 using Paxos.Remoting;
 using Proto = Paxos.Actors.Wire.Proto;
@@ -95,32 +96,38 @@ internal sealed class ReceptionistActor(
     private bool IsServing => node.Board.Refusal is null;
 
     // The full address, because the caller's actor system may have another name.
-    private string? Leader
-    {
-        get
-        {
-            var log = node.Board.Logs.Membership.State;
-            return log.Leader != default
-                && log.InForce is { } inForce
-                // A node that hears no quorum may not know the current leader.
-                && node.Board.HearsQuorum(log, node.Self)
-                && node.Board.AddressesOf(inForce.Configuration).TryGetValue(log.Leader, out var address)
-                ? AkkaTransport.AddressIn(Context.System, address)?.ToString()
-                : null;
-        }
-    }
+    private string? LeaderOf(GroupState log) =>
+        log is { InForce: { } inForce }
+        && log.Leader != default
+        && node.Board.AddressesOf(inForce.Configuration).TryGetValue(log.Leader, out var address)
+            ? AkkaTransport.AddressIn(Context.System, address)?.ToString()
+            : null;
 
-    private void SendStatus(Proto.Calls asked) =>
+    private void SendStatus(Proto.Calls asked)
+    {
+        var members = node.Board.Logs.Membership;
+        var log = members.State;
+        // A node that hears no quorum may not know the current leader. The failure detector notices that first.
+        var hearsQuorum = node.Board.HearsQuorum(log, node.Self)
+            && log.InForce!.Configuration.IsQuorumHeard(node.Self.Id, node.Board.Hearing.Hears);
         Sender.Tell(new Replies(new Proto.Replies
         {
             Caller = asked.Caller,
             IsServing = IsServing,
-            Leader = Leader ?? "",
+            Leader = (hearsQuorum ? LeaderOf(log) : null) ?? "",
             Taken = asked.Number,
             SentTo = asked.SentTo,
             ClockMs = (ulong)node.Platform.NowMs,
             Lineage = IsServing ? FormationFormat.ToProto(node.Board.Lineage) : null,
+            Standing = new Proto.Standing
+            {
+                LeaderRound = log.Ballot.Round,
+                Rules = members.Board.Rules,
+                HearsQuorum = hearsQuorum,
+                AskedAtMs = asked.AskedAtMs,
+            },
         }));
+    }
 
     private ReplyBox BoxOf(IActorRef caller, ulong number)
     {
@@ -176,6 +183,7 @@ internal sealed class ReceptionistActor(
             refusal ??= new NotAppliedException(NotAppliedReason.NoQuorum, "The call has reached a member of another cluster.");
         var nowMs = (ulong)node.Platform.NowMs;
         var isLate = calls.FreshUntilMs > 0 && nowMs > calls.FreshUntilMs;
+        gathered.Begin(calls, user);
         foreach (var call in calls.Items)
         {
             // This first copy may be behind its own repetition, whose idempotency key the log may have forgotten by now.

@@ -41,10 +41,13 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
         }
         // The list is complete first, so that no group gets the command if another one is still starting.
         var parts = registers
-            .Select(group => (Client: GatheredCalls.ClientOf(group), Done: new AwaitedCompletion(continuesInline: false)))
+            .Select(group => (
+                Client: GatheredCalls.ClientOf(group),
+                Origin: gathered.OriginOf(call, group),
+                Done: new AwaitedCompletion(continuesInline: false)))
             .ToList();
-        foreach (var (client, done) in parts)
-            gathered.Add(client, whole with { Done = done });
+        foreach (var (client, origin, done) in parts)
+            gathered.Add(client, whole with { Done = done, Origin = origin });
         _ = whole.Done.FollowAsync(PartitionedCalls.CombineAsync(command, [.. parts.Select(part => part.Done.Task)]));
     }
 

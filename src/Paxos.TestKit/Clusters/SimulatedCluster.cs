@@ -162,6 +162,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
     public PaxosClient StartApp(string name = "app", string more = "", PaxosSetup? setup = null)
     {
         var machine = cluster.Machines.GetValueOrDefault(name) is { Disk: null } known ? Stopped(known) : Add(name, hasDisk: false);
+        Network.KnowApp(name);
         var contacts = $"paxos.client.contacts = [{string.Join(", ", Names.Select(node => $"\"{VirtualCluster.AddressOf(node)}\""))}]";
         var settings = Settings(more, $"{contacts}\npaxos.client.system = {systemName}");
         return cluster.StartApp(machine, settings, setup ?? machine.Setup ?? this.setup);

@@ -33,6 +33,9 @@ public sealed class Fault
 
     internal TimeSpan By { get; init; }
 
+    // Only for a delay of all messages.
+    private (string? From, string? To)? DelayedLink { get; init; }
+
     /// <summary>The number of messages that the fault has affected.</summary>
     public int Fired => Volatile.Read(ref fired);
 
@@ -68,10 +71,18 @@ public sealed class Fault
 
     public override string ToString() => $"{what} (fired: {Fired})";
 
-    internal bool Meets(NodeEnvelope envelope)
+    internal bool Meets(NodeEnvelope envelope) => matches(envelope) && Fire();
+
+    // A fault for any node leaves the apps alone.
+    internal bool MeetsCall(string from, string to, HashSet<string> apps) =>
+        DelayedLink is var (sender, receiver)
+        && (sender ?? from) == from
+        && (receiver ?? to) == to
+        && (apps.Contains(sender ?? "") || apps.Contains(receiver ?? ""))
+        && Fire();
+
+    private bool Fire()
     {
-        if (!matches(envelope))
-            return false;
         lock (gate)
         {
             if (left == 0)
@@ -104,6 +115,7 @@ public sealed class Fault
             time)
         {
             By = by,
+            DelayedLink = kind == FaultKind.Delay && typeof(TMessage) == typeof(Message) && group is null ? (from, to) : null,
         };
     }
 }

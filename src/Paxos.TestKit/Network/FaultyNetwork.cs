@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
 using Paxos.Actors;
 using Paxos.Actors.Transport;
@@ -33,11 +34,14 @@ public sealed class FaultyNetwork
     private readonly Dictionary<NodeId, Link> links = [];
     private readonly List<Fault> faults = [];
     private readonly List<(Fault Fault, NodeEnvelope Envelope)> held = [];
+    private readonly ConcurrentDictionary<TimeSpan, ConcurrentQueue<NodeEnvelope>> delayed = [];
     private readonly Cuts cuts = new();
     private readonly TimeProvider time = TimeProvider.System;
 
     // Null: the network delivers the envelopes itself.
     private readonly VirtualNetwork? carrier;
+
+    private readonly HashSet<string> apps = [];
 
     // Null: any node may join.
     private readonly HashSet<string>? names;
@@ -71,7 +75,11 @@ public sealed class FaultyNetwork
     public Fault Hold<TMessage>(string? from = null, string? to = null, int times = int.MaxValue, string? group = null)
         where TMessage : Message => Add<TMessage>(FaultKind.Hold, from, to, times, group);
 
-    /// <summary>Delays the next <paramref name="times"/> messages of this type. Later messages may overtake them.</summary>
+    /// <summary>Delays the next <paramref name="times"/> messages of this type. Less delayed messages may overtake them.</summary>
+    /// <remarks>
+    /// In a simulated cluster, <c>Delay&lt;Message&gt;</c> also delays the calls of an app or their replies, if <paramref name="from"/> or
+    /// <paramref name="to"/> names that app. These stay in order.
+    /// </remarks>
     /// <param name="by">The minimum delay, in real time, or in virtual time in a simulated cluster.</param>
     /// <exception cref="ArgumentOutOfRangeException">The delay is not positive.</exception>
     public Fault Delay<TMessage>(TimeSpan by, string? from = null, string? to = null, int times = int.MaxValue, string? group = null)
@@ -185,6 +193,18 @@ public sealed class FaultyNetwork
             names?.Add(node);
     }
 
+    internal void KnowApp(string app)
+    {
+        lock (gate)
+            apps.Add(app);
+    }
+
+    private TimeSpan DelayOfCall(string from, string to)
+    {
+        lock (gate)
+            return faults.Aggregate(TimeSpan.Zero, (delay, fault) => fault.MeetsCall(from, to, apps) ? delay + fault.By : delay);
+    }
+
     private void Change(Action change)
     {
         lock (gate)
@@ -259,8 +279,12 @@ public sealed class FaultyNetwork
 
     private async Task DeliverAsync(NodeEnvelope envelope, TimeSpan delay)
     {
+        // Timers that are due together fire in any order, but a link with a constant delay keeps its order.
+        var line = delayed.GetOrAdd(delay, _ => new ConcurrentQueue<NodeEnvelope>());
+        line.Enqueue(envelope);
         await Task.Delay(delay, time).ConfigureAwait(false);
-        Deliver(envelope);
+        if (line.TryDequeue(out var oldest))
+            Deliver(oldest);
     }
 
     private void Deliver(NodeEnvelope envelope)
@@ -280,6 +304,8 @@ public sealed class FaultyNetwork
     private sealed class VirtualFaults(FaultyNetwork network) : INetworkFaults
     {
         public bool IsCut(string from, string to) => NodeId.IsValid(to) && network.cuts.Stop(new NodeId(from), new NodeId(to));
+
+        public TimeSpan DelayOf(string from, string to) => network.DelayOfCall(from, to);
 
         public bool Route(NodeEnvelope envelope) => network.Send(link: null, envelope);
     }

@@ -10,6 +10,9 @@ switch (args)
     case ["traces"]:
         await Traces.MeasureAsync();
         return 0;
+    // For client-failover.sh, which starts the nodes.
+    case ["client", var contacts]:
+        return await ClientFailover.RunAsync(contacts);
     case ["all"]:
         await Leases.MeasureAsync();
         await Traces.MeasureAsync();

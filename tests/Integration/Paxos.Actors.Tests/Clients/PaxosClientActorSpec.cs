@@ -17,8 +17,10 @@ public sealed class PaxosClientActorSpec
     // Longer than any exchange of messages here, because a message takes at most 1 ms.
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(10);
 
-    // The shipped settings. Each client starts at time 0, so it pings and checks its timeouts at the multiples of PingInterval.
+    // The shipped settings. Each client starts at time 0, so it checks its timeouts at the multiples of Tick. It pings at every second
+    // one, and at each one while a call waits.
     private static readonly TimeSpan PingInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Tick = PingInterval / 2;
     private static readonly TimeSpan SilentAfter = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan OperationTimeout = TimeSpan.FromSeconds(6);
 
@@ -87,7 +89,7 @@ public sealed class PaxosClientActorSpec
         // No connection ends. The client notices the new process by its answers.
         await a.BeginAgainAsync(Succeed);
         Assert.True((await keyed).Happened);
-        AssertMessagesAfter(PingInterval, 4);
+        AssertMessagesAfter(Tick, 4);
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => unkeyed);
         Assert.Equal("k", Assert.Single(a.Got).IdempotencyKey);
         Assert.True((await registers.WriteAsync("lamp", Blue)).Happened);
@@ -111,7 +113,7 @@ public sealed class PaxosClientActorSpec
         a.IsSilent = true;
         Assert.True((await keyed).Happened);
         // a last answered just after time 0.
-        AssertMessagesAfter(SilentAfter + PingInterval, 4);
+        AssertMessagesAfter(SilentAfter + Tick, 4);
         Assert.Equal("k", Assert.Single(b.Got).IdempotencyKey);
         Assert.False(unkeyed.IsCompleted);
         a.Say([.. a.Got.Select(Succeed)]);
@@ -143,7 +145,8 @@ public sealed class PaxosClientActorSpec
         for (var i = 0; i < 200; i++)
             await registers.WriteAsync("lamp", Blue);
         await UntilAsync(4 * PingInterval + Moment);
-        Assert.Equal(5, a.Pings);
+        // One more for the tick during the writes.
+        Assert.Equal(5 + 1, a.Pings);
     });
 
     [Fact]
@@ -157,10 +160,10 @@ public sealed class PaxosClientActorSpec
             PaxosClientActor.Props(new ClientSettings(system, config.GetConfig("paxos.client")), new KnownCluster()));
         await VirtualTime.DelayAsync(Moment);
         var value = Give(client);
-        await UntilAsync(OperationTimeout + PingInterval - Moment);
+        await UntilAsync(OperationTimeout + Tick - Moment);
         GC.Collect();
         Assert.True(value.IsAlive);
-        await UntilAsync(OperationTimeout + PingInterval + Moment);
+        await UntilAsync(OperationTimeout + Tick + Moment);
         GC.Collect();
         Assert.False(value.IsAlive);
     });

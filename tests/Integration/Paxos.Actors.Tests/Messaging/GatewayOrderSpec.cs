@@ -16,7 +16,8 @@ public sealed class GatewayOrderSpec
     [Fact]
     public Task A_member_that_hangs_cannot_apply_the_calls_of_an_app_later() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync("paxos.registers.groups = 2", setup: Setup);
+        // With later rules, the app would repeat the calls, and not give them up.
+        await using var cluster = await Simulated.StartAsync("paxos.registers.groups = 2\npaxos.log.newest-rules = 10", setup: Setup);
         var app = cluster.StartApp();
         await app.Register<int>("kept/1").WriteAsync(1);
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));

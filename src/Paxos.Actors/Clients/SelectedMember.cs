@@ -1,0 +1,84 @@
+using Akka.Actor;
+using Paxos.Protocol;
+using Paxos.Protocol.Log;
+using Proto = Paxos.Actors.Wire.Proto;
+
+namespace Paxos.Actors.Clients;
+
+/// <summary>The member that runs the calls of a client, and what the client knows of it.</summary>
+/// <param name="taken">The number of the last message with calls that was sent before this member was selected.</param>
+internal sealed class SelectedMember(Address address, IActorRef receptionist, TimeSpan heardAt, ulong taken)
+{
+    /// <summary>
+    /// At most this many messages with calls may be on their way to a near member. Later calls wait, and share a message when the earlier
+    /// messages have arrived.
+    /// </summary>
+    public const int MaxUntaken = 16;
+
+    private const int MaxUntakenIfDistant = 128;
+
+    private readonly RoundTrip roundTrip = new();
+
+    // When the oldest ping since the last answer left.
+    private TimeSpan? askedAt;
+
+    public Address Address => address;
+
+    public IActorRef Receptionist => receptionist;
+
+    public TimeSpan HeardAt { get; private set; } = heardAt;
+
+    /// <summary>The member's clock in its last answer to a ping. 0: the member has an earlier version.</summary>
+    public ulong ClockMs { get; private set; }
+
+    /// <summary>The number of the last message with calls that the member has confirmed.</summary>
+    public ulong Taken { get; private set; } = taken;
+
+    /// <summary>The leader that the member names, or null.</summary>
+    public Address? Leader { get; private set; }
+
+    /// <summary>The round of the last leader that the member has named. 0 if the member has an earlier version.</summary>
+    public ulong LeaderRound { get; private set; }
+
+    public bool TakesNumbers { get; private set; }
+
+    public Pacing Pacing { get; } = new(MaxUntaken, MaxUntakenIfDistant);
+
+    public TimeSpan RoundTrip => TimeSpan.FromMilliseconds(roundTrip.Ms);
+
+    public void OnPinged(TimeSpan now) => askedAt ??= now;
+
+    /// <summary>Returns true if a ping has had no answer for this long, besides the round trip.</summary>
+    public bool HasMissedPing(TimeSpan now, TimeSpan patience) => now - askedAt >= patience + RoundTrip;
+
+    public void OnHeard(ulong takenMessage, TimeSpan now) => (HeardAt, askedAt, Taken) = (now, null, Math.Max(Taken, takenMessage));
+
+    public void OnPong(Proto.Replies pong, Address? leader, TimeSpan now)
+    {
+        (ClockMs, Leader) = (Math.Max(ClockMs, pong.ClockMs), leader);
+        if (pong.Standing is not { } standing)
+            return;
+        TakesNumbers = standing.Rules >= LogRules.AppsNumberWrites;
+        if (leader is not null)
+            LeaderRound = standing.LeaderRound;
+        if (standing.AskedAtMs == 0)
+            return;
+        roundTrip.Add((ulong)now.TotalMilliseconds - Math.Min(standing.AskedAtMs, (ulong)now.TotalMilliseconds));
+        Pacing.RoundTripMs = roundTrip.Ms;
+    }
+
+    /// <summary>
+    /// Returns true if the client is to move to another member, which names this leader. Silence alone is no reason, because the member
+    /// may be busy, and a member that is cut off may name an old leader.
+    /// </summary>
+    /// <param name="round">The round of that leader. Null: the other member has an earlier version.</param>
+    /// <param name="isSilent">True if this member has missed a ping.</param>
+    public bool IsWorseThan(Address other, Address? named, ulong? round, bool isSilent)
+    {
+        if (named is null || round < LeaderRound)
+            return false;
+        if (other == Leader)
+            return true;
+        return named != address && (Leader is null || isSilent || (LeaderRound > 0 && round > LeaderRound));
+    }
+}
