@@ -97,7 +97,7 @@ internal sealed class CallSender(
     {
         if (call.SentTo is null)
         {
-            (call.SentTo, call.SentAt) = (member.Address, now);
+            (call.SentTo, call.FirstSentTo, call.SentAt) = (member.Address, member.Address, now);
             call.Call.IsNumbered = call.WantsNumber && member.TakesNumbers;
             return call.Call;
         }

@@ -34,7 +34,9 @@ internal sealed class OverdueCalls(TimeSpan patience)
     {
         if (!call.IsOfDecision || call.SentTo != member)
             return;
-        decisionTimes.Add((ulong)(now - call.SentAt).TotalMilliseconds, repeatedMs: 0);
+        // The time of a call that has changed its member would include the failover.
+        if (call.FirstSentTo == member)
+            decisionTimes.Add((ulong)(now - call.SentAt).TotalMilliseconds, repeatedMs: 0);
         progressAt = now;
     }
 

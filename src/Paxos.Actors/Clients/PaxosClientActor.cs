@@ -156,7 +156,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         switch (reply.Failed)
         {
             // The newest copy may still succeed.
-            case not null when call.SentTo != member:
+            case not null when call.SentTo != member || (call.IsWaiting && call.WasRepeated):
                 break;
             case { RefusesNumber: true } when !call.WasRepeated:
                 (call.WantsNumber, call.SentTo, call.RepeatAt) = (false, null, null);

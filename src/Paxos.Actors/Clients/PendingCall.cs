@@ -34,6 +34,9 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
     /// <summary>The member that the call was last sent to. Null: the call has not been sent yet.</summary>
     public Address? SentTo { get; set; }
 
+    /// <summary>Null if the call has not been sent, or at first only as an additional copy.</summary>
+    public Address? FirstSentTo { get; set; }
+
     /// <summary>When the first copy left.</summary>
     public TimeSpan SentAt { get; set; }
 

@@ -19,6 +19,9 @@ internal sealed class SelectedMember(Address address, IActorRef receptionist, Ti
 
     private readonly RoundTrip roundTrip = new();
 
+    // Stands in for the round trip until that has enough samples.
+    private ulong? fastestMs;
+
     // When the oldest ping since the last answer left.
     private TimeSpan? askedAt;
 
@@ -44,7 +47,7 @@ internal sealed class SelectedMember(Address address, IActorRef receptionist, Ti
 
     public Pacing Pacing { get; } = new(MaxUntaken, MaxUntakenIfDistant);
 
-    public TimeSpan RoundTrip => TimeSpan.FromMilliseconds(roundTrip.Ms);
+    public TimeSpan RoundTrip => TimeSpan.FromMilliseconds(Math.Max(roundTrip.Ms, fastestMs ?? 0));
 
     public void OnPinged(TimeSpan now) => askedAt ??= now;
 
@@ -63,7 +66,9 @@ internal sealed class SelectedMember(Address address, IActorRef receptionist, Ti
             LeaderRound = standing.LeaderRound;
         if (standing.AskedAtMs == 0)
             return;
-        roundTrip.Add((ulong)now.TotalMilliseconds - Math.Min(standing.AskedAtMs, (ulong)now.TotalMilliseconds));
+        var tookMs = (ulong)now.TotalMilliseconds - Math.Min(standing.AskedAtMs, (ulong)now.TotalMilliseconds);
+        fastestMs = Math.Min(tookMs, fastestMs ?? tookMs);
+        roundTrip.Add(tookMs);
         Pacing.RoundTripMs = roundTrip.Ms;
     }
 

@@ -38,11 +38,15 @@ internal sealed class RoundTrip
     /// <summary>Below this, a wait for the previous message costs less than the larger batches save.</summary>
     public const ulong DistantMs = 4;
 
+    // A peer that has ever been near must be this far, because a machine without idle cores delays every answer a little.
+    private const ulong MovedAwayMs = 20;
+
     private const int Samples = 16;
 
     // All 0 at first, so that the slow first answers of a new process do not count.
     private readonly ulong[] recent = new ulong[Samples];
     private int next;
+    private bool wasNear;
 
     /// <summary>In milliseconds. 0: the peer is near. It ignores small changes, because all groups are told of each one.</summary>
     public ulong Ms { get; private set; }
@@ -51,8 +55,9 @@ internal sealed class RoundTrip
     {
         recent[next] = tookMs;
         next = (next + 1) % Samples;
+        wasNear |= tookMs < DistantMs;
         var fastest = recent.Min();
         if (Ms == 0 || fastest > Ms + (Ms / 4) || fastest < Ms - (Ms / 4))
-            Ms = fastest < DistantMs ? 0 : fastest;
+            Ms = fastest < (wasNear ? MovedAwayMs : DistantMs) ? 0 : fastest;
     }
 }

@@ -4,7 +4,7 @@ namespace Paxos.Protocol;
 /// Where a page stands among the pages that answer one request. The first page says where the last one ends, so the receiver can ask for
 /// the next pages while these arrive. Default: the page is alone.
 /// </summary>
-/// <param name="End">The position after the last page: a slot, an offset or a row.</param>
+/// <param name="End">Where the last page ends: its last slot, its last row, or the offset after its last byte.</param>
 internal readonly record struct Burst(ulong End, bool IsFirst)
 {
     /// <summary>Returns the burst of each of several pages.</summary>

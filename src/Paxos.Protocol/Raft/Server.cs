@@ -110,7 +110,8 @@ internal sealed class Server : ILeadingRole, IStoredLog
             case Heartbeat m:
                 // The answer is true even if the term is not durable yet, so it need not wait for the write.
                 voting.Follow(from, m.Term, effects);
-                effects.SendNow(from, new HeartbeatAnswer(voting.Term, m.Round));
+                // The sender may lead the later term too, and have begun to number its rounds again after a restart.
+                effects.SendNow(from, new HeartbeatAnswer(voting.Term, m.Term == voting.Term ? m.Round : 0));
                 break;
             case HeartbeatAnswer m when leadership?.Term == m.Term:
                 leadership.On(from, m, now, effects);

@@ -17,7 +17,8 @@ public sealed class DistanceTests
     public void A_distance_follows_large_changes_and_ignores_small_ones()
     {
         var trip = new RoundTrip();
-        foreach (var (tookMs, expected) in ((ulong, ulong)[])[(80, 80), (90, 80), (70, 80), (150, 150), (30, 30), (1, 0)])
+        (ulong, ulong)[] steps = [(80, 80), (90, 80), (70, 80), (150, 150), (5, 5), (1, 0), (10, 0), (30, 30)];
+        foreach (var (tookMs, expected) in steps)
         {
             for (var i = 0; i < 16; i++)
                 trip.Add(tookMs);

@@ -64,6 +64,9 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
             throw new OutcomeUnknownException(
                 $"Only {applied.Count} of {parts.Count} groups have confirmed the command. {advice}. Another group reported: {failures[0].Message}");
         }
+        // A client takes a revocation as proof that no group has applied any copy of its write.
+        if (parts.FirstOrDefault(part => part.Exception?.InnerException is not (null or RevokedException)) is { } failed)
+            await failed.ConfigureAwait(false);
         await all.ConfigureAwait(false);
         // A session lives only while all groups have it, but it can be closed while any group has it.
         return refusals.Count > 0 && (!removes || applied.Count == 0)

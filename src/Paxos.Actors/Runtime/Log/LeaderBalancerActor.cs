@@ -30,6 +30,7 @@ internal sealed class LeaderBalancerActor(NodeContext node, IReadOnlyCollection<
         {
             case ConnectivityChanged changed:
                 view = changed.View;
+                balancer.On(view);
                 break;
             case Round:
                 OnRound();

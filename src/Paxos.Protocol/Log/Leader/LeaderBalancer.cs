@@ -32,6 +32,9 @@ internal sealed class LeaderBalancer(NodeId self, LeaderPreference? preference =
     private Connectivity before = Connectivity.Nobody;
     private (IReadOnlyList<GroupId> Groups, NodeId To)? last;
 
+    /// <inheritdoc cref="LeaderPreference.On"/>
+    public void On(Connectivity view) => preference?.On(view);
+
     /// <summary>Returns the groups to hand over now, and their new leader. Called at regular intervals.</summary>
     public (IReadOnlyList<GroupId> Groups, NodeId To)? OnRound(Connectivity view, IReadOnlyList<GroupLead> groups)
     {

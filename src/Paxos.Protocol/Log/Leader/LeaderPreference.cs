@@ -21,11 +21,17 @@ internal sealed class LeaderPreference(Func<NodeId, bool> isPreferred, int stabl
     public bool IsStable(NodeId node) =>
         Prefers(node) && heard.TryGetValue(node, out var known) && round - known.Since >= (long)stableRounds * FactorOf(node);
 
+    /// <summary>Notes a break, which may be shorter than a round.</summary>
+    public void On(Connectivity view)
+    {
+        foreach (var gone in heard.Keys.Where(node => !view.Hears(node)).ToList())
+            heard.Remove(gone);
+    }
+
     public void OnRound(Connectivity view, IReadOnlyList<GroupLead> groups)
     {
         round++;
-        foreach (var gone in heard.Keys.Where(node => !view.Hears(node)).ToList())
-            heard.Remove(gone);
+        On(view);
         foreach (var (node, pong) in view.Heard.Where(each => heard.GetValueOrDefault(each.Key).Boot != each.Value.Boot))
             heard[node] = (pong.Boot, round);
         foreach (var group in groups.Where(group => group.Leader != default))

@@ -22,7 +22,7 @@ internal sealed record AppState(
 /// </summary>
 /// <remarks>
 /// Invariant: at most one copy of a write is applied. A copy is refused if the log may have forgotten another one. That needs a repeated
-/// copy, so without a failover no write is refused, however many apps there are.
+/// copy, so no write is refused while no app changes its member, however many apps there are.
 /// </remarks>
 internal sealed class AppWrites
 {

@@ -172,7 +172,8 @@ internal class Learner(
             AskEntries(request.Source, burst.End + 1, effects);
             return;
         }
-        if (isAnswer)
+        // Also for a burst that a timeout has given up. Otherwise each of its late pages would cause a request.
+        if (Through >= last && burst.End > last)
             request.Await(burst.End);
         ContinueCatchUp(effects);
     }

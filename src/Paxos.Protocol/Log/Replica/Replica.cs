@@ -385,7 +385,8 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
                     // Another copy of this retry may follow, and must find the key too.
                     if (known.Kind != ResultKind.KeyConflict && Rules >= LogRules.RetriesRenewKeys)
                         keys.Renew(m.Key, TimeMs, AppliedSlot);
-                    return known;
+                    // The key may be forgotten before the app's next copy arrives.
+                    return AnswerOfApp(m) is null ? KeepForApp(m, known) : known;
                 }
                 // The client may have retried through a later leader, and the log may have forgotten that result. In a batch that is not
                 // late, an unknown key is new or has expired, because no log time has passed since the leader proposed it.

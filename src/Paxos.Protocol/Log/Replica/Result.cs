@@ -33,8 +33,8 @@ internal enum ResultKind : byte
     Busy,
 
     /// <summary>
-    /// This copy of an app's write was not applied, but another one may have been. The app has given the write up, or the log has had no
-    /// room for what it knew of it.
+    /// This copy of an app's write was not applied, but another one may have been. The app has given the write up, or the log has
+    /// forgotten its result.
     /// </summary>
     Superseded,
 }

@@ -107,6 +107,17 @@ public sealed class AppWritesTests
     }
 
     [Fact]
+    public void A_write_that_its_key_has_answered_is_not_applied_when_the_key_is_forgotten()
+    {
+        var rig = new ReplicaRig(new LogSettings { IdempotencyMax = 1 });
+        var write = new Command.Keyed("one", ReplicaRig.Put("k", "v"), Nonce: 1, AfterSlot: 9);
+        var first = rig.At(1, new Command.UseRules(LogRules.AppsNumberWrites), write)[^1];
+        var retry = write with { Nonce = 2, Origin = new(7, 1, 0, 0, IsRepeat: false) };
+        rig.At(2, retry, new Command.Keyed("two", ReplicaRig.Put("k", "w")));
+        Assert.Equal([first], rig.At(3, retry with { Nonce = 3 }));
+    }
+
+    [Fact]
     public void With_older_rules_a_numbered_write_is_ignored_as_earlier_versions_do()
     {
         var rig = new ReplicaRig();

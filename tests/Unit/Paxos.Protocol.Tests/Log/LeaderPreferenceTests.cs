@@ -31,6 +31,18 @@ public sealed class LeaderPreferenceTests
     }
 
     [Fact]
+    public void A_break_between_two_rounds_begins_the_wait_again()
+    {
+        for (var round = 0; round < 3 * Stable; round++)
+        {
+            Run(1);
+            foreach (var balancer in balancers)
+                balancer.On(Connectivity.Nobody);
+        }
+        Assert.DoesNotContain('a', leaders);
+    }
+
+    [Fact]
     public void Several_preferred_nodes_share_the_groups()
     {
         balancers = Balancers("ab", "ab", "ab");
