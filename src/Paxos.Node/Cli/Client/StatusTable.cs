@@ -33,8 +33,13 @@ internal static class StatusTable
             foreach (var peer in status.Peers.Where(peer => peer.Problem is not null))
                 yield return $"{status.Node}: does not hear {peer.Id} at {peer.Problem}";
         }
-        foreach (var preferred in all.Select(endpoint => string.Join(", ", endpoint.Status?.PreferredLeaders ?? [])).Except([""]))
-            yield return $"Preferred leaders: {preferred}";
+        var preferences = all.Select(endpoint => endpoint.Status).OfType<StatusDocument>()
+            .ToLookup(status => string.Join(", ", status.PreferredLeaders ?? []), status => status.Node);
+        foreach (var nodes in preferences.Where(nodes => nodes.Key is not ""))
+        {
+            var whose = preferences.Count > 1 ? $" (only in the settings of {string.Join(", ", nodes)})" : "";
+            yield return $"Preferred leaders: {nodes.Key}{whose}";
+        }
         foreach (var line in HealingText.Of(HealingText.SourceIn(all), maxChanges: 1))
             yield return line;
         var servers = all
