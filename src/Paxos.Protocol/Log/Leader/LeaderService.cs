@@ -212,9 +212,12 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
             : new Refused(late.Id, Refusal.NoQuorum, self));
     }
 
+    // A group that follows the first one does not wait for a silent node. That node has its vote already, and may never return. Until this
+    // group has adopted the change, no spare node can join, so self-healing could not replace it.
     private ImmutableArray<NodeId> TooFarBehindToVote(Configuration next, ulong chosenThrough) =>
     [
         .. group.Configuration.Learners.Select(learner => learner.Id)
+            .Where(learner => options.Promotes || group.Hears(learner))
             .Where(learner => next.IndexOfVoter(learner) >= 0 && !HasCaughtUp(learner, chosenThrough)),
     ];
 

@@ -114,6 +114,19 @@ public sealed class MembershipTests
         Assert.Equal(4, cluster["a"].Told.OfType<Reconfigured>().Last().Configuration.Voters.Length);
     }
 
+    [Theory]
+    [InlineData(true, 3)]
+    [InlineData(false, 4)]
+    public void Only_a_group_that_follows_another_gives_a_silent_learner_its_vote(bool promotes, int voters)
+    {
+        var group = new LogCluster("a b c d", new LogOptions { Promotes = promotes }, LogCluster.Of(1, "a b c", "d"));
+        group.Elect("a");
+        group.Kill("d");
+        group.Send(A, A, new Reconfigure(1, group.Configuration.Promote(D)));
+        group.Run();
+        Assert.Equal(voters, group["a"].Told.OfType<Reconfigured>().LastOrDefault()?.Configuration.Voters.Length ?? 3);
+    }
+
     [Fact]
     public void A_learner_that_is_behind_is_not_made_a_voter()
     {
