@@ -48,7 +48,7 @@ internal static class LogMarks
         Snapshot, Fetched, Read, CrashKept, CrashLost, Expired, SessionEnded, OwnTimeout, KeyExpired, AskedAgain, Repeated, Reconfigured, RemovedItself,
         RemovedWhileNeeded, Promoted, Replaced, DiskLost, ChangeReported, ChangeWaited, DoneLater, DiskLostAhead, Retired, PassedOver, OldCopy, OldCopyRefused,
         CameDamaged, Transfer, TransferRefused, StartedWhileDeleting, RulesUsed, KeyUsedAgain, KeyStillKept, TooLate,
-        SettingsChanged, VersionUsed, StoppedAtVersion, StoppedAtCommand, Vouched, Burst,
+        SettingsChanged, VersionUsed, StoppedAtVersion, StoppedAtCommand, Vouched,
     ];
 }
 

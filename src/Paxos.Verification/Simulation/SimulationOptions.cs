@@ -150,6 +150,10 @@ public sealed record SimulationOptions
     [JsonInclude]
     internal ulong RoundTripMs { get; init; }
 
+    // A storm file has only the public options of the log.
+    [JsonInclude]
+    internal int BurstPages { get => Log.BurstPages; init => Log = Log with { BurstPages = Math.Max(1, value) }; }
+
     /// <summary>True: nodes come and go, and only self-healing changes the members. <see cref="NewVersionFrom"/> must be zero.</summary>
     public bool Heals { get; init; }
 

@@ -22,6 +22,7 @@ internal sealed class MultiPaxosWitness(LogInvariants invariants, Marks marks) :
     public static readonly string[] RareEvents =
     [
         Gap, Adopted, FenceAdopted, Ticked, Page, TrimmedSkipped, LateAccept, LatePrepare, Led, TookOver, Transferred,
+        Simulation.LogMarks.Burst,
     ];
 
     private readonly Dictionary<(Ballot Ballot, Incarnation Incarnation), int> lives = [];

@@ -5,6 +5,14 @@ namespace Paxos.Verification.Tests.Simulation;
 public sealed class TortureTests
 {
     [Fact]
+    public void A_storm_file_keeps_every_option_that_a_seed_draws() => Assert.All(Enumerable.Range(1, 100), seed =>
+    {
+        var drawn = SimulationOptions.DrawAny(seed);
+        var read = StormFile.Parse(new StormFile(default, "", seed, drawn).Write()).Options;
+        Assert.Equal(drawn, read);
+    });
+
+    [Fact]
     public void The_same_seed_is_the_same_run()
     {
         var one = LogSimulation.Run(7, SimulationOptions.Draw(7) with { IsTraced = true });
