@@ -25,6 +25,8 @@ public sealed class SlowWatchersSpec
             revision = await RewriteAsync(store);
         }
 
+        // The answer to the last write may overtake its events, which drop one more watcher.
+        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(10));
         var outcomes = "";
         foreach (var watch in watches)
         {
