@@ -21,6 +21,7 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
 {
     private readonly PaxosSetup setup;
     private readonly RemoteMachine leases;
+    private readonly RemoteWaits waits;
 
     internal PaxosClient(ExtendedActorSystem system)
     {
@@ -35,6 +36,7 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
             DroppedProperties = new DroppedProperties(Logging.GetLogger(system, typeof(PaxosClient))),
         };
         leases = new RemoteMachine(Calls, LeaseGroup.Name);
+        waits = new RemoteWaits(Calls);
         OrderlyStop.Of(system).AwaitRelease([Calls.Sessions.Holdings]);
     }
 
@@ -60,6 +62,12 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
 
     public Task<DecisionPage> ListDecisionsAsync(string prefix = "", string? after = null, int limit = 100, CancellationToken ct = default) =>
         Calls.ListDecisionsAsync(new NameRange(prefix, after ?? "", limit), ct);
+
+    public Task<string> WaitForDecisionAsync(string name, CancellationToken ct = default) => waits.WaitAsync(name, ct);
+
+    public Task<Decision.Retirement> RetireDecisionsAsync(
+        string prefix, string? below, bool force = false, bool dryRun = false, CancellationToken ct = default) =>
+        Calls.RetireAsync(new Decision.Retire(prefix, below) { Force = force, DryRun = dryRun }, ct);
 
     /// <remarks>
     /// If the <see cref="PaxosSetup"/> of this actor system names the machine, its codecs are used, and it checks commands before they are

@@ -88,8 +88,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 registers,
                 hosted,
                 Registers,
-                request => decisions.AskAsync(request, CancellationToken.None),
-                range => lists.ListAsync(range, CancellationToken.None),
+                new DecisionReception(node, endpoint, decisions, lists, Logger),
                 setup.Users is null ? null : new CallerCheck(setup.Users, node.Board, Tls.Of(system) is { HasRules: true, AcceptsBoth: false })),
             ReceptionistActor.Name);
         if (Settings.IsSingleNode && system.Settings.HasCluster)
@@ -228,7 +227,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     public async Task BackupAsync(Stream destination, CancellationToken ct = default)
     {
         var (writer, omitted) = NewBackup(directory.KnownGroups());
-        await writer.WriteAsync(lists.AllAsync(ct), destination, ct).ConfigureAwait(false);
+        await writer.WriteAsync(lists.All(ct), destination, ct).ConfigureAwait(false);
         if (omitted.Count > 0)
             Logger.Warning(
                 "The backup lacks these groups, because this node does not host them, or they have not begun: {0}.",
@@ -300,6 +299,14 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// <inheritdoc/>
     public Task<DecisionPage> ListDecisionsAsync(string prefix = "", string? after = null, int limit = 100, CancellationToken ct = default) =>
         lists.ListAsync(new NameRange(prefix, after ?? "", limit), ct);
+
+    /// <inheritdoc/>
+    public Task<string> WaitForDecisionAsync(string name, CancellationToken ct = default) => decisions.WaitAsync(name, ct);
+
+    /// <inheritdoc/>
+    public Task<Decision.Retirement> RetireDecisionsAsync(
+        string prefix, string? below, bool force = false, bool dryRun = false, CancellationToken ct = default) =>
+        decisions.RetireAsync(new Decision.Retire(prefix, below) { Force = force, DryRun = dryRun }, ct);
 }
 
 public sealed class PaxosExtensionProvider : ExtensionIdProvider<PaxosExtension>

@@ -39,6 +39,7 @@ public interface IPaxos
     /// The value was not proposed. There was no quorum in time, there were too many calls, or this node is not a running member.
     /// </exception>
     /// <exception cref="OutcomeUnknownException">The value may be decided, now or later. It is safe to ask again.</exception>
+    /// <exception cref="DecisionRetiredException">The name is retired.</exception>
     Task<string> DecideAsync(string name, string value, CancellationToken ct = default);
 
     /// <summary>
@@ -52,6 +53,33 @@ public interface IPaxos
     /// <param name="limit">1 to 1,000. A page also ends at about 512 KiB.</param>
     /// <exception cref="NotAppliedException">No quorum answered in time.</exception>
     Task<DecisionPage> ListDecisionsAsync(string prefix = "", string? after = null, int limit = 100, CancellationToken ct = default) =>
+        throw Unsupported.By(this);
+
+    /// <summary>Returns the decided value, as soon as there is one. The call proposes nothing, and goes on through outages.</summary>
+    /// <param name="ct">Ends the wait, which has no timeout of its own.</param>
+    /// <exception cref="DecisionRetiredException">The name is retired, or was retired during the wait.</exception>
+    /// <exception cref="NotAppliedException">Too many callers wait, or this node is not a running member.</exception>
+    Task<string> WaitForDecisionAsync(string name, CancellationToken ct = default) => throw Unsupported.By(this);
+
+    /// <summary>
+    /// Closes a range of names for ever, and deletes their values. Each later call for such a name fails with a
+    /// <see cref="DecisionRetiredException"/>. It cannot be undone, and it is safe to repeat.
+    /// </summary>
+    /// <param name="prefix">Such as <c>orders/</c>.</param>
+    /// <param name="below">
+    /// A whole name, such as <c>orders/200</c>. The range has the lower names of the same length, and all names under them. So it has
+    /// <c>orders/150</c> and <c>orders/150/paid</c>, but neither <c>orders/99</c> nor <c>orders/1000</c>. Null: the range has the prefix
+    /// itself, and all names under it.
+    /// </param>
+    /// <param name="force">True: the range may cover the newest decisions, or have no bound.</param>
+    /// <param name="dryRun">True: nothing is retired, and the result says what would happen.</param>
+    /// <param name="ct">Ends the wait, but may not prevent the retirement.</param>
+    /// <exception cref="ArgumentException">The prefix or the bound is malformed.</exception>
+    /// <exception cref="RetirementRefusedException">The range looks like a slip, and is not forced.</exception>
+    /// <exception cref="NotAppliedException">Nothing was retired, for example because a member runs an earlier version.</exception>
+    /// <exception cref="OutcomeUnknownException">No quorum answered in time. The range may be retired, now or later.</exception>
+    Task<Decision.Retirement> RetireDecisionsAsync(
+        string prefix, string? below, bool force = false, bool dryRun = false, CancellationToken ct = default) =>
         throw Unsupported.By(this);
 
     /// <summary>A replicated state machine, by the name that it has in the <see cref="PaxosSetup"/> of the members.</summary>

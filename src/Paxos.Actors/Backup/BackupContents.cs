@@ -17,6 +17,9 @@ internal sealed record BackupContents(string Cluster, string Protocol, KeyLayout
 
     public const string DecisionsEntry = "decisions";
 
+    /// <summary>Has the retired ranges, if <see cref="HasRanges"/>.</summary>
+    public const string RetiredEntry = "retired";
+
     /// <summary>Names the groups that the node did not host, if there are any. It is an entry of its own, which earlier versions ignore.</summary>
     public const string OmittedEntry = "omitted.txt";
 
@@ -32,11 +35,15 @@ internal sealed record BackupContents(string Cluster, string Protocol, KeyLayout
     public static string EntryOf(string group) => $"groups/{group}";
 
     private const string FirstLine = "paxos backup, format 1";
+    private const string FirstLineWithRanges = "paxos backup, format 2";
+
+    /// <summary>True: the backup has format 2. Earlier versions refuse it, because they would reopen the retired names.</summary>
+    public bool HasRanges { get; init; }
 
     public byte[] Encode()
     {
         var text = new StringBuilder();
-        text.Append(FirstLine).Append('\n');
+        text.Append(HasRanges ? FirstLineWithRanges : FirstLine).Append('\n');
         text.Append("cluster ").Append(Cluster).Append('\n');
         text.Append("protocol ").Append(Protocol).Append('\n');
         text.Append(CultureInfo.InvariantCulture, $"register-groups {RegisterGroups}\n");
@@ -50,7 +57,7 @@ internal sealed record BackupContents(string Cluster, string Protocol, KeyLayout
     public static BackupContents Decode(ReadOnlySpan<byte> bytes)
     {
         var lines = Encoding.UTF8.GetString(bytes).Split('\n');
-        if (lines[0] != FirstLine && lines[0].StartsWith(FirstLine[..^1], StringComparison.Ordinal))
+        if (lines[0] is not (FirstLine or FirstLineWithRanges) && lines[0].StartsWith(FirstLine[..^1], StringComparison.Ordinal))
             throw new InvalidDataException($"it has a newer format ({lines[0]}). Use the version of paxos that made it, or a newer one");
         if (lines.Length < 7
             || !NodeId.IsValid(Word(lines[1]))
@@ -60,7 +67,10 @@ internal sealed record BackupContents(string Cluster, string Protocol, KeyLayout
             throw Damaged();
         }
         // The last two are the checksum and the empty text after it.
-        var contents = new BackupContents(Word(lines[1]), Word(lines[2]), registerGroups, [.. lines[5..^2].Select(Word)], decisions);
+        var contents = new BackupContents(Word(lines[1]), Word(lines[2]), registerGroups, [.. lines[5..^2].Select(Word)], decisions)
+        {
+            HasRanges = lines[0] == FirstLineWithRanges,
+        };
         return bytes.SequenceEqual(contents.Encode()) ? contents : throw Damaged();
     }
 

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Backups;
 
@@ -18,12 +19,16 @@ internal sealed class BackupFile : IDisposable
         Omitted = archive.GetEntry(BackupContents.OmittedEntry) is null ? [] : BackupContents.DecodeOmitted(ReadAll(BackupContents.OmittedEntry));
         if (archive.GetEntry(BackupContents.LineageEntry) is not null)
             ClusterId = BackupContents.DecodeLineage(ReadAll(BackupContents.LineageEntry));
+        if (Contents.HasRanges)
+            Retired = ReadRanges();
     }
 
     public BackupContents Contents { get; }
 
     /// <summary>The groups that the node did not host.</summary>
     public IReadOnlyList<string> Omitted { get; }
+
+    public RetiredRanges Retired { get; }
 
     public bool IsPossiblyIncomplete => archive.GetEntry(BackupContents.IncompleteEntry) is not null;
 
@@ -88,6 +93,14 @@ internal sealed class BackupFile : IDisposable
         {
             throw new InvalidDataException("it does not have all decisions", e);
         }
+    }
+
+    private RetiredRanges ReadRanges()
+    {
+        using var checksummed = new SnapshotReader(Read(BackupContents.RetiredEntry));
+        using var bytes = new MemoryStream();
+        checksummed.CopyTo(bytes);
+        return RetiredRanges.Decode(bytes.ToArray());
     }
 
     private byte[] ReadAll(string entry)

@@ -7,8 +7,13 @@ using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Backups;
+
+/// <param name="Items">Begins to read the decisions when it is enumerated.</param>
+/// <param name="Retired">Returns the ranges, after the items were read. They cover each name that the items have left out.</param>
+internal sealed record AllDecisions(IAsyncEnumerable<Decision.Decided> Items, Func<RetiredRanges> Retired);
 
 /// <summary>
 /// Writes the state of all groups and all decisions into one ZIP archive, while the cluster goes on. Each group is copied as it is at one
@@ -18,9 +23,8 @@ namespace Paxos.Actors.Backups;
 /// <param name="elsewhere">The groups of the cluster that this node does not host.</param>
 internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGroup> groups, IReadOnlyList<string> elsewhere)
 {
-    /// <param name="all">Begins to read the decisions when it is enumerated.</param>
     /// <param name="destination">Gets nothing if the cluster cannot be read.</param>
-    public async Task WriteAsync(IAsyncEnumerable<Decision.Decided> all, Stream destination, CancellationToken ct)
+    public async Task WriteAsync(AllDecisions all, Stream destination, CancellationToken ct)
     {
         var copies = await Task.WhenAll(groups.Select(group => FreezeAsync(group, ct))).ConfigureAwait(false);
         await WriteAsync(copies, all, isComplete: true, destination, ct).ConfigureAwait(false);
@@ -40,7 +44,8 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
                 throw new NotAppliedException(
                     NotAppliedReason.NotMember, "This node had not read its log when it lost its files. Ask another node.");
         }
-        await WriteAsync(copies, DecisionsAsync(), isComplete: false, destination, ct).ConfigureAwait(false);
+        var all = new AllDecisions(DecisionsAsync(), () => last.Retired);
+        await WriteAsync(copies, all, isComplete: false, destination, ct).ConfigureAwait(false);
 
         async IAsyncEnumerable<Decision.Decided> DecisionsAsync()
         {
@@ -50,12 +55,11 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
     }
 
     private async Task WriteAsync(
-        IReadOnlyList<FrozenState> copies, IAsyncEnumerable<Decision.Decided> all, bool isComplete, Stream destination,
-        CancellationToken ct)
+        IReadOnlyList<FrozenState> copies, AllDecisions all, bool isComplete, Stream destination, CancellationToken ct)
     {
         List<string> omitted =
             [.. elsewhere.Concat(groups.Select(log => log.Group).Except(copies.Select(copy => copy.Group)).Select(id => $"{id}"))];
-        var decisions = all.GetAsyncEnumerator(ct);
+        var decisions = all.Items.GetAsyncEnumerator(ct);
         await using var disposal = decisions.ConfigureAwait(false);
         var hasAny = await decisions.MoveNextAsync().ConfigureAwait(false);
         // State machines write synchronously.
@@ -71,6 +75,11 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
                     settings.KeyLayout,
                     [.. copies.Select(copy => copy.Group.ToString())],
                     await WriteAsync(archive, decisions, hasAny, ct).ConfigureAwait(false));
+                if (all.Retired() is { IsEmpty: false } retired)
+                {
+                    Write(archive, retired, ct);
+                    contents = contents with { HasRanges = true };
+                }
                 if (omitted.Count > 0)
                 {
                     using var list = archive.CreateEntry(BackupContents.OmittedEntry, CompressionLevel.NoCompression).Open();
@@ -105,6 +114,14 @@ internal sealed class BackupWriter(PaxosSettings settings, IReadOnlyList<LogGrou
         using var entry = archive.CreateEntry(BackupContents.EntryOf(copy.Group.ToString()), CompressionLevel.Fastest).Open();
         using var writer = Checksummed(entry, copy.Group, copy.Slot, ct);
         copy.View.Write(writer);
+        writer.Complete();
+    }
+
+    private void Write(ZipArchive archive, RetiredRanges retired, CancellationToken ct)
+    {
+        using var entry = archive.CreateEntry(BackupContents.RetiredEntry, CompressionLevel.Fastest).Open();
+        using var writer = Checksummed(entry, GroupId.Default, slot: 0, ct);
+        writer.Write(retired.Encode().Span);
         writer.Complete();
     }
 

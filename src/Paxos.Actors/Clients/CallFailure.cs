@@ -13,6 +13,8 @@ internal static class CallFailure
     private const uint KeyConflict = 4;
     private const uint CommandFailed = 5;
     private const uint WatchLost = 6;
+    private const uint Retired = 7;
+    private const uint RetirementRefused = 8;
 
     // The value of the NotAppliedReason is added to this number.
     private const uint NotApplied = 100;
@@ -33,6 +35,8 @@ internal static class CallFailure
             KeyConflictException => KeyConflict,
             CommandFailedException => CommandFailed,
             WatchLostException => WatchLost,
+            DecisionRetiredException => Retired,
+            RetirementRefusedException => RetirementRefused,
             ArgumentException or FormatException => Invalid,
             _ => Unknown,
         },
@@ -46,6 +50,8 @@ internal static class CallFailure
         KeyConflict => new KeyConflictException(failed.Message),
         CommandFailed => new CommandFailedException(failed.Message) { ExceptionType = failed.ExceptionType is "" ? null : failed.ExceptionType },
         WatchLost => new WatchLostException(),
+        Retired => new DecisionRetiredException(failed.Message),
+        RetirementRefused => new RetirementRefusedException(failed.Message),
         >= NotApplied when Enum.IsDefined((NotAppliedReason)(failed.Failure - NotApplied)) =>
             new NotAppliedException((NotAppliedReason)(failed.Failure - NotApplied), failed.Message),
         // A later version may send a number that this one does not know. The outcome of the call is then unknown.

@@ -94,6 +94,13 @@ internal sealed class ClientCalls
         return ListFormat.FromProto(reply.Decisions ?? throw NotAsked());
     }
 
+    public async Task<Decision.Retirement> RetireAsync(Decision.Retire retire, CancellationToken ct)
+    {
+        Check(retire);
+        var reply = await CallAsync(new Proto.Call { Retire = DecisionFormat.ToProto(retire) }, mayRepeat: true, ct).ConfigureAwait(false);
+        return DecisionFormat.FromProto(reply.Retirement ?? throw NotAsked());
+    }
+
     /// <summary>Sends a command to a member, and returns the machine's result.</summary>
     public async Task<Value> ApplyAsync(Proto.Call command, string? idempotencyKey, ulong generation, CancellationToken ct)
     {

@@ -46,7 +46,9 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
     /// <summary>The members that have an additional copy, see <see cref="OverdueCalls"/>.</summary>
     public HashSet<Address> CopiedTo => field ??= [];
 
-    public bool IsWatch => call.CallCase is Proto.Call.CallOneofCase.Watch or Proto.Call.CallOneofCase.MachineWatch;
+    /// <summary>True if the call continues something that only its member has.</summary>
+    public bool IsWatch =>
+        call.CallCase is Proto.Call.CallOneofCase.Watch or Proto.Call.CallOneofCase.MachineWatch or Proto.Call.CallOneofCase.Wait;
 
     public bool IsOfDecision => call.CallCase is Proto.Call.CallOneofCase.Decide or Proto.Call.CallOneofCase.Read;
 
@@ -59,7 +61,8 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
     public bool Changes => call.CallCase is Proto.Call.CallOneofCase.Command
         or Proto.Call.CallOneofCase.MachineCommand
         or Proto.Call.CallOneofCase.SessionCommand
-        or Proto.Call.CallOneofCase.Decide;
+        or Proto.Call.CallOneofCase.Decide
+        || call.Retire is { DryRun: false };
 
     /// <summary>Ends the call with a member's reply. A refusal of one copy says nothing about the others.</summary>
     public void Complete(Proto.Reply reply)
@@ -77,7 +80,8 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
 
     // The log refuses every later copy of a revoked write, and would have answered with the result of an earlier one.
     private bool IsOfOneCopy(Proto.CallFailed failed) => !(call.IsNumbered && failed.RevokedThrough > 0)
-        && CallFailure.FromProto(failed) is NotAppliedException or SessionExpiredException or ArgumentException;
+        && CallFailure.FromProto(failed) is NotAppliedException or SessionExpiredException or ArgumentException
+            or RetirementRefusedException;
 
     public void Cancel(CancellationToken ct) => done.TrySetCanceled(ct);
 

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Google.Protobuf;
-using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Log;
@@ -12,7 +11,6 @@ using Paxos.Actors.StateMachines;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Users;
 using Paxos.Actors.Wire;
-using Paxos.Protocol;
 using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 using Paxos.Remoting;
@@ -32,8 +30,7 @@ internal sealed class ReceptionistActor(
     IReadOnlyList<LogGroup> registers,
     IReadOnlyDictionary<string, HostedMachine> machines,
     IRegisterStore store,
-    Func<Decision.Request, Task<Decision.Response>> decide,
-    Func<NameRange, Task<DecisionPage>> list,
+    DecisionReception decisions,
     CallerCheck? check) : UntypedActor, IWithTimers
 {
     public const string Name = "paxos-desk";
@@ -56,7 +53,11 @@ internal sealed class ReceptionistActor(
 
     private MachineReception Machines => field ??= new(machines, gathered);
 
-    protected override void PostStop() => watches.EndAll();
+    protected override void PostStop()
+    {
+        watches.EndAll();
+        decisions.EndIdleWaits(TimeSpan.Zero);
+    }
 
     protected override void PreStart() => Timers.StartPeriodicTimer(Sweep.Instance, Sweep.Instance, SweepInterval);
 
@@ -89,6 +90,7 @@ internal sealed class ReceptionistActor(
                     boxes.Remove(idle.Caller);
                 }
                 watches.EndIdle(SweepInterval);
+                decisions.EndIdleWaits(SweepInterval);
                 break;
         }
     }
@@ -218,18 +220,9 @@ internal sealed class ReceptionistActor(
             case Proto.Call.CallOneofCase.Query:
                 Registers.BeginQuery(call, box, user);
                 break;
-            case Proto.Call.CallOneofCase.Decide:
-                CallerCheck.Demand(user, Access.Write, call.Decide.Name);
-                _ = box.AnswerAsync(call.Id, () => DecideAsync(DecisionFormat.FromProto(call.Decide)));
-                break;
-            case Proto.Call.CallOneofCase.Read:
-                CallerCheck.Demand(user, Access.Read, call.Read.Name);
-                _ = box.AnswerAsync(call.Id, () => DecideAsync(DecisionFormat.FromProto(call.Read)));
-                break;
-            case Proto.Call.CallOneofCase.ListDecisions:
-                CallerCheck.Demand(user, Access.Read, call.ListDecisions.Prefix);
-                _ = box.AnswerAsync(call.Id, async () =>
-                    new Proto.Reply { Decisions = ListFormat.ToProto(await list(ListFormat.FromProto(call.ListDecisions)).ConfigureAwait(false)) });
+            case Proto.Call.CallOneofCase.Decide or Proto.Call.CallOneofCase.Read or Proto.Call.CallOneofCase.ListDecisions:
+            case Proto.Call.CallOneofCase.Retire or Proto.Call.CallOneofCase.Wait:
+                decisions.Begin(call, box, user, Sender.Path.Address);
                 break;
             case Proto.Call.CallOneofCase.Watch:
                 CallerCheck.Demand(user, Access.Read, call.Watch.Key);
@@ -277,13 +270,6 @@ internal sealed class ReceptionistActor(
         return machine is "" ? ((ReplicatedRegisters)store).Calls : new LogCalls(Machines.Find(machine, user).Group, node.Settings);
     }
 
-    private async Task<Proto.Reply> DecideAsync(Decision.Request request) => await decide(request).ConfigureAwait(false) switch
-    {
-        Decision.Decided decided => new Proto.Reply { Decided = DecisionFormat.ToProto(decided) },
-        Decision.Undecided undecided => new Proto.Reply { Undecided = DecisionFormat.ToProto(undecided) },
-        var other => throw new OutcomeUnknownException($"The node's answer does not match the call: {other}."),
-    };
-
     /// <summary>A message whose user is known now, or why it is not.</summary>
     private sealed record Checked(Proto.Calls Calls, User? User, Exception? Refusal) : INoSerializationVerificationNeeded;
 
@@ -292,8 +278,7 @@ internal sealed class ReceptionistActor(
         IReadOnlyList<LogGroup> registers,
         IReadOnlyDictionary<string, HostedMachine> machines,
         IRegisterStore store,
-        Func<Decision.Request, Task<Decision.Response>> decide,
-        Func<NameRange, Task<DecisionPage>> list,
+        DecisionReception decisions,
         CallerCheck? check) =>
-        Akka.Actor.Props.Create(() => new ReceptionistActor(node, registers, machines, store, decide, list, check));
+        Akka.Actor.Props.Create(() => new ReceptionistActor(node, registers, machines, store, decisions, check));
 }

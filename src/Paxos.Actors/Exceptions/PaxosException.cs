@@ -1,3 +1,5 @@
+using Paxos.Protocol.SingleDecree;
+
 namespace Paxos.Actors.Exceptions;
 
 /// <summary>An operation failed. The type of the exception says whether the operation may have been applied anyway.</summary>
@@ -36,6 +38,18 @@ public sealed class NotAppliedException(NotAppliedReason reason, string message)
 
 /// <summary>The deadline passed after the operation was sent. It may have been applied, or may still be applied.</summary>
 public sealed class OutcomeUnknownException(string message) : PaxosException(message);
+
+/// <summary>
+/// The name is retired for ever, and its value is no longer kept. A call that raced with the retirement may have had its value chosen.
+/// </summary>
+public sealed class DecisionRetiredException(string message) : PaxosException(message)
+{
+    /// <summary>Null on a client.</summary>
+    internal RetiredRange? Range { get; init; }
+}
+
+/// <summary>Nothing was retired, because the range looks like a slip, or because there are too many ranges. The message says why.</summary>
+public sealed class RetirementRefusedException(string message) : PaxosException(message);
 
 /// <summary>The members were not changed. The message says why.</summary>
 public sealed class MembershipRefusedException(string message) : PaxosException(message);

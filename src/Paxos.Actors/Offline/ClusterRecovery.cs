@@ -64,6 +64,7 @@ internal static class ClusterRecovery
             {
                 HasStore = old.HasStore,
                 ClusterId = old.Members?.ClusterId ?? 0,
+                Retired = old.Decisions?.Store.Retired ?? default,
             };
             await NewCluster.FormAsync(platform, unfinished, start, decisions, ct).ConfigureAwait(false);
             Directory.Delete(scratch, recursive: true);

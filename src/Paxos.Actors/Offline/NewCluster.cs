@@ -24,6 +24,9 @@ internal sealed record ClusterStart(
 
     /// <summary>The <see cref="Lineage.Id"/> of the old cluster.</summary>
     public ulong ClusterId { get; init; }
+
+    /// <summary>The names that stay retired. They need <see cref="HasStore"/>.</summary>
+    public RetiredRanges Retired { get; init; }
 }
 
 /// <summary>Makes the data directory of a new cluster's first node, with the data of an old cluster.</summary>
@@ -119,8 +122,9 @@ internal static class NewCluster
         data.MarkStore();
         using var store = new ChosenStore(data.StoreFile, data.Identity.Incarnation);
         store.Open(mayCreate: true);
+        store.Append([], store.State.Retire(start.Retired));
         var (rows, bytes) = (new List<ChosenRow>(), 0);
-        foreach (var (name, value) in decisions)
+        foreach (var (name, value) in decisions.Where(decision => !start.Retired.Covers(decision.Name)))
         {
             rows.Add(new ChosenRow(name, Value.FromUtf8(value)));
             if ((bytes += rows[^1].Bytes) < CommitBytes)

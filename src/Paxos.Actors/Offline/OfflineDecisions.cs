@@ -43,6 +43,8 @@ internal sealed class OfflineDecisions
 
         foreach (var row in Store.Rows())
             unstored.Remove(row.Name);
+        foreach (var name in unstored.Keys.Where(Store.Retired.Covers).ToList())
+            unstored.Remove(name);
         var lost = Store.NamesOfHoles().ToHashSet(StringComparer.Ordinal);
         // A record or a row that is lost may have replaced an accepted value.
         foreach (var (name, acceptor) in unstored)

@@ -49,7 +49,7 @@ internal sealed class OfflineStore
             if (tables.IsBlank && marked == 0)
                 return;
             record = tables.ReadState();
-            (source, head) = (file, record.State.Head);
+            (source, head, Retired) = (file, record.State.Head, record.State.Retired);
             Loss = head < marked ? $"it ends with row {head}, but was durable up to row {marked}" : null;
             IsRepairable = Loss is null && refusal is null;
         }
@@ -59,7 +59,10 @@ internal sealed class OfflineStore
             (source, Loss) = (tables is { HasIntactState: false } ? file : null, e.Message);
             // An orderly stop leaves rows without a mark.
             if (source is not null)
-                head += (ulong)tables!.Rows(marked, ulong.MaxValue).TakeWhile(row => row.Value is not null).Count();
+            {
+                var last = tables!.Rows(marked, ulong.MaxValue).TakeWhile(row => row.Value is not null).LastOrDefault();
+                (head, Retired) = (Math.Max(head, last.Position), tables.ReadRanges());
+            }
         }
         finally
         {
@@ -76,13 +79,15 @@ internal sealed class OfflineStore
     /// <summary>True if a node can open the store, and repairs its damage if each name has an intact copy.</summary>
     public bool IsRepairable { get; }
 
-    /// <summary>Returns all intact rows.</summary>
+    public RetiredRanges Retired { get; }
+
+    /// <summary>Returns all intact rows that are not retired.</summary>
     public IEnumerable<ChosenRow> Rows()
     {
         if (source is null)
             yield break;
         using var tables = Connect(source);
-        foreach (var row in tables.Rows(0, head))
+        foreach (var row in tables.Rows(0, head).Where(row => row.Header is not { } header || !Retired.Covers(header.Name)))
         {
             if (row is { Header: { } header, Value: { } value })
             {
@@ -105,7 +110,8 @@ internal sealed class OfflineStore
         using var tables = Connect(source!);
         var inRows = holes.Select(position => tables.Headers(position - 1, position).First().Header?.Name).OfType<string>().ToList();
         var inIndex = tables.SecondCopies().Where(copy => holes.Contains(copy.Position)).Select(copy => copy.Name);
-        return [.. (inRows.Count == holes.Count ? inRows : inRows.Union(inIndex)).Order(StringComparer.Ordinal)];
+        var names = inRows.Count == holes.Count ? inRows : inRows.Union(inIndex);
+        return [.. names.Where(name => !Retired.Covers(name)).Order(StringComparer.Ordinal)];
     }
 
     /// <summary>Returns the first mistake that a node would find outside the rows, or null.</summary>
@@ -113,7 +119,7 @@ internal sealed class OfflineStore
     {
         var index = new StoreIndex(new Lock(), ChosenStore.MaxRecentBytes);
         index.Load(tables, record!, _ => { });
-        _ = index.Check(tables, () => head).Sum();
+        _ = index.Check(tables, () => head).Concat(StoreScrub.CheckRanges(tables, () => record!.State)).Sum();
         return null;
     });
 

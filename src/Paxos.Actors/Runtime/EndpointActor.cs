@@ -111,7 +111,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
                 foreach (var next in envelope.More ?? [])
                     DeliverOrDrop(next);
                 break;
-            case Decision.Request or Relayed:
+            case Decision.Request or Relayed or LongCall or CallCanceled:
                 decisions.Forward(message);
                 break;
             case CollectNames collect when Admission.Decisions is null:

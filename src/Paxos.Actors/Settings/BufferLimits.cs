@@ -13,6 +13,7 @@ internal sealed class BufferLimits
         Clients = new ClientBuffers(Budget);
         Watches = Clients.New(read.Bytes("log.watch-buffer-bytes"), divisor: 8);
         Replies = Clients.New(read.Bytes("limits.nodes.max-reply-bytes"), divisor: 8);
+        Waits = Clients.New(new ByteSetting(long.MaxValue, IsDefault: true), divisor: 8);
         DecisionsInFlight = Budget.Cap(read.Bytes("decisions.max-in-flight-bytes"), 16, Budget.Of(MemoryShare.Decisions) / 3);
         DecisionsLoaded = Budget.Cap(read.Bytes("decisions.max-loaded-bytes"), 16, Budget.Of(MemoryShare.Decisions) / 3);
         QueuedForNode = Budget.Cap(read.Bytes("limits.nodes.max-queued-bytes"), 16, Budget.Of(MemoryShare.Peers));
@@ -28,6 +29,9 @@ internal sealed class BufferLimits
 
     /// <summary>The replies that wait for all apps.</summary>
     public SharedBuffer Replies { get; }
+
+    /// <summary>The callers that wait for a decision.</summary>
+    public SharedBuffer Waits { get; }
 
     public long DecisionsInFlight { get; }
 

@@ -79,16 +79,25 @@ internal static class EnvelopeFormat
                 EpochFormat.Write(envelope.Message, proto);
                 break;
             case FetchRows m:
-                proto.FetchRows = new Proto.FetchRows { After = m.After, MorePages = m.MorePages };
+                proto.FetchRows = new Proto.FetchRows { After = m.After, MorePages = m.MorePages, KnowsRanges = !m.IgnoresRanges };
+                break;
+            case Retired m:
+                proto.Retired = new Proto.Retired { Range = DecisionFormat.ToProto(m.Range) };
+                break;
+            case StoreRange m:
+                proto.StoreRange = new Proto.StoreRange { Id = m.Id, Range = DecisionFormat.ToProto(m.Range) };
+                break;
+            case RangeStored m:
+                proto.RangeStored = new Proto.RangeStored { Id = m.Id, VotingEpoch = m.VotingEpoch };
                 break;
             case Rows m:
                 proto.Rows = StoreFormat.ToProto(m);
                 break;
             case ListNames m:
-                proto.ListNames = new Proto.ListNames { Id = m.Id, Epoch = m.Epoch, Range = ListFormat.ToProto(m.Range) };
+                proto.ListNames = ListFormat.ToProto(m);
                 break;
             case NamesListed m:
-                proto.NamesListed = new Proto.NamesListed { Id = m.Id, Names = { m.Names } };
+                proto.NamesListed = ListFormat.ToProto(m);
                 break;
             case Heartbeat m:
                 proto.Heartbeat = FormationFormat.ToProto(m);
@@ -127,11 +136,18 @@ internal static class EnvelopeFormat
             Proto.Envelope.MessageOneofCase.Chosen => new Chosen(proto.Chosen.Value.FromProto()),
             Proto.Envelope.MessageOneofCase.Copy => EpochFormat.FromProto(proto.Copy),
             Proto.Envelope.MessageOneofCase.Copies => EpochFormat.FromProto(proto.Copies),
-            Proto.Envelope.MessageOneofCase.FetchRows => new FetchRows(proto.FetchRows.After) { MorePages = proto.FetchRows.MorePages },
+            Proto.Envelope.MessageOneofCase.FetchRows => new FetchRows(proto.FetchRows.After)
+            {
+                MorePages = proto.FetchRows.MorePages,
+                IgnoresRanges = !proto.FetchRows.KnowsRanges,
+            },
+            Proto.Envelope.MessageOneofCase.Retired => new Retired(DecisionFormat.ValidRange(proto.Retired.Range)),
+            Proto.Envelope.MessageOneofCase.StoreRange =>
+                new StoreRange(proto.StoreRange.Id, DecisionFormat.ValidRange(proto.StoreRange.Range)),
+            Proto.Envelope.MessageOneofCase.RangeStored => new RangeStored(proto.RangeStored.Id, proto.RangeStored.VotingEpoch),
             Proto.Envelope.MessageOneofCase.Rows => StoreFormat.FromProto(proto.Rows),
-            Proto.Envelope.MessageOneofCase.ListNames =>
-                new ListNames(proto.ListNames.Id, proto.ListNames.Epoch, ListFormat.FromProto(proto.ListNames.Range)),
-            Proto.Envelope.MessageOneofCase.NamesListed => new NamesListed(proto.NamesListed.Id, new([.. proto.NamesListed.Names])),
+            Proto.Envelope.MessageOneofCase.ListNames => ListFormat.FromProto(proto.ListNames),
+            Proto.Envelope.MessageOneofCase.NamesListed => ListFormat.FromProto(proto.NamesListed),
             Proto.Envelope.MessageOneofCase.Heartbeat => FormationFormat.FromProto(proto.Heartbeat),
             Proto.Envelope.MessageOneofCase.Forward => FromProto(proto.Forward),
             Proto.Envelope.MessageOneofCase.Answer => FromProto(proto.Answer),

@@ -1,18 +1,39 @@
+using Google.Protobuf;
 using Paxos.Actors.Decisions;
 using Paxos.Protocol;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Wire;
 
 /// <summary>Asks a voter for the names of its instances. It answers only while it votes in this epoch.</summary>
 /// <param name="Id">Random, so that a late answer matches no other request.</param>
-internal sealed record ListNames(ulong Id, uint Epoch, NameRange Range) : Message;
+internal sealed record ListNames(ulong Id, uint Epoch, NameRange Range) : Message
+{
+    /// <inheritdoc cref="FetchRows.IgnoresRanges"/>
+    public bool IgnoresRanges { get; init; }
+
+    /// <summary>True: the sender wants only the <see cref="OpenInstances.NamesWithValues"/>.</summary>
+    public bool OnlyOpen { get; init; }
+}
 
 /// <param name="Names">The first names in the range, up to one more than its limit.</param>
-internal sealed record NamesListed(ulong Id, EquatableArray<string> Names) : Message;
+/// <param name="Retired">Read after the names, so they cover each name that is missing because it was deleted.</param>
+internal sealed record NamesListed(ulong Id, EquatableArray<string> Names, RetiredRanges Retired = default) : Message;
 
 /// <summary>Converts the messages that list decisions.</summary>
 internal static class ListFormat
 {
+    public static Proto.ListNames ToProto(ListNames m) =>
+        new() { Id = m.Id, Epoch = m.Epoch, Range = ToProto(m.Range), KnowsRanges = !m.IgnoresRanges, OnlyOpen = m.OnlyOpen };
+
+    public static ListNames FromProto(Proto.ListNames m) =>
+        new(m.Id, m.Epoch, FromProto(m.Range)) { IgnoresRanges = !m.KnowsRanges, OnlyOpen = m.OnlyOpen };
+
+    public static Proto.NamesListed ToProto(NamesListed m) =>
+        new() { Id = m.Id, Names = { m.Names }, Ranges = UnsafeByteOperations.UnsafeWrap(m.Retired.Encode()) };
+
+    public static NamesListed FromProto(Proto.NamesListed m) => new(m.Id, new([.. m.Names]), RetiredRanges.Decode(m.Ranges.Span));
+
     public static Proto.NameRange ToProto(NameRange range) => new() { Prefix = range.Prefix, After = range.After, Limit = range.Limit };
 
     public static NameRange FromProto(Proto.NameRange? proto)

@@ -31,6 +31,9 @@ internal static class StoreFormat
             Items = Wrap(items),
             State = Wrap(state),
             Burst = rows.Burst.ToProto(),
+            Ranges = UnsafeByteOperations.UnsafeWrap(rows.State.Retired.Encode()),
+            Skipped = rows.Skipped,
+            Vacant = rows.State.Vacant,
         };
     }
 
@@ -39,9 +42,11 @@ internal static class StoreFormat
         var items = ImmutableArray.CreateBuilder<ChosenRow>();
         for (var reader = new CanonicalReader(proto.Items.Span); reader.Remaining > 0;)
             items.Add(new ChosenRow(reader.Text(), new Value(reader.Bytes().ToArray())));
-        var state = new CanonicalReader(proto.State.Span);
-        return new Rows(proto.Source.FromProto(), proto.After, items.DrainToImmutable(), StoreState.Read(ref state))
+        var ofState = new CanonicalReader(proto.State.Span);
+        var state = StoreState.Read(ref ofState) with { Retired = RetiredRanges.Decode(proto.Ranges.Span), Vacant = proto.Vacant };
+        return new Rows(proto.Source.FromProto(), proto.After, items.DrainToImmutable(), state)
         {
+            Skipped = proto.Skipped,
             Burst = proto.Burst.FromProto(),
         };
     }

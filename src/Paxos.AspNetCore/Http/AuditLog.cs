@@ -2,10 +2,10 @@ using Paxos.Actors.Exceptions;
 
 namespace Paxos.AspNetCore.Http;
 
-/// <summary>Logs who changed the members or the users. Refused changes are not logged.</summary>
+/// <summary>Logs who changed the members or the users, or retired decisions. Refused changes are not logged.</summary>
 internal sealed class AuditLog(Action<string> log)
 {
-    /// <param name="what">Completes the sentence "User ann ...". It must contain no text that the client could choose freely.</param>
+    /// <param name="what">Completes the sentence "User ann ...". Text that the client could choose must have no control characters.</param>
     /// <param name="hasChanged">Returns false if nothing was changed.</param>
     public async Task<T> RecordAsync<T>(HttpContext context, string what, Task<T> change, Func<T, bool> hasChanged)
     {

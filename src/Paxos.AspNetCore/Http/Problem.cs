@@ -15,6 +15,9 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
     public const string Absent = Prefix + "absent";
     public const string Mismatch = Prefix + "version-mismatch";
     public const string SessionEnded = Prefix + "session-ended";
+    public const string Retired = Prefix + "retired";
+    public const string RetirementRefused = Prefix + "retirement-refused";
+    public const string NotDecided = Prefix + "undecided";
     public const string StaleToken = Prefix + "stale-token";
 
     // Enough for the nodes to hear each other again.
@@ -31,7 +34,7 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
     public static Problem NotFound(string detail) => new(404, Prefix + "not-found", "There is nothing here", detail);
 
     public static Problem Undecided(string name) =>
-        new(404, Prefix + "undecided", "Undecided", $"Nothing was decided for '{name}' when this read began.");
+        new(404, NotDecided, "Undecided", $"Nothing was decided for '{name}' when this read began.");
 
     public static Problem NoRegister(string key) => new(404, Absent, "Absent", $"Nothing is at '{key}'.");
 
@@ -85,6 +88,8 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
         NotAppliedException { Reason: NotAppliedReason.Forbidden } => Forbidden(e.Message),
         NotAppliedException { Reason: var reason } => Unavailable(TypeOf(reason), e.Message),
         OutcomeUnknownException => new(504, Prefix + "outcome-unknown", "The outcome is unknown", e.Message),
+        DecisionRetiredException => new(410, Retired, "The name is retired", e.Message),
+        RetirementRefusedException => new(409, RetirementRefused, "Nothing was retired", e.Message),
         StaleFencingTokenException => new(409, StaleToken, "The fencing token is stale", e.Message),
         SessionExpiredException { RegisterSession: not null } => new(410, SessionEnded, "The session has ended", e.Message),
         // The node's own session has expired. The next request uses a new one.

@@ -22,6 +22,9 @@ internal static class ExitCode
     /// <summary>The lock was not acquired in time, so the command was not started. The program <c>timeout</c> has the same code.</summary>
     public const int NotAcquired = 124;
 
+    /// <summary>Nothing was decided in time.</summary>
+    public const int NotDecided = NotAcquired;
+
     /// <summary>The lock was lost while the command ran.</summary>
     public const int LockLost = 125;
 

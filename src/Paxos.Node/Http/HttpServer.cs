@@ -94,7 +94,7 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
         OpenApiRoute.Map(app);
         ZooKeeperRoutes.Map(app, setup.ZooKeeper);
         new ScenarioRoutes().Map(app);
-        new DecisionRoute(decisions).Map(app);
+        new DecisionRoute(decisions, setup.Time, app.Lifetime.ApplicationStopping).Map(app);
         new StatusRoutes(() => decisions.Status)
         {
             ZooKeeper = () => setup.ZooKeeper?.Status is { } it
@@ -105,7 +105,7 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
         if (setup.Registers is { } registers)
             new RegisterRoutes(registers, HasLeader, setup.Time, app.Lifetime.ApplicationStopping).Map(app);
         if (setup.Lists is { } lists)
-            new ListRoutes(lists).Map(app);
+            new ListRoutes(lists).Map(app, new RetirementRoute(lists, audit));
         if (setup.Members is { } members)
             new MemberRoutes(() => members, () => decisions.Status, audit).Map(app);
         if (setup.Users is { } users)

@@ -97,4 +97,7 @@ internal static class LogRules
 
     /// <summary>Replicas apply one copy of a command with an <see cref="Origin"/>, and snapshots record the results.</summary>
     public const ulong AppsNumberWrites = 11;
+
+    /// <summary>Every member stores retired ranges of decisions. Replicas apply entries as before.</summary>
+    public const ulong DecisionsCanBeRetired = 11;
 }

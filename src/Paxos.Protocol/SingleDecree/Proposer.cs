@@ -68,6 +68,10 @@ internal sealed class Proposer(NodeId self, Configuration configuration, Rounds 
                 Finish(effects);
                 effects.Tell(new Effect.Chosen(m.Value));
                 break;
+            case Retired m when phase is not (Phase.Idle or Phase.Done):
+                Finish(effects);
+                effects.Tell(new NameRetired(m.Range));
+                break;
         }
     }
 

@@ -73,6 +73,8 @@ internal static class Rare
     public const string GatewayReplaced = "a gateway was replaced during a call, and a later call of its sender was answered";
     public const string OtherValueDecided = "a proposal got another client's value";
     public const string DecisionsListed = "decisions were listed";
+    public const string DecisionRetired = "a call met a retired name";
+    public const string DecisionAwaited = "a wait for a decision was answered";
     public const string WatchReset = "a watch was reset while it ran";
     public const string WatchResumed = "a watch went on after an earlier revision";
     public const string SessionEnded = "a session ended while it held something";

@@ -39,6 +39,9 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
     /// <summary>True: the decisions begin in the old format, and the operator upgrades the nodes.</summary>
     public bool Migrates { get; private init; }
 
+    /// <summary>True: the clients retire decisions, and wait for them.</summary>
+    public bool Retires { get; private init; }
+
     public RunPlan WithHealing() =>
         this with { Heals = true, Migrates = false, Founders = Fleet.Voters, Late = LateGroup.None, Disaster = Disaster.None };
 
@@ -78,6 +81,7 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
         return new RunPlan(protocol ?? drawn, founders, groups, late, disaster, forgetsKeys, all)
         {
             Migrates = random.Chance(0.25),
+            Retires = snapshotEvery is 12 or 100,
         };
     }
 

@@ -4,9 +4,29 @@ using Paxos.Protocol.SingleDecree;
 namespace Paxos.TestKit;
 
 /// <summary>A store as one commit has left it.</summary>
+/// <param name="Rows">One item for each position. That of a range, or of a deleted row, is <see cref="Gap"/>.</param>
 internal sealed record StoreContents(EquatableArray<ChosenRow> Rows, StoreState State)
 {
     public static readonly StoreContents Empty = new(default, StoreState.Empty);
+
+    public static readonly ChosenRow Gap = new("", default);
+
+    /// <summary>The names whose rows are deleted, and the ranges, with their positions. Only the invariants read them.</summary>
+    public EquatableArray<(int Position, string Name)> Deleted { get; init; }
+
+    /// <inheritdoc cref="Deleted"/>
+    public EquatableArray<(int Position, RetiredRanges Ranges)> History { get; init; }
+
+    /// <summary>Returns the store after the sweep has deleted a row.</summary>
+    public StoreContents Delete(string name) => this with
+    {
+        Rows = new([.. Rows.Select(row => row.Name == name ? Gap : row)]),
+        Holes = new([.. Holes.Except([name])]),
+        Deleted = new([.. Deleted.Append((PositionOf(name), name)).OrderBy(each => each.Item1)]),
+        State = State with { Vacant = State.Vacant + 1 },
+    };
+
+    public bool Has(string name) => PositionOf(name) > 0 || State.Retired.Covers(name);
 
     /// <summary>The names whose rows have lost their values, sorted. <see cref="Rows"/> keeps those values for the invariants.</summary>
     public EquatableArray<string> Holes { get; init; }
@@ -24,9 +44,11 @@ internal sealed record StoreContents(EquatableArray<ChosenRow> Rows, StoreState 
         return position;
     }
 
-    /// <summary>Returns true if this store has the rows that the other one has up to the position.</summary>
-    public bool Covers(StoreContents other, ulong position) =>
-        position <= other.State.Head && other.Rows.Take((int)position).All(row => PositionOf(row.Name) > 0);
+    /// <summary>Returns true if this store has what the other one has had up to the position. A range stands for its rows.</summary>
+    public bool Covers(StoreContents other, ulong position) => position <= other.State.Head
+        && other.Rows.Take((int)position).All(row => row == Gap || Has(row.Name))
+        && other.Deleted.All(row => row.Position > (int)position || Has(row.Name))
+        && other.History.All(then => then.Position > (int)position || State.Retired.With(then.Ranges) == State.Retired);
 }
 
 /// <summary>The store of chosen values for the model checker and the simulator.</summary>
@@ -38,13 +60,22 @@ internal sealed class MemoryChosenStore : IChosenStore, IKnownValues
 
     public ulong Marked { get; set; }
 
-    public IReadOnlyList<string> Holes => Contents.Holes;
+    /// <inheritdoc cref="RowsMarked.Retired"/>
+    public RetiredRanges MarkedRanges { get; set; }
 
-    public Lookup Find(string name) => Holes.Contains(name) ? Lookup.Damaged
+    public IReadOnlyList<string> Holes => [.. Contents.Holes.Where(name => !State.Retired.Covers(name))];
+
+    /// <summary>The names whose rows the sweep may delete.</summary>
+    public IEnumerable<string> Deletable =>
+        Contents.Rows.Where(row => row != StoreContents.Gap).Select(row => row.Name).Where(MarkedRanges.Covers);
+
+    public Lookup Find(string name) => State.Retired.Find(name) is { } range ? new Lookup(null, Retired: range)
+        : Contents.Holes.Contains(name) ? Lookup.Damaged
         : Contents.PositionOf(name) is > 0 and var position ? new Lookup(Contents.Rows[position - 1].Value)
         : default;
 
-    public bool IsMarked(string name) => Contents.PositionOf(name) is > 0 and var position && (ulong)position <= Marked;
+    public bool IsMarked(string name) =>
+        (Contents.PositionOf(name) is > 0 and var position && (ulong)position <= Marked) || MarkedRanges.Covers(name);
 
     public Presence Compare(ChosenRow row) => Find(row.Name) switch
     {
@@ -53,23 +84,29 @@ internal sealed class MemoryChosenStore : IChosenStore, IKnownValues
         _ => Presence.Absent,
     };
 
-    public void Append(IReadOnlyList<ChosenRow> rows, StoreState next) =>
-        Contents = Contents with { Rows = new([.. Contents.Rows, .. rows]), State = next };
+    public void Append(IReadOnlyList<ChosenRow> rows, StoreState next) => Contents = Contents with
+    {
+        Rows = new([.. Contents.Rows, .. rows, .. Enumerable.Repeat(StoreContents.Gap, (int)(next.Head - State.Head) - rows.Count)]),
+        History = next.Retired == State.Retired ? Contents.History : new([.. Contents.History, ((int)next.Head, next.Retired)]),
+        State = next,
+    };
 
     public void Fill(IReadOnlyList<ChosenRow> rows) => Contents = Contents with
     {
         Rows = new([.. Contents.Rows.Select(old => rows.FirstOrDefault(row => row.Name == old.Name, old))]),
-        Holes = new([.. Holes.Except(rows.Select(row => row.Name))]),
+        Holes = new([.. Contents.Holes.Except(rows.Select(row => row.Name))]),
     };
 
-    public IReadOnlyList<ChosenRow> ReadAfter(ulong position, int bytes)
+    public (IReadOnlyList<ChosenRow> Rows, ulong End) ReadAfter(ulong position, int bytes)
     {
-        var rows = new List<ChosenRow>();
-        foreach (var row in Contents.Rows.Skip((int)position).TakeWhile(row => bytes > 0 && !Holes.Contains(row.Name)))
+        var (rows, holes) = (new List<ChosenRow>(), Holes);
+        foreach (var row in Contents.Rows.Skip((int)position).TakeWhile(row => bytes > 0 && !holes.Contains(row.Name)))
         {
-            rows.Add(row);
+            position++;
+            if (row != StoreContents.Gap && !State.Retired.Covers(row.Name))
+                rows.Add(row);
             bytes -= row.Bytes;
         }
-        return rows;
+        return (rows, position);
     }
 }

@@ -143,6 +143,10 @@ public sealed record SimulationOptions
     [JsonInclude]
     internal bool Rots { get; init; }
 
+    /// <summary>True: the apps retire ranges of decisions, and the stores delete their rows.</summary>
+    [JsonInclude]
+    internal bool Retires { get; init; }
+
     /// <summary>
     /// The nodes take their peers to be this many milliseconds away, so they overlap their rounds, vouch for reads and catch up in bursts.
     /// The network does not depend on it, because safety must not either.
@@ -271,6 +275,7 @@ public sealed record SimulationOptions
             StoreFrom = TimeSpan.FromMilliseconds(seed % 2 == 0 ? 0 : new Random(unchecked(~seed * 191)).Next(500, 4000)),
             Deciders = Math.Max(drawn.Deciders, 2),
             Rots = seed % 3 == 0,
+            Retires = seed % 7 < 3,
         };
     }
 

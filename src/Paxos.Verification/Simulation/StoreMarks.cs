@@ -19,10 +19,14 @@ internal static class StoreMarks
     public const string Imported = "an accepted value was imported from the old format";
     public const string Rotted = "a row lost its value";
     public const string HoleRead = "a hole needed a read";
+    public const string RangeStored = "a quorum stored a range";
+    public const string RangeCopied = "a store got a range from another store";
+    public const string RowDeleted = "a retired row was deleted";
+    public const string CallRetired = "a call met a retired name";
 
     public static readonly string[] All =
     [
         Answered, FloorRaised, Abandoned, HandedOverAgain, HalfCompacted, Unmarked, RowsLost, Replicated, Inferred, SecondPage, AwaitedRows,
-        PageRepeated, VoteHeld, Lagged, Imported, Rotted, HoleRead,
+        PageRepeated, VoteHeld, Lagged, Imported, Rotted, HoleRead, RangeStored, RangeCopied, RowDeleted, CallRetired,
     ];
 }

@@ -27,6 +27,7 @@ public sealed class CallContractSpec
         new("decide", Kind.Write, app => app.Paxos.DecideAsync($"name-{app.Round}", "x")),
         new("read decision", Kind.Read, app => app.Paxos.ReadDecisionAsync("undecided")),
         new("list decisions", Kind.Read, app => app.Paxos.ListDecisionsAsync()),
+        new("retire", Kind.Write, app => app.Paxos.RetireDecisionsAsync($"old-{app.Round}", below: null, force: true)),
         new("read", Kind.Read, app => app.Store.ReadAsync("key")),
         new("range", Kind.Read, app => app.Store.RangeAsync("")),
         new("write", Kind.Write, app => app.Store.WriteAsync("key", Value)),

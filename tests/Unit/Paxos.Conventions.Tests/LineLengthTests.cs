@@ -6,7 +6,7 @@ public sealed class LineLengthTests
     private const int MaxColumns = 140;
 
     // This number may only go down.
-    private const int ExemptFiles = 718;
+    private const int ExemptFiles = 716;
 
     private static readonly string[] Exempt =
         File.ReadAllLines(Path.Combine(Repository.Root, "tests/Unit/Paxos.Conventions.Tests/long-lines.txt"));

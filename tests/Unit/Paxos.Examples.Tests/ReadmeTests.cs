@@ -27,6 +27,7 @@ public sealed class ReadmeTests
     [InlineData("guide/app.md", 4)]
     [InlineData("guide/hosting.md", 6)]
     [InlineData("guide/leases.md", 1)]
+    [InlineData("guide/decisions.md", 2)]
     [InlineData("guide/registers.md", 4)]
     [InlineData("guide/zookeeper.md", 1)]
     [InlineData("operations/app.md", 1)]

@@ -57,13 +57,11 @@ internal sealed class AcceptorActor(GroupContext group, KnownValues known)
         switch (message)
         {
             case Delivery { Message: ListNames list } delivery:
-                // The open names come first, because an instance is dropped only after the store has it.
-                var open = instances.NamesWithValues.Where(list.Range.Contains).ToList();
-                Effects.Send(delivery.From, new NamesListed(list.Id, new([.. list.Range.Merge(open, known.StoredNames(list.Range))])));
+                List(delivery.From, list);
                 break;
             case Delivery { Message: Prepare or Accept } delivery when !MayOpen && !instances.IsOpen(delivery.Name):
-                if (known.TryFind(delivery.Name) is { } value)
-                    group.Send(delivery.From, delivery.Name, new Chosen(value));
+                if (known.TryAnswer(delivery.Name) is { } answer)
+                    group.Send(delivery.From, delivery.Name, answer);
                 break;
             case Delivery delivery:
                 instances.On(delivery.From, delivery.Name, delivery.Message, Effects);
@@ -109,6 +107,15 @@ internal sealed class AcceptorActor(GroupContext group, KnownValues known)
         // A checkpoint is never larger than half of what it replaces.
         if (isLong && !isCheckpointing && keptBytes > 4 * instances.Bytes)
             Checkpoint();
+    }
+
+    private void List(NodeId asker, ListNames list)
+    {
+        // The open names come first, because an instance is dropped only after the store has it. The ranges come last, for a like reason.
+        var open = instances.NamesWithValues.Where(list.Range.Contains).ToList();
+        var names = list.Range.Merge(open, list.OnlyOpen ? [] : known.StoredNames(list.Range));
+        if (known.State.Retired is var retired && (retired.IsEmpty || !list.IgnoresRanges))
+            Effects.Send(asker, new NamesListed(list.Id, new([.. names]), retired));
     }
 
     private void Checkpoint()

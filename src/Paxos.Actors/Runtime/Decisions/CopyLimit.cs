@@ -31,12 +31,12 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
     private bool IsReached => IsMigrating ? Disk.IsNear : Disk.RoomBytes <= (NeedsAll ? -Disk.Bytes / 2 : 0);
 
     /// <summary>Returns true if a page of another store may be stored. If not, the log and the status say so.</summary>
-    /// <param name="head">The number of rows in this node's store.</param>
-    public bool AdmitsPage(Rows page, ulong head)
+    /// <param name="count">The number of rows in this node's store.</param>
+    public bool AdmitsPage(Rows page, ulong count)
     {
         Disk.Measure(log);
         // The count of the excess begins anew at each start, so a node that is far behind must not use it.
-        var fits = HasRoom && (!IsReached || MissingBytes(page, head) <= Disk.RestBytes);
+        var fits = HasRoom && (!IsReached || MissingBytes(page, count) <= Disk.RestBytes);
         var notice = fits ? null : IsMigrating ? DiskReserve.MigrationWaits : NoRoom;
         if (notice is not null && Board.Notice is null)
             log.Warning("{0}", notice);
@@ -48,6 +48,6 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
     public void Count(long bytes) => excessBytes = IsReached ? excessBytes + bytes : 0;
 
     // An estimate: all stores have about the same rows, and the page is a sample of them.
-    private static double MissingBytes(Rows page, ulong head) =>
-        page.Items.Count == 0 ? 0 : ((double)page.State.Head - head) * page.Items.Average(row => row.Bytes);
+    private static double MissingBytes(Rows page, ulong count) =>
+        page.Items.Count == 0 ? 0 : ((double)page.State.Count - count) * page.Items.Average(row => row.Bytes);
 }

@@ -39,8 +39,52 @@ internal sealed class DecisionCalls(NodeContext node, IActorRef endpoint)
         }
     }
 
+    public async Task<string> WaitAsync(string name, CancellationToken ct)
+    {
+        while (true)
+        {
+            try
+            {
+                var decided = await AwaitAsync(new Decision.Wait(name, Timeout.InfiniteTimeSpan), ct).ConfigureAwait(false);
+                return ((Decision.Decided)decided).Value;
+            }
+            // Like a watch, a wait may begin before its node does.
+            catch (NotAppliedException e) when (e.Reason == NotAppliedReason.Forming)
+            {
+                await Task.Delay(node.Settings.Retry.Max, node.Settings.Time, ct).ConfigureAwait(false);
+            }
+        }
+    }
+
+    public async Task<Decision.Retirement> RetireAsync(Decision.Retire request, CancellationToken ct) =>
+        (Decision.Retirement)await AwaitAsync(request, ct).ConfigureAwait(false);
+
+    private async Task<Decision.Response> AwaitAsync(Decision.Request request, CancellationToken ct)
+    {
+        if (request.Problem is { } problem)
+            throw new ArgumentException(problem);
+        ct.ThrowIfCancellationRequested();
+        NodeEnd.ThrowIfEnded(node.Board.Ended);
+        var done = new TaskCompletionSource<Decision.Response>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var call = new LongCall(request, response => done.TrySetResult(response));
+        endpoint.Tell(call, ActorRefs.NoSender);
+        try
+        {
+            if (!await node.Board.IsAnsweredAsync(done.Task, Timeout.InfiniteTimeSpan, ct).ConfigureAwait(false))
+                throw request is Decision.Retire { DryRun: false } ? NodeEnd.Unknown() : NodeEnd.Unanswered();
+        }
+        catch (OperationCanceledException)
+        {
+            endpoint.Tell(new CallCanceled(call), ActorRefs.NoSender);
+            throw;
+        }
+        return await done.Task.ConfigureAwait(false) is var answer && answer is Decision.Failed failed ? throw ToException(failed) : answer;
+    }
+
     private static Exception ToException(Decision.Failed failed) => failed.Failure switch
     {
+        Decision.Failure.Retired => new DecisionRetiredException(failed.Message) { Range = failed.Range },
+        Decision.Failure.RetirementRefused => new RetirementRefusedException(failed.Message),
         Decision.Failure.Invalid => new ArgumentException(failed.Message),
         Decision.Failure.Overloaded => new NotAppliedException(NotAppliedReason.Overloaded, failed.Message),
         Decision.Failure.NoQuorum => new NotAppliedException(NotAppliedReason.NoQuorum, failed.Message),

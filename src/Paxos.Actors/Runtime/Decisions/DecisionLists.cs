@@ -1,11 +1,13 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Paxos.Actors.Backups;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -25,23 +27,31 @@ internal sealed class DecisionLists(NodeContext node, IActorRef endpoint, Func<s
             throw new NotAppliedException(NotAppliedReason.Forming, "A list of decisions needs a leader that has heard all members, each with a version that supports this.");
 
         var since = time.GetTimestamp();
-        var names = await FindAsync(range, ct).ConfigureAwait(false);
-        return await DecisionPage.ReadAsync(names, range.Limit, name => ReadAsync(name, ct), () => time.GetElapsedTime(since) < timeout / 2)
-            .ConfigureAwait(false);
+        var met = new MetRanges();
+        var names = await FindAsync(range, met, ct).ConfigureAwait(false);
+        return await DecisionPage.ReadAsync(names, range.Limit, name => ReadAsync(name, met, ct), HasTime).ConfigureAwait(false);
+
+        bool HasTime() => time.GetElapsedTime(since) < timeout / 2;
     }
 
-    /// <summary>Returns every decision that was made before the call, in the order of the names.</summary>
-    public async IAsyncEnumerable<Decision.Decided> AllAsync([EnumeratorCancellation] CancellationToken ct)
+    /// <summary>Returns every decision that was made before the call, in the order of the names, or a range that covers it.</summary>
+    public AllDecisions All(CancellationToken ct)
+    {
+        var met = new MetRanges();
+        return new AllDecisions(AllAsync(met, ct), () => met.All);
+    }
+
+    private async IAsyncEnumerable<Decision.Decided> AllAsync(MetRanges met, [EnumeratorCancellation] CancellationToken ct)
     {
         var collect = new CollectNames(new(TaskCreationOptions.RunContinuationsAsynchronously));
         var collected = await AskAsync(collect, collect.Done.Task, Timeout.InfiniteTimeSpan, ct).ConfigureAwait(false);
         for (var after = ""; after is not null;)
         {
             var names = collected?.Keys.Order(StringComparer.Ordinal).ToList()
-                ?? await FindAsync(new NameRange("", after, NameRange.MaxLimit), ct).ConfigureAwait(false);
+                ?? await FindAsync(new NameRange("", after, NameRange.MaxLimit), met, ct).ConfigureAwait(false);
             foreach (var chunk in names.Chunk(DecisionPage.ReadsAtOnce))
             {
-                var reads = chunk.Select(name => ReadAsync(name, ct, collected?[name]));
+                var reads = chunk.Select(name => ReadAsync(name, met, ct, collected?[name]));
                 foreach (var (name, value) in chunk.Zip(await Task.WhenAll(reads).ConfigureAwait(false)))
                 {
                     if (value is not null)
@@ -52,13 +62,27 @@ internal sealed class DecisionLists(NodeContext node, IActorRef endpoint, Func<s
         }
     }
 
-    private Task<string?> ReadAsync(string name, CancellationToken ct, Value? known = null) =>
-        (known ?? node.Board.Decisions.Known?.TryFind(name)) is { } value ? Task.FromResult<string?>(value.ToString()) : read(name, ct);
+    private async Task<string?> ReadAsync(string name, MetRanges met, CancellationToken ct, Value? known = null)
+    {
+        if (met.All.Covers(name))
+            return null;
+        try
+        {
+            return (known ?? node.Board.Decisions.Known?.TryFind(name))?.ToString() ?? await read(name, ct).ConfigureAwait(false);
+        }
+        catch (DecisionRetiredException e) when (e.Range is { } range)
+        {
+            met.Add(RetiredRanges.Of(range));
+            return null;
+        }
+    }
 
-    private Task<IReadOnlyList<string>> FindAsync(NameRange range, CancellationToken ct)
+    private async Task<IReadOnlyList<string>> FindAsync(NameRange range, MetRanges met, CancellationToken ct)
     {
         var find = new FindNames(range, new(TaskCreationOptions.RunContinuationsAsynchronously));
-        return AskAsync(find, find.Done.Task, node.Settings.OperationTimeout * 2, ct);
+        var found = await AskAsync(find, find.Done.Task, node.Settings.OperationTimeout * 2, ct).ConfigureAwait(false);
+        met.Add(found.Retired);
+        return found.Names;
     }
 
     private async Task<T> AskAsync<T>(object question, Task<T> answer, TimeSpan limit, CancellationToken ct)
@@ -68,5 +92,27 @@ internal sealed class DecisionLists(NodeContext node, IActorRef endpoint, Func<s
         return await node.Board.IsAnsweredAsync(answer, limit, ct).ConfigureAwait(false)
             ? await answer.ConfigureAwait(false)
             : throw NodeEnd.Unanswered();
+    }
+
+    /// <summary>The ranges that one list has met. Its reads run in parallel.</summary>
+    private sealed class MetRanges
+    {
+        private readonly Lock gate = new();
+        private RetiredRanges all;
+
+        public RetiredRanges All
+        {
+            get
+            {
+                lock (gate)
+                    return all;
+            }
+        }
+
+        public void Add(RetiredRanges ranges)
+        {
+            lock (gate)
+                all = all.With(ranges);
+        }
     }
 }

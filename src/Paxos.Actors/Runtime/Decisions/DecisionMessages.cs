@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Paxos.Actors.Decisions;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
@@ -18,3 +19,23 @@ internal sealed record TakeInstances(Role By, IReadOnlyList<InstanceCopy> Items)
 
 /// <summary>Sent when all earlier writes of the role are durable.</summary>
 internal sealed record Answered(IActorRef To, object Answer) : Effect.Told;
+
+/// <summary>A <see cref="Decision.Wait"/> or a <see cref="Decision.Retire"/>. Neither goes to a proposer.</summary>
+/// <param name="end">Gets the response, on an actor's thread.</param>
+internal sealed class LongCall(Decision.Request request, Action<Decision.Response> end) : INoSerializationVerificationNeeded
+{
+    public Decision.Request Request => request;
+
+    /// <summary>The actor that has sent the request, or null.</summary>
+    public IActorRef? Sender { get; init; }
+
+    /// <summary>True when the actor that answers has the call. That actor ends its calls if it stops.</summary>
+    public bool IsTaken { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    public void End(Decision.Response response) => end(response);
+
+    public void Fail(Decision.Failure failure, string message) => end(new Decision.Failed(request.Name, failure, message));
+}
+
+/// <summary>The caller wants no response any more.</summary>
+internal sealed record CallCanceled(LongCall Call) : INoSerializationVerificationNeeded;

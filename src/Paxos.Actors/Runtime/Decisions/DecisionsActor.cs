@@ -32,6 +32,9 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
 
     // The holes for which a read is in progress.
     private readonly HashSet<string> repairing = new(StringComparer.Ordinal);
+
+    // The long calls that may still be in the mailbox of a role.
+    private readonly Queue<LongCall> passedOn = new();
     private GroupOpened? open;
     private ProposerChoice? proposers;
     private long pendingBytes;
@@ -48,6 +51,22 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         {
             case GroupOpened opened:
                 open = opened;
+                Context.Watch(opened.Roles);
+                break;
+            case Terminated:
+                foreach (var lost in passedOn.Where(call => !call.IsTaken))
+                    lost.Fail(Decision.Failure.NotMember, node.Board.Refusal?.Message ?? "This node has stopped.");
+                passedOn.Clear();
+                break;
+            case Decision.Request request and (Decision.Wait or Decision.Retire):
+                var sender = Sender;
+                Begin(new LongCall(request, response => sender.Tell(response, ActorRefs.NoSender)) { Sender = sender });
+                break;
+            case LongCall longCall:
+                Begin(longCall);
+                break;
+            case CallCanceled:
+                open?.Roles.Tell(message);
                 break;
             case Decision.Request request:
                 Begin(request, node.Settings.OperationTimeout, new Caller.Local(Sender));
@@ -82,6 +101,20 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         }
     }
 
+    // These calls have limits of their own.
+    private void Begin(LongCall call)
+    {
+        if (Refusal(call.Request) is { Failure: not Decision.Failure.Overloaded } failed)
+        {
+            call.End(failed);
+            return;
+        }
+        while (passedOn.TryPeek(out var oldest) && oldest.IsTaken)
+            passedOn.Dequeue();
+        passedOn.Enqueue(call);
+        open!.Roles.Tell(call);
+    }
+
     private void Begin(Decision.Request request, TimeSpan timeout, Caller caller)
     {
         if (Refusal(request) is { } failed)
@@ -89,8 +122,8 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
             Reply(caller, failed);
             return;
         }
-        if (node.Board.Decisions.Known?.TryFind(request.Name) is { } value)
-            Reply(caller, new Decision.Decided(request.Name, value.ToString()));
+        if (Decision.ResponseTo(request.Name, node.Board.Decisions.Known?.TryAnswer(request.Name)) is { } known)
+            Reply(caller, known);
         // At a limit, a proposal becomes a read, because a name that is decided needs no room.
         else if (request is Decision.Decide decide && caller is Caller.Local && LimitFor(decide) is { } refusal)
             Propose(new Decision.Read(request.Name), timeout, caller, ifUndecided: refusal);
@@ -152,13 +185,13 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         if (answer.Response is Decision.Decided decided)
             open?.Roles.Tell(new Delivery(from, decided.Name, new Chosen(Value.FromUtf8(decided.Value))));
         // A failure does not end the call, because another proposer may have been asked too.
-        if (answer.Response is not Decision.Failed)
+        if (answer.Response is not Decision.Failed { Range: null })
             End(answer.Id, answer.Response);
     }
 
     private void OnEnded(CallEnded ended, Pending call)
     {
-        if (ended.Response is Decision.Failed { Failure: var failure })
+        if (ended.Response is Decision.Failed { Failure: var failure, Range: null })
         {
             var outcome = failure == Decision.Failure.OutcomeUnknown ? CallOutcome.Unknown : CallOutcome.NotProposed;
             if (call.Judge.ProposerFailed(outcome) == CallOutcome.Pending)
@@ -219,7 +252,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
             response = refusal;
         if (ended.Caller is Caller.Nobody)
             repairing.Remove(ended.Request.Name);
-        else if (response is Decision.Failed failed && node.Board.Decisions.Known?.IsHole(failed.Name) == true)
+        else if (response is Decision.Failed { Range: null } failed && node.Board.Decisions.Known?.IsHole(failed.Name) == true)
             response = failed with { Message = LostValue(failed.Name) };
         Reply(ended.Caller, response);
     }

@@ -34,10 +34,10 @@ internal sealed class InquiryActor(GroupContext group) : UntypedActor, IWithTime
                 due.Learner.OnRetry(effects);
                 CarryOut(due);
                 break;
-            case Delivery { Message: Chosen chosen, Name: var name } when inquiries.Remove(name, out var answered):
+            case Delivery { Message: Chosen or Retired, Name: var name } delivery when inquiries.Remove(name, out var answered):
                 Timers.Cancel(name);
                 foreach (var (call, asker) in answered.Calls)
-                    asker.Tell(new CallEnded(call, new Decision.Decided(name, chosen.Value.ToString())));
+                    asker.Tell(new CallEnded(call, Decision.ResponseTo(name, delivery.Message)!));
                 break;
             case CallEnded { Response.Name: var name } ended when inquiries.TryGetValue(name, out var left):
                 if (left.Calls.Remove(ended.Id) && left.Calls.Count == 0 && inquiries.Remove(name))

@@ -21,6 +21,9 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
     // No caller waits for a commit. With this delay, a single client does not share the disk with a third sync for each decision.
     private static readonly TimeSpan CommitDelay = TimeSpan.FromMilliseconds(100);
 
+    // The pause between two steps of a sweep leaves the disk and the processor to new decisions.
+    private static readonly TimeSpan SweepPause = TimeSpan.FromMilliseconds(30);
+
     private readonly StoreLearner learner = new(
         group.Node.Self, store, group.Node.Settings.DecisionPageBytes, group.Node.Board.IsHeard, group.Node.BurstPages)
     {
@@ -110,6 +113,9 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
             case Due.Rewrite when store.Damage is not null:
                 untilRewrite = upkeep.Rewrite();
                 break;
+            case Due.Sweep when store.Damage is null:
+                upkeep.Sweep(known.MarkedRanges);
+                break;
             case Due.Repair:
                 repair.OnRetry(Effects);
                 break;
@@ -138,8 +144,14 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
 
     private void TakePage(NodeId from, Rows page)
     {
-        if (store.Damage is not null || !limit.AdmitsPage(page, store.State.Head))
+        if (store.Damage is not null)
             return;
+        // A full node needs the ranges most.
+        if (!limit.AdmitsPage(page, store.State.Count))
+        {
+            learner.Retire(page.State.Retired, Effects);
+            return;
+        }
         learner.On(from, page, Effects, Node.Now);
         limit.Count(Effects.OfType<RowsMarked>().SelectMany(marked => marked.Items).Sum(row => row.Bytes));
     }
@@ -195,6 +207,8 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
             Schedule(new Due.Rewrite(), untilRewrite);
             return;
         }
+        if (upkeep.NeedsSweep(known.MarkedRanges))
+            Schedule(new Due.Sweep(), SweepPause);
         var hasHoles = store.Holes.Count > 0;
         if (hasHoles)
             Schedule(new Due.Repair(), Node.Settings.Retry.Max);
@@ -247,7 +261,10 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
             case RowsMarked marked:
                 if (marked.Items.Count > 0 || !known.HasWaiting)
                     Board.Trouble = null;
-                known.Marked = marked.Through;
+                known.OnMarked(marked);
+                // The mark may be durable long after the turn that wrote it.
+                if (upkeep.NeedsSweep(marked.Retired))
+                    Schedule(new Due.Sweep(), SweepPause);
                 break;
         }
         Context.Parent.Tell(new Relayed(told));
@@ -260,6 +277,8 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         public sealed record Upgrade : Due;
 
         public sealed record Scrub : Due;
+
+        public sealed record Sweep : Due;
 
         public sealed record Rewrite : Due;
 

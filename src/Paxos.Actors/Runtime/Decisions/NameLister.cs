@@ -3,11 +3,15 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.SingleDecree;
 
 /// <summary>Asks for the first names in a range, sorted, and for more than its limit if there are more. Some may have no decision.</summary>
-internal sealed record FindNames(NameRange Range, TaskCompletionSource<IReadOnlyList<string>> Done) : INoSerializationVerificationNeeded;
+internal sealed record FindNames(NameRange Range, TaskCompletionSource<FoundNames> Done) : INoSerializationVerificationNeeded;
+
+/// <param name="Retired">They cover each decision that is missing from the names, and may cover some of the names.</param>
+internal sealed record FoundNames(IReadOnlyList<string> Names, RetiredRanges Retired);
 
 /// <summary>Asks a quorum of the voters for one page of names.</summary>
 /// <remarks>
@@ -20,6 +24,7 @@ internal sealed class NameLister(GroupContext group, FindNames request) : Untype
     private ListNames question = null!;
     private List<NodeId> silent = [];
     private List<string> names = [];
+    private RetiredRanges retired;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -44,10 +49,10 @@ internal sealed class NameLister(GroupContext group, FindNames request) : Untype
             silent.ForEach(Ask);
         if (message is not Delivery { Message: NamesListed answer } delivery || answer.Id != question.Id || !silent.Remove(delivery.From))
             return;
-        names = request.Range.Merge(names, answer.Names);
+        (names, retired) = (request.Range.Merge(names, answer.Names), retired.With(answer.Retired));
         if (configuration.Voters.Length - silent.Count < configuration.Rule.Phase1)
             return;
-        request.Done.TrySetResult(names);
+        request.Done.TrySetResult(new FoundNames(names, retired));
         Context.Stop(Self);
     }
 

@@ -136,7 +136,7 @@ internal sealed class ProposerActor(GroupContext group) : CompactingRoleActor(gr
         {
             if (told is not Effect.Chosen { Value: var value })
             {
-                End(new Decision.Undecided(name));
+                End(told is NameRetired retired ? Decision.RetiredBy(retired.Range, name) : new Decision.Undecided(name));
                 return;
             }
             // The caller's next read may overtake the Chosen that this node sends to itself.

@@ -21,6 +21,7 @@ namespace Paxos.Actors.SingleDecree;
 internal sealed class RoleSupervisor : UntypedActor, IWithTimers
 {
     private const long MaxBatchBytes = 1024 * 1024;
+    private const int MaxErrandsForRetirement = 256;
 
     private readonly ILoggingAdapter log = Context.GetLogger();
     private readonly GroupContext group;
@@ -28,7 +29,9 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     private readonly ChosenStore store;
     private readonly KnownValues known;
     private readonly HeldRequests held;
-    private readonly HashSet<IActorRef> listers = [];
+
+    // The children that serve one list or one retirement.
+    private readonly HashSet<IActorRef> errands = [];
 
     // All configurations from the log, in order, because EpochsActor needs each one.
     private readonly List<ConfigurationInForce> configurations = [];
@@ -36,7 +39,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     // Null: the node has no records of the old format, or has imported them.
     private OldFormat? old;
     private SupervisedRole? proposer, acceptor, learner, epochs;
-    private IActorRef? inquiries;
+    private IActorRef? inquiries, waits;
     private VotesIn votes = new(0);
 
     public RoleSupervisor(GroupContext group, DataDirectory directory)
@@ -91,6 +94,19 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
             case Call call:
                 OnCall(call);
                 break;
+            case LongCall { Request: Decision.Retire } call when errands.Count >= MaxErrandsForRetirement:
+                call.IsTaken = true;
+                call.Fail(Decision.Failure.Overloaded, "Nothing was retired, because too many retirements and lists are in progress here.");
+                break;
+            case LongCall { Request: Decision.Retire retire } call:
+                errands.Add(Context.Watch(Context.ActorOf(RetirerActor.Props(group, retire, call))));
+                break;
+            case CallCanceled { Call.Request: Decision.Retire }:
+                TellErrands(message);
+                break;
+            case LongCall or CallCanceled:
+                (waits ??= Context.ActorOf(WaitsActor.Props(group, Context.Parent), nameof(waits))).Tell(message);
+                break;
             case CallEnded:
                 inquiries?.Tell(message);
                 break;
@@ -115,12 +131,12 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
                 OnConfiguration(next);
                 break;
             case FindNames find:
-                listers.Add(Context.Watch(Context.ActorOf(NameLister.Props(group, find))));
+                errands.Add(Context.Watch(Context.ActorOf(NameLister.Props(group, find))));
                 break;
             case CollectNames collect:
                 collect.Done.TrySetResult(null);
                 break;
-            case Terminated terminated when !listers.Remove(terminated.ActorRef):
+            case Terminated terminated when !errands.Remove(terminated.ActorRef):
                 OnStopped(terminated.ActorRef);
                 break;
             // The acceptor cannot read its journal without the index.
@@ -178,16 +194,21 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
                 proposer?.Child?.Tell(delivery);
                 acceptor?.Child?.Tell(delivery);
                 inquiries?.Tell(delivery);
+                waits?.Tell(delivery);
                 break;
-            case FetchRows or Rows:
+            case Retired:
+                proposer?.Child?.Tell(delivery);
+                inquiries?.Tell(delivery);
+                break;
+            case FetchRows or Rows or StoreRange:
                 learner?.Child?.Tell(delivery);
                 break;
             case Copy or Copies:
                 epochs?.Tell(delivery, Self);
                 break;
-            case NamesListed:
-                foreach (var lister in listers)
-                    lister.Tell(delivery);
+            case NamesListed or RangeStored:
+                TellErrands(delivery);
+                waits?.Tell(delivery);
                 break;
         }
     }
@@ -205,20 +226,26 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
         }
     }
 
-    // A chosen value is no vote, so it is a valid answer in every epoch.
+    // A chosen value or a range is no vote, so it is a valid answer in every epoch.
     private bool TryAnswer(Delivery request)
     {
-        if (request.Message is not InstanceMessage || Board.Known?.TryFind(request.Name) is not { } value)
+        if (request.Message is not InstanceMessage || Board.Known?.TryAnswer(request.Name) is not { } answer)
             return false;
-        group.Send(request.From, request.Name, new Chosen(value));
+        group.Send(request.From, request.Name, answer);
         return true;
     }
 
     // The node that moves repeats its requests, so a role that is down may miss them.
     private void OnRelayed(Relayed relayed)
     {
+        if (relayed.Told is RowsMarked)
+            waits?.Tell(relayed);
         switch (relayed.Told)
         {
+            // The seal and the request for a page take the same way, so each later page covers the range.
+            case RangeMarked marked:
+                SendToMember(marked.Asker, new RangeStored(marked.Id, votes.HasStore && old is null ? votes.Epoch : 0));
+                break;
             case RowsMarked when Board.Known is null:
                 (Board.Known, Board.WhyNotReady) = (known, null);
                 StartRoles();
@@ -239,11 +266,25 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
         }
     }
 
+    private void TellErrands(object message)
+    {
+        foreach (var errand in errands)
+            errand.Tell(message);
+    }
+
+    private void SendToMember(NodeId to, Message message)
+    {
+        if (to == group.Node.Self.Id)
+            OnDelivery(new Delivery(to, "", message));
+        else
+            group.Send(to, "", message);
+    }
+
     private void OnConfiguration(ConfigurationInForce next)
     {
         group.Adopt(next.Configuration);
         configurations.Add(next);
-        foreach (var child in listers.Concat([proposer?.Child, learner?.Child, epochs?.Child]))
+        foreach (var child in errands.Concat([proposer?.Child, learner?.Child, epochs?.Child]))
             child?.Tell(next);
         StartRoles();
     }
@@ -279,6 +320,8 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
         // The node must not vote until this role has read its journal again.
         if (role == epochs)
             OnReceive(new VotesIn(0));
+        if (role == learner)
+            waits?.Tell(WaitsActor.ReadAgain);
         var delay = role.OnStopped(Context.System.Scheduler.MonotonicClock);
         log.Warning("The {0} of this node stopped; it starts again in {1:F1} s.", role.Name, delay.TotalSeconds);
         Timers.StartSingleTimer(role, role, delay);

@@ -3,10 +3,11 @@ using Akka.Event;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.SingleDecree;
 
-/// <summary>Scrubs and rewrites the store in the learner's turns, and tells the operator about its damage.</summary>
+/// <summary>Scrubs, sweeps and rewrites the store in the learner's turns, and tells the operator about its damage.</summary>
 internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingAdapter log) : IDisposable
 {
     // An idle store commits the position of the scrub after this many bytes, so that frequent restarts do not keep it from the end.
@@ -16,7 +17,11 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
 
     private PacedScrub? scrub;
     private IEnumerator<bool>? rewrite;
+    private IEnumerator<bool>? sweep;
     private bool hasScrubbed;
+
+    // Not stored, because a sweep that finds nothing is short.
+    private RetiredRanges swept;
 
     private DiskReserve Disk => node.Board.Disk;
 
@@ -41,10 +46,28 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
         }
     }
 
+    public bool NeedsSweep(RetiredRanges marked) => swept != marked;
+
+    /// <summary>Takes one step towards a store without the rows of these ranges.</summary>
+    public void Sweep(RetiredRanges marked)
+    {
+        try
+        {
+            sweep ??= SweepAll(marked).GetEnumerator();
+            if (!sweep.MoveNext())
+                sweep = null;
+        }
+        catch (Exception e) when (ChosenTables.IsDamage(e) || e is RewriteNeededException)
+        {
+            store.NeedRewrite(e.Message);
+        }
+    }
+
     /// <summary>Takes one step of the rewrite, and returns the time until the next one.</summary>
     public TimeSpan Rewrite()
     {
         EndScrub();
+        (sweep, swept) = (null, default);
         if (rewrite is null)
         {
             var next = new StoreRewrite(store);
@@ -64,6 +87,8 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     /// <summary>Updates the status. Call it after each turn of the learner.</summary>
     public void Publish()
     {
+        if (store.Damage is null && !store.State.Retired.IsEmpty)
+            Disk.ReusableBytes = store.Tables.FreeBytes;
         var notice = node.Board.Decisions.Damage = store.Damage is null ? OfHoles(store.Holes)
             : Disk.AwaitsRoom ? NoRoom()
             : $"{Damaged()} The node is rewriting the file. Meanwhile it stores no new decisions.";
@@ -76,6 +101,7 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     public void Dispose()
     {
         EndScrub();
+        sweep?.Dispose();
         rewrite?.Dispose();
         Disk.AwaitsRoom = false;
     }
@@ -94,6 +120,17 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
             }
             yield return bytes;
         }
+    }
+
+    private IEnumerable<bool> SweepAll(RetiredRanges marked)
+    {
+        var vacant = store.State.Vacant;
+        var added = new RetiredRanges(new([.. marked.Items.Where(range => !swept.Includes(range))]));
+        foreach (var step in new StoreSweep(store, added).Steps())
+            yield return step;
+        swept = marked;
+        if (store.State.Vacant > vacant)
+            log.Info("The sweep of retired decisions has ended. Decisions in this node's store: {0}.", store.State.Count);
     }
 
     private void EndScrub()
@@ -115,5 +152,6 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
         : $"The file {store.Path} is damaged: it has lost the value of the decision "
             + $"'{holes[0]}'{(holes.Count > 1 ? ", and of others" : "")}. "
             + "The node asks the other members for it. If this lasts, start the members that are down. If no disk has the value any more, "
-            + "restore a backup, or begin a new cluster without that decision, with 'paxos recover --partial'.";
+            + "give up the name with 'paxos retire NAME --force', restore a backup, or begin a new cluster without that decision, with "
+            + "'paxos recover --partial'.";
 }

@@ -108,7 +108,7 @@ internal sealed class PaxosMeter : IDisposable
             "The size of the journal file. 0: the journal is not a file.");
         meter.CreateObservableGauge("paxos.disk.free_space", FreeSpace, "By", "The free space on the disk of the data directory.");
         meter.CreateObservableGauge(
-            "paxos.decisions.stored", () => OfNode((long)(board.Decisions.Known?.Marked ?? 0)), "{decision}",
+            "paxos.decisions.stored", () => OfNode((long)(board.Decisions.Known?.State.Count ?? 0)), "{decision}",
             "The decisions in this node's store.");
         meter.CreateObservableGauge(
             "paxos.decisions.disk_reserve", () => OfNode(board.Disk.Bytes), "By", "The free space at which new decisions are refused.");

@@ -62,7 +62,9 @@ internal sealed class DecisionBoard
     /// <summary>The <see cref="Obstacle"/> in the last heartbeat of each node.</summary>
     public ConcurrentDictionary<NodeId, string?> ObstaclesOfPeers { get; } = new();
 
-    private bool IsFarBehind => lags && known is { Marked: var own } && Announced.Values.Any(head => head.Position > own + FarBehindRows);
+    // A store that was copied after a retirement has fewer positions than its sources, so there only its cursors tell.
+    private bool IsFarBehind => lags && known is { Marked: var own, State: var state }
+        && Announced.Values.Any(head => head.Position > Math.Max(own, state.CursorOf(head.Source)) + FarBehindRows);
 
     public string? Notice => ImportNotice ?? CopyNotice;
 

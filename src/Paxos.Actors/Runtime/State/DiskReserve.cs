@@ -5,14 +5,16 @@ using Paxos.Protocol;
 namespace Paxos.Actors.State;
 
 /// <summary>
-/// Keeps decisions from filling the disks, because they cannot be deleted. The room of a node is its free space above its reserve. A new
-/// decision needs a quorum with room. Any thread may use it.
+/// Keeps decisions from filling the disks. The room of a node is its free space above its reserve. A new decision needs a quorum with room.
+/// Any thread may use it.
 /// </summary>
 /// <param name="setBytes">Null: the reserve depends on the size of the volume.</param>
 /// <param name="measure">Returns null if the space is unknown. Then there is no limit.</param>
 internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> measure)
 {
-    public const string WayOut = "Enlarge the volume, free some space, or lower paxos.decisions.disk-reserve-bytes.";
+    public const string WayOut =
+        "Enlarge the volume, free some space, or lower paxos.decisions.disk-reserve-bytes. 'paxos retire' deletes old decisions.";
+
     public const string MigrationWaits = $"The migration of the decisions waits, because the disk is near its reserve. {WayOut}";
 
     private const long MinAutoBytes = 256L * 1024 * 1024;
@@ -24,6 +26,7 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
     private readonly Lock gate = new();
     private readonly Dictionary<NodeId, Room> rooms = [];
     private long admittedBytes;
+    private long reusableBytes;
     private Level level;
 
     private enum Level
@@ -49,6 +52,9 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
         }
     }
 
+    /// <summary>The free pages in the store's file, which never shrinks. They count as free space.</summary>
+    public long ReusableBytes { get => Volatile.Read(ref reusableBytes); set => Volatile.Write(ref reusableBytes, value); }
+
     /// <summary>True while the store takes no commits until there is room to rewrite it. The node then counts as full.</summary>
     public bool AwaitsRoom { get; set; }
 
@@ -73,7 +79,8 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
         {
             var total = space?.TotalBytes ?? 0;
             Bytes = setBytes ?? Math.Min(total / 2, Math.Clamp(total / 10, MinAutoBytes, MaxAutoBytes));
-            var room = space?.FreeBytes - Bytes;
+            // The journals cannot use the store's free pages, so these count only while a part of the reserve is really free.
+            var room = space?.FreeBytes + (space?.FreeBytes >= Bytes / 4 ? ReusableBytes : 0) - Bytes;
             Hear(self, AwaitsRoom ? Math.Min(room ?? 0, 0) : room);
             var before = level;
             // The level falls only with a margin, so that compaction does not flood the log.

@@ -21,10 +21,19 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
 {
     private readonly Lock gate = new();
     private readonly Dictionary<string, Value> waiting = new(StringComparer.Ordinal);
-    private long waitingBytes;
-    private ulong marked;
 
-    public ulong Marked { get => Volatile.Read(ref marked); set => Volatile.Write(ref marked, value); }
+    // The order of arrival, by which a retirement tells the newest decisions.
+    private readonly List<ChosenRow> arrivals = [];
+    private long waitingBytes;
+    private volatile RowsMarked mark = new(0, default);
+
+    public ulong Marked => mark.Through;
+
+    /// <inheritdoc cref="RowsMarked.Retired"/>
+    public RetiredRanges MarkedRanges => mark.Retired;
+
+    /// <summary>The state of the store's last commit, whose mark may not be durable yet.</summary>
+    public StoreState State => store.State;
 
     public bool HasWaiting => Volatile.Read(ref waitingBytes) > 0;
 
@@ -36,6 +45,8 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
                 return waiting.Count >= batch.Count || waitingBytes >= batch.Bytes;
         }
     }
+
+    public void OnMarked(RowsMarked marked) => mark = marked with { Items = default };
 
     /// <summary>Passes a chosen value to the learner. Only the first and the last value of a batch wake it.</summary>
     public void Offer(ChosenRow row)
@@ -52,6 +63,7 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
             if (waitingBytes >= maxBytes)
                 return;
             waiting.Add(row.Name, row.Value);
+            arrivals.Add(row);
             waitingBytes += row.Bytes;
             if (waiting.Count > 1 && IsCommitDue == wasDue)
                 return;
@@ -62,32 +74,39 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
     public List<ChosenRow> Waiting()
     {
         lock (gate)
-            return [.. waiting.Select(each => new ChosenRow(each.Key, each.Value))];
+            return [.. arrivals];
     }
 
-    /// <summary>The learner has handled these results of <see cref="Waiting"/>.</summary>
+    /// <summary>The learner has handled the last result of <see cref="Waiting"/>.</summary>
     public void Remove(List<ChosenRow> rows)
     {
         lock (gate)
+        {
             waitingBytes -= rows.Sum(row => waiting.Remove(row.Name) ? row.Bytes : 0L);
+            arrivals.RemoveAll(row => !waiting.ContainsKey(row.Name));
+        }
     }
 
     public Lookup Find(string name)
     {
         lock (gate)
         {
-            if (waiting.TryGetValue(name, out var value))
+            if (waiting.TryGetValue(name, out var value) && !State.Retired.Covers(name))
                 return new Lookup(value);
         }
         return Read(static (store, name) => store.Find(name), name);
     }
 
     /// <summary>Also returns null if the store cannot be read. The caller must then ask the voters.</summary>
-    public Value? TryFind(string name)
+    public Value? TryFind(string name) => (TryAnswer(name) as Chosen)?.Value;
+
+    /// <summary>Returns the <see cref="Lookup.Answer"/>.</summary>
+    /// <inheritdoc cref="TryFind"/>
+    public InstanceMessage? TryAnswer(string name)
     {
         try
         {
-            return Find(name).Chosen;
+            return Find(name).Answer;
         }
         catch (IOException)
         {
@@ -95,7 +114,12 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
         }
     }
 
-    public bool IsMarked(string name) => Read(static (store, name) => store.PositionOf(name), name) is > 0 and var row && row <= Marked;
+    // The row comes first. If the sweep has deleted it meanwhile, the ranges cover it.
+    public bool IsMarked(string name) =>
+        (Read(static (store, name) => store.PositionOf(name), name) is > 0 and var row && row <= Marked) || MarkedRanges.Covers(name);
+
+    /// <inheritdoc cref="ChosenStore.Slice"/>
+    public (List<IndexedName> Names, string? Next) Slice(string from) => Read(static (store, from) => store.Slice(from), from);
 
     /// <inheritdoc cref="ChosenStore.Names"/>
     public List<string> StoredNames(NameRange range) => Read(static (store, range) => store.Names(range), range);

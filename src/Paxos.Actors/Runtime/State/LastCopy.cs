@@ -21,6 +21,8 @@ internal sealed class LastCopy : IDisposable
     /// <summary>Completes when all roles have stopped.</summary>
     public required Task Complete { get; init; }
 
+    public RetiredRanges Retired => store?.State.Retired ?? default;
+
     public static string Advice(string file) =>
         $"The file {file} {Loss}, so a restart would not find what this node acknowledges. The process may hold the last "
         + "copy of the data. Before any restart, save it with 'paxos backup FILE --endpoints THIS-NODE', or in an app "

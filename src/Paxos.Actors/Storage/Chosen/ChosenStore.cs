@@ -32,6 +32,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
     private StoreIndex? index;
     private volatile HeldFiles? held;
     private volatile string? damage;
+    private volatile StoreState state = StoreState.Empty;
 
     public string Path => file;
 
@@ -39,7 +40,11 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
 
     public long RecentBytes => recentBytes;
 
-    public StoreState State { get; private set; } = StoreState.Empty;
+    /// <summary>Any thread may read it.</summary>
+    public StoreState State { get => state; private set => state = value; }
+
+    /// <summary>The size of all rows that this object has added.</summary>
+    public long AppendedBytes { get; private set; }
 
     /// <summary>Called on any thread when a hole or other <see cref="Damage"/> is found.</summary>
     public Action? OnDamage { get; init; }
@@ -52,7 +57,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
         get
         {
             lock (gate)
-                return holes.Count == 0 ? [] : [.. holes.Values];
+                return holes.Count == 0 ? [] : [.. holes.Values.Where(name => !State.Retired.Covers(name))];
         }
     }
 
@@ -131,19 +136,27 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
     public List<string> Names(NameRange range)
     {
         lock (gate)
-            return Guard(static (store, range) => store.Index.Names(store.Reader, range), range);
+            return Guard(static (store, range) => store.Index.Names(store.Reader, range, store.State.Retired), range);
     }
 
-    /// <summary>Returns all intact rows. Any thread may call it after the learner has stopped.</summary>
+    /// <inheritdoc cref="StoreIndex.Slice"/>
+    public (List<IndexedName> Names, string? Next) Slice(string from)
+    {
+        lock (gate)
+            return Guard(static (store, from) => store.Index.Slice(store.Reader, from), from);
+    }
+
+    /// <summary>Returns all intact rows that are not retired. Any thread may call it after the learner has stopped.</summary>
     public IEnumerable<ChosenRow> IntactRows()
     {
         const int RowsAtOnce = 64;
-        for (var after = 0UL; after < State.Head; after += RowsAtOnce)
+        for (var after = 0UL; after < State.Head;)
         {
             List<StoredRow> rows;
             lock (gate)
-                rows = [.. Reader.Rows(after, Math.Min(after + RowsAtOnce, State.Head))];
-            foreach (var row in rows.Where(row => row.Value is not null))
+                rows = [.. Reader.Rows(after, State.Head).Take(RowsAtOnce)];
+            after = rows.Count > 0 ? rows[^1].Position : State.Head;
+            foreach (var row in rows.Where(row => row.Value is not null && !IsRetired(row)))
                 yield return new ChosenRow(row.Header!.Value.Name, row.Value!.Value);
         }
     }
@@ -160,29 +173,62 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
         };
     }
 
-    public IReadOnlyList<ChosenRow> ReadAfter(ulong position, int bytes)
+    public (IReadOnlyList<ChosenRow> Rows, ulong End) ReadAfter(ulong position, int bytes)
     {
-        var (rows, damaged) = (new List<ChosenRow>(), new List<StoredRow>());
+        var (rows, damaged, end) = (new List<ChosenRow>(), new List<StoredRow>(), State.Head);
         foreach (var row in Tables.Rows(position, State.Head))
         {
-            if (row is not { Header: { } header, Value: { } value })
+            if (!IsRetired(row))
             {
-                damaged.Add(row);
-                break;
+                if (row is not { Header: { } header, Value: { } value })
+                {
+                    damaged.Add(row);
+                    end = row.Position - 1;
+                    break;
+                }
+                rows.Add(new ChosenRow(header.Name, value));
             }
-            rows.Add(new ChosenRow(header.Name, value));
-            if ((bytes -= rows[^1].Bytes) <= 0)
-                break;
+            if ((bytes -= row.Bytes) > 0)
+                continue;
+            end = row.Position;
+            break;
         }
         NoteDamaged(damaged);
-        return rows;
+        return (rows, end);
     }
 
     public void Append(IReadOnlyList<ChosenRow> rows, StoreState next) => Transact(() =>
     {
+        if (next.Retired != State.Retired)
+        {
+            Tables.WriteRanges(next.Retired);
+            Tables.Gaps.Add(new Gap(State.Head, next.Head));
+        }
         Index.Commit(Tables, [.. rows.Select((row, at) => Tables.Write(State.Head + (ulong)at + 1, row))], next, ScrubbedThrough);
-        State = next;
+        AppendedBytes += rows.Sum(row => row.Bytes);
+        // A lookup that has missed a new range ends before the sweep can delete its row.
+        lock (gate)
+            State = next;
     });
+
+    /// <summary>Deletes the rows of retired names durably. A row may be gone already.</summary>
+    /// <inheritdoc cref="StoreIndex.Remove"/>
+    public void Delete(IReadOnlyList<IndexedName> names, bool fromIndex)
+    {
+        if (names.Count == 0)
+            return;
+        Transact(() =>
+        {
+            var next = State with { Vacant = State.Vacant + Tables.Delete(WithRows(names)) };
+            Index.Remove(Tables, names, fromIndex, next, ScrubbedThrough);
+            lock (gate)
+            {
+                State = next;
+                foreach (var name in names)
+                    holes.Remove(name.Position);
+            }
+        });
+    }
 
     public void Fill(IReadOnlyList<ChosenRow> rows)
     {
@@ -201,7 +247,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
     public void NoteDamaged(IReadOnlyList<StoredRow> rows)
     {
         var unnamed = new HashSet<ulong>();
-        foreach (var row in rows.Where(row => !IsHole(row.Position)))
+        foreach (var row in rows.Where(row => !IsHole(row.Position) && !IsRetired(row)))
         {
             if (!row.Exists)
                 NeedRewrite($"row {row.Position} is missing");
@@ -275,13 +321,32 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
             throw new DamagedRecordException($"{lost} was deleted or replaced");
     }
 
+    // Sorts by position, and leaves out the names in gaps. Random names would otherwise cost a few statements each.
+    private List<IndexedName> WithRows(IReadOnlyList<IndexedName> names)
+    {
+        var (present, gap) = (new List<IndexedName>(), default(Gap));
+        foreach (var name in names.OrderBy(name => name.Position))
+        {
+            // A name right after a present one is not looked up. To delete its row again would do no harm.
+            if (name.Position > gap.Last && (present.Count == 0 || present[^1].Position + 1 < name.Position))
+                gap = Tables.Gaps.Find(name.Position) ?? default;
+            if (name.Position > gap.Last)
+                present.Add(name);
+        }
+        return present;
+    }
+
+    private bool IsRetired(StoredRow row) => row.Header is { } header && State.Retired.Covers(header.Name);
+
     private Lookup Find(ChosenTables tables, string name)
     {
+        if (State.Retired.Find(name) is { } range)
+            return new Lookup(null, Retired: range);
         if (Index.PositionOf(tables, name) is not (> 0 and var position))
             return default;
         if (IsHole(position))
             return Lookup.Damaged;
-        var row = tables.Rows(position - 1, position).First();
+        var row = tables.Rows(position - 1, position).FirstOrDefault();
         if (!row.Exists)
             throw new DamagedRecordException($"row {position} is missing");
         if (row.Header is { } header && header.Name != name)

@@ -8,11 +8,19 @@ using Paxos.Protocol.SingleDecree;
 namespace Paxos.Actors.Storage;
 
 /// <param name="Digest">The hash of the value.</param>
-internal readonly record struct RowHeader(ulong Position, string Name, long Digest);
+internal readonly record struct RowHeader(ulong Position, string Name, long Digest)
+{
+    public IndexedName Indexed => new(Name, Position);
+}
+
+internal readonly record struct IndexedName(string Name, ulong Position);
 
 /// <summary>The intact parts of a row.</summary>
 /// <param name="Exists">False: SQLite does not find the row, so a page is damaged.</param>
-internal readonly record struct StoredRow(ulong Position, bool Exists, RowHeader? Header = null, Value? Value = null);
+internal readonly record struct StoredRow(ulong Position, bool Exists, RowHeader? Header = null, Value? Value = null)
+{
+    public int Bytes => ChosenRow.BytesOf(Header?.Name ?? "") + (Value?.Bytes.Length ?? 0);
+}
 
 /// <param name="IndexedThrough">The buckets have the names of all rows up to this position.</param>
 /// <param name="IndexHash">The checksums of all buckets, combined by XOR. Null: an earlier version has made the last commit.</param>
@@ -22,10 +30,15 @@ internal sealed record StateRecord(StoreState State, ulong IndexedThrough, long?
 /// <summary>
 /// Reads and writes the tables of the store on one connection. It is not thread-safe. docs/reference/formats.md has the layout.
 /// </summary>
-/// <remarks>Invariant: a read returns what was written, or reports damage. A row that should exist and does not is damage.</remarks>
+/// <remarks>Invariant: a read returns what was written, or reports damage. A missing row outside the gaps is damage.</remarks>
 internal sealed class ChosenTables : IDisposable
 {
     private const ulong Format = 1;
+
+    // A store gets it with its first range, so that earlier versions refuse the file.
+    private const ulong FormatWithRanges = 2;
+
+    private const int PageBytes = 4096;
     private const int CacheKiB = 8 * 1024;
     private const int KeptLogBytes = 8 * 1024 * 1024;
 
@@ -52,6 +65,9 @@ internal sealed class ChosenTables : IDisposable
         DELETE FROM names;
         """;
 
+    // A second copy, because 'paxos recover' must not reopen the names if the state is lost.
+    private const string LayoutForRanges = "CREATE TABLE IF NOT EXISTS ranges (id INTEGER PRIMARY KEY, checksum INTEGER, content BLOB)";
+
     private readonly Dictionary<string, SqliteCommand> commands = new(ReferenceEqualityComparer.Instance);
     private readonly Incarnation owner;
 
@@ -64,6 +80,11 @@ internal sealed class ChosenTables : IDisposable
     public ChosenTables(SqliteConnection connection, Incarnation owner) => (Connection, this.owner) = (connection, owner);
 
     public SqliteConnection Connection { get; }
+
+    public GapTables Gaps => field ??= new(this);
+
+    /// <summary>The size of the pages that SQLite uses again before the file grows.</summary>
+    public long FreeBytes => (long)Command("PRAGMA freelist_count").ExecuteScalar()! * PageBytes;
 
     public bool IsBlank => SqliteFiles.Ask(Connection, "SELECT COUNT(*) FROM sqlite_master") is 0L;
 
@@ -80,10 +101,12 @@ internal sealed class ChosenTables : IDisposable
     /// <summary>Makes each later commit durable, and everything that the file has already.</summary>
     public void PrepareForWriting()
     {
-        if (SqliteFiles.Ask(Connection, "PRAGMA page_size = 4096; PRAGMA journal_mode = WAL") is not "wal")
+        if (SqliteFiles.Ask(Connection, $"PRAGMA page_size = {PageBytes}; PRAGMA journal_mode = WAL") is not "wal")
             throw new IOException($"{Connection.DataSource} cannot have a write-ahead log. Put the data directory on a local disk.");
         SqliteFiles.Ask(
             Connection, $"PRAGMA synchronous = FULL; PRAGMA cache_size = -{CacheKiB}; PRAGMA journal_size_limit = {KeptLogBytes}");
+        // Always, because a page that is split leaves copies of its rows, which may be retired later.
+        SqliteFiles.Ask(Connection, "PRAGMA secure_delete = ON");
         SqliteFiles.SyncLog(Connection);
     }
 
@@ -98,6 +121,19 @@ internal sealed class ChosenTables : IDisposable
 
     /// <summary>The table of names is empty afterwards.</summary>
     public void AddTablesForRepair() => SqliteFiles.Ask(Connection, LayoutForRepair);
+
+    /// <summary>Writes the second copy of the ranges, and adds the tables of format 2.</summary>
+    public void WriteRanges(RetiredRanges ranges)
+    {
+        SqliteFiles.Ask(Connection, LayoutForRanges);
+        Gaps.Create();
+        var content = ranges.Encode().ToArray();
+        Command("REPLACE INTO ranges VALUES (1, $1, $2)", Hash(content, seed: 0), content).ExecuteNonQuery();
+    }
+
+    /// <summary>Returns the second copy of the ranges. It is empty if the store has none, or if the copy is damaged.</summary>
+    public RetiredRanges ReadRanges() =>
+        RetiredRanges.Decode(IntactRecords("SELECT id, checksum, content FROM ranges WHERE id > $1", after: 0).FirstOrDefault());
 
     /// <summary>The next read of each page goes to the file.</summary>
     public void DropCache() => SqliteFiles.Ask(Connection, "PRAGMA shrink_memory");
@@ -115,12 +151,17 @@ internal sealed class ChosenTables : IDisposable
     public void Commit(StateRecord record)
     {
         var writer = new CanonicalWriter();
-        writer.Number(Format);
+        writer.Number(record.State.Retired.IsEmpty ? Format : FormatWithRanges);
         writer.Incarnation(owner);
         record.State.Write(writer);
         writer.Number(record.IndexedThrough);
         writer.Number(unchecked((ulong)record.IndexHash!.Value));
         writer.Number(record.ScrubbedThrough);
+        if (!record.State.Retired.IsEmpty)
+        {
+            writer.Bytes(record.State.Retired.Encode().Span);
+            writer.Number(record.State.Vacant);
+        }
         Command("REPLACE INTO state VALUES (1, $1, $2)", Hash(writer.Written, seed: 0), writer.Written.ToArray()).ExecuteNonQuery();
         Commit();
     }
@@ -130,14 +171,18 @@ internal sealed class ChosenTables : IDisposable
         var reader = new CanonicalReader(ReadChecked(Command("SELECT checksum, content FROM state"))
             ?? throw new DamagedRecordException("its state is missing, or does not match its checksum"));
         HasIntactState = true;
-        if (reader.Number() is not Format and var format)
+        var format = reader.Number();
+        if (format is not (Format or FormatWithRanges))
             throw new DamagedRecordException($"it has format {format}, which a newer version has written");
         if (reader.Incarnation() is var found && found != owner)
             throw new DamagedRecordException($"it belongs to incarnation {found}, and this node is incarnation {owner}");
         var (state, indexedThrough) = (StoreState.Read(ref reader), reader.Number());
-        return reader.Remaining == 0
+        var record = reader.Remaining == 0
             ? new StateRecord(state, indexedThrough, IndexHash: null, ScrubbedThrough: 0)
             : new StateRecord(state, indexedThrough, unchecked((long)reader.Number()), reader.Number());
+        return format == Format
+            ? record
+            : record with { State = state with { Retired = RetiredRanges.Decode(reader.Bytes()), Vacant = reader.Number() } };
     }
 
     /// <summary>Parses SQLite's schema again. A connection does that only once, and would not notice later damage.</summary>
@@ -158,38 +203,62 @@ internal sealed class ChosenTables : IDisposable
         "INSERT INTO buckets VALUES ($1, $2, $3) ON CONFLICT (low) DO UPDATE SET checksum = $2, content = $3",
         bucket.Low, ChecksumOf(bucket), bucket.Bytes.ToArray()).ExecuteNonQuery();
 
-    /// <summary>Writes the second copy of the names of consecutive rows.</summary>
-    public void WriteNames(IReadOnlyList<RowHeader> headers)
+    public void Delete(NameBucket bucket) => Command("DELETE FROM buckets WHERE low = $1", bucket.Low).ExecuteNonQuery();
+
+    /// <summary>Deletes rows, and the second copies of their newest names. Returns how many positions have become vacant.</summary>
+    /// <param name="rows">In the order of their positions.</param>
+    public ulong Delete(IReadOnlyList<IndexedName> rows)
     {
-        var writer = new CanonicalWriter();
-        writer.Number(headers[0].Position);
-        foreach (var header in headers)
-            writer.Text(header.Name);
-        var last = (long)headers[^1].Position;
-        Command("INSERT INTO names VALUES ($1, $2, $3)", last, Hash(writer.Written, seed: 0), writer.Written.ToArray())
-            .ExecuteNonQuery();
+        if (rows.Count == 0)
+            return 0;
+        var vacated = 0UL;
+        foreach (var gap in Runs(rows).Select(run => new Gap(run[0].Position - 1, run[^1].Position)))
+        {
+            Command("DELETE FROM chosen WHERE position > $1 AND position <= $2", (long)gap.After, (long)gap.Last).ExecuteNonQuery();
+            vacated += Gaps.Add(gap);
+        }
+        var deleted = rows.ToHashSet();
+        var records = NameRecords(after: rows[0].Position - 1).TakeWhile(names => names[0].Position <= rows[^1].Position);
+        foreach (var names in records.Where(names => names.Exists(deleted.Contains)).ToList())
+        {
+            Command("DELETE FROM names WHERE last = $1", (long)names[^1].Position).ExecuteNonQuery();
+            WriteNames(names.Where(name => !deleted.Contains(name)));
+        }
+        return vacated;
+    }
+
+    /// <summary>Writes the second copy of names, which are in the order of their positions.</summary>
+    public void WriteNames(IEnumerable<IndexedName> names)
+    {
+        foreach (var run in Runs(names))
+        {
+            var writer = new CanonicalWriter();
+            writer.Number(run[0].Position);
+            run.ForEach(name => writer.Text(name.Name));
+            var content = writer.Written.ToArray();
+            Command("INSERT INTO names VALUES ($1, $2, $3)", (long)run[^1].Position, Hash(content, seed: 0), content).ExecuteNonQuery();
+        }
     }
 
     public void DeleteNames(ulong through) => Command("DELETE FROM names WHERE last <= $1", (long)through).ExecuteNonQuery();
 
-    /// <summary>Returns one item for each position, and continues past damage. The values are left out.</summary>
+    /// <summary>Returns one item for each position outside the gaps, and continues past damage. The values are left out.</summary>
     public IEnumerable<StoredRow> Headers(ulong after, ulong through) =>
         Read("SELECT position, name, digest, checksum, NULL FROM chosen WHERE position > $1 ORDER BY position", after, through);
 
-    /// <summary>Returns one item for each position, and continues past damage.</summary>
+    /// <summary>Returns one item for each position outside the gaps, and continues past damage.</summary>
     public IEnumerable<StoredRow> Rows(ulong after, ulong through) =>
         Read("SELECT position, name, digest, checksum, value FROM chosen WHERE position > $1 ORDER BY position", after, through);
 
     /// <summary>Returns the intact entries of the table of names, in order.</summary>
-    public IEnumerable<(string Name, ulong Position)> Names() =>
-        IntactRecords("SELECT rowid, checksum, content FROM names WHERE rowid > $1 ORDER BY rowid").SelectMany(DecodeNames);
+    public IEnumerable<IndexedName> Names() => NameRecords(after: 0).SelectMany(names => names);
 
     /// <summary>Returns the second copies of all names that are intact, in no order. A position may occur twice.</summary>
     /// <remarks>An entry of a stale bucket is true too, because a row never changes its position.</remarks>
-    public IEnumerable<(string Name, ulong Position)> SecondCopies() => Names().Concat(
-        IntactRecords("SELECT rowid, checksum, content FROM buckets WHERE rowid > $1 ORDER BY rowid")
+    public IEnumerable<IndexedName> SecondCopies() => Names().Concat(
+        IntactRecords("SELECT rowid, checksum, content FROM buckets WHERE rowid > $1 ORDER BY rowid", after: 0)
             .SelectMany(bytes => new NameBucket(bytes).Entries())
-            .Select(entry => (NameBucket.NameOf(entry.Key.Span), entry.Position)));
+            .Select(entry => new IndexedName(NameBucket.NameOf(entry.Key.Span), entry.Position)));
 
     public NameBucket BucketOf(byte[] key)
     {
@@ -245,17 +314,31 @@ internal sealed class ChosenTables : IDisposable
             using var reader = TryQuery(sql, (long)after);
             for (var exists = true; exists && after < through;)
             {
-                exists = TryRead(reader) && reader!.GetValue(0) is long found && found == (long)after + 1;
+                var found = TryRead(reader) ? reader!.GetValue(0) as long? : null;
+                if (found != (long)after + 1 && Gaps.Find(after + 1) is { } gap)
+                {
+                    after = gap.Last;
+                    if (found != (long)after + 1 || after >= through)
+                        break;
+                }
+                exists = found == (long)after + 1;
                 after++;
                 yield return exists ? Decode(reader!, after) : new StoredRow(after, Exists: false);
             }
         }
     }
 
-    private IEnumerable<byte[]> IntactRecords(string sql)
+    private IEnumerable<List<IndexedName>> NameRecords(ulong after) =>
+        IntactRecords("SELECT rowid, checksum, content FROM names WHERE rowid > $1 ORDER BY rowid", (long)after).Select(DecodeNames);
+
+    // Splits names into runs of consecutive positions.
+    private static IEnumerable<List<IndexedName>> Runs(IEnumerable<IndexedName> names) =>
+        names.Index().GroupBy(each => each.Item.Position - (ulong)each.Index, each => each.Item).Select(run => run.ToList());
+
+    private IEnumerable<byte[]> IntactRecords(string sql, long after)
     {
         // The distance doubles with each failure, because the row ids within a damaged page are unknown.
-        for (long after = 0, distance = 1; distance <= int.MaxValue; after += distance, distance *= 2)
+        for (long distance = 1; distance <= int.MaxValue; after += distance, distance *= 2)
         {
             using var reader = TryQuery(sql, after);
             bool hasFailed;
@@ -313,12 +396,12 @@ internal sealed class ChosenTables : IDisposable
             : new StoredRow(position, Exists: true, header);
     }
 
-    private static List<(string Name, ulong Position)> DecodeNames(byte[] record)
+    private static List<IndexedName> DecodeNames(byte[] record)
     {
-        var names = new List<(string, ulong)>();
+        var names = new List<IndexedName>();
         var reader = new CanonicalReader(record);
         for (var position = reader.Number(); reader.Remaining > 0; position++)
-            names.Add((reader.Text(), position));
+            names.Add(new IndexedName(reader.Text(), position));
         return names;
     }
 
@@ -330,10 +413,10 @@ internal sealed class ChosenTables : IDisposable
 
     private static long Checksum(ulong position, byte[] name, long digest) => Hash(name, seed: digest) ^ (long)position;
 
-    private static long Hash(ReadOnlySpan<byte> bytes, long seed) => unchecked((long)XxHash3.HashToUInt64(bytes, seed));
+    public static long Hash(ReadOnlySpan<byte> bytes, long seed) => unchecked((long)XxHash3.HashToUInt64(bytes, seed));
 
     /// <param name="sql">A constant, with the parameters $1, $2 and so on. It is prepared once.</param>
-    private SqliteCommand Command(string sql, params ReadOnlySpan<object> values)
+    public SqliteCommand Command(string sql, params ReadOnlySpan<object> values)
     {
         if (!commands.TryGetValue(sql, out var command))
         {

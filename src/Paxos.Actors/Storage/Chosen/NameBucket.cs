@@ -89,9 +89,18 @@ internal sealed class NameBucket
             if (all.BinarySearch(entry, IndexEntry.ByKey) is < 0 and var missing)
                 all.Insert(~missing, entry);
         }
+        return Split(Low, High, all);
+    }
+
+    /// <summary>Returns the buckets that replace consecutive ones, without the entries at these positions.</summary>
+    public static IEnumerable<NameBucket> Without(IReadOnlyList<NameBucket> run, IReadOnlySet<ulong> positions) => Split(
+        run[0].Low, run[^1].High, [.. run.SelectMany(bucket => bucket.Entries()).Where(entry => !positions.Contains(entry.Position))]);
+
+    private static IEnumerable<NameBucket> Split(byte[] low, byte[] lastHigh, List<IndexEntry> all)
+    {
         var total = all.Sum(entry => entry.Key.Length + PositionBytes);
         var bytesOfPart = total / ((total / MaxBytes) + 1);
-        var (low, first, bytes) = (Low, 0, 0);
+        var (first, bytes) = (0, 0);
         for (var next = 1; next < all.Count; next++)
         {
             if ((bytes += all[next - 1].Key.Length + PositionBytes) < bytesOfPart)
@@ -100,7 +109,7 @@ internal sealed class NameBucket
             yield return Of(low, high, all[first..next]);
             (low, first, bytes) = (high, next, 0);
         }
-        yield return Of(low, High, all[first..]);
+        yield return Of(low, lastHigh, all[first..]);
     }
 
     private static NameBucket Of(byte[] low, byte[] high, List<IndexEntry> entries)

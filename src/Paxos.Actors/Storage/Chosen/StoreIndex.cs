@@ -21,6 +21,10 @@ internal sealed class StoreIndex(Lock gate, long recentBytes)
 {
     private const string Stale = "a part of its index is out of date";
     private const int NamesPerRecord = 1000;
+    private const int RecentPerSlice = 256;
+
+    // A list must not hold the gate for long. So it skips only so many names that wait for the sweep, and its reader skips the others.
+    private const int MaxSkipped = 20_000;
 
     private readonly RecentNames recent = new();
     private HashSet<long> checksums = [];
@@ -73,15 +77,36 @@ internal sealed class StoreIndex(Lock gate, long recentBytes)
         return position;
     }
 
-    /// <summary>Returns the first names in the range, up to one more than its limit.</summary>
-    public List<string> Names(ChosenTables tables, NameRange range)
+    /// <summary>Returns the first names in the range, up to one more than its limit. Some may be retired.</summary>
+    public List<string> Names(ChosenTables tables, NameRange range, RetiredRanges retired)
     {
-        var key = NameBucket.KeyOf(range.First);
-        var indexed = tables.BucketsFrom(key)
-            .SelectMany(bucket => Current(bucket).Entries())
-            .Where(entry => entry.Key.Span.SequenceCompareTo(key) >= 0)
-            .Select(entry => NameBucket.NameOf(entry.Key.Span));
-        return range.Merge(range.Page(recent.From(range.First).Select(header => header.Name)), range.Page(indexed));
+        var skipped = 0;
+        return [.. range.Page(From(range.First).Where(name => !retired.Covers(name) || ++skipped > MaxSkipped))];
+
+        IEnumerable<string> From(string? from)
+        {
+            while (from is not null)
+            {
+                (var names, from) = Slice(tables, from);
+                foreach (var name in names)
+                    yield return name.Name;
+            }
+        }
+    }
+
+    /// <summary>Returns some names from this one on, sorted, and where the next slice begins. Commits may happen between slices.</summary>
+    public (List<IndexedName> Names, string? Next) Slice(ChosenTables tables, string from)
+    {
+        var bucket = Current(tables.BucketOf(NameBucket.KeyOf(from)));
+        var next = bucket.High.Length == 0 ? null : NameBucket.NameOf(bucket.High);
+        var newest = recent.From(from).Select(header => header.Indexed).TakeWhile(IsInSlice).Take(RecentPerSlice + 1).ToList();
+        if (newest.Count > RecentPerSlice)
+            next = newest[^1].Name;
+        var indexed = bucket.Entries().Select(entry => new IndexedName(NameBucket.NameOf(entry.Key.Span), entry.Position));
+        return ([.. indexed.Union(newest).Where(IsInSlice).OrderBy(name => name.Name, StringComparer.Ordinal)], next);
+
+        bool IsInSlice(IndexedName name) =>
+            string.CompareOrdinal(name.Name, from) >= 0 && (next is null || string.CompareOrdinal(name.Name, next) < 0);
     }
 
     /// <summary>Adds the names of new rows to the writer's transaction, and commits it.</summary>
@@ -89,25 +114,26 @@ internal sealed class StoreIndex(Lock gate, long recentBytes)
     {
         if (LacksNames)
             WriteAllNames(tables);
-        if (added.Count > 0)
-            tables.WriteNames(added);
+        tables.WriteNames(added.Select(header => header.Indexed));
+        var before = added.Count > 0 ? added[0].Position - 1 : state.Head;
         // Each commit merges more than it adds, so a pass ends, and no single commit is long.
-        var merged = Merge(tables, state.Head - (ulong)added.Count, bytes: 3L * added.Sum(header => RecentNames.BytesOf(header.Name)));
-        var (replaced, written) = WriteToBuckets(tables, merged);
-        hash ^= HashOf(replaced) ^ HashOf(written);
-        // A reader sees either the old buckets or the new ones.
-        lock (gate)
-            checksums.UnionWith(written);
-        tables.Commit(new StateRecord(state, indexedThrough, hash, scrubbedThrough));
-        LacksNames = false;
-        lock (gate)
+        var merged = Merge(tables, before, bytes: 3L * added.Sum(header => RecentNames.BytesOf(header.Name)));
+        Commit(tables, WriteToBuckets(tables, merged), state, scrubbedThrough, () =>
         {
-            checksums.ExceptWith(replaced.Except(written));
             foreach (var header in added)
                 recent.Add(header);
             merged.ForEach(recent.Remove);
-        }
+        });
     }
+
+    /// <summary>Commits the writer's transaction, which has deleted the rows of these names.</summary>
+    /// <param name="fromBuckets">False: the buckets keep the names for now. True: the names are sorted, and close together.</param>
+    public void Remove(ChosenTables tables, IReadOnlyList<IndexedName> names, bool fromBuckets, StoreState state, ulong scrubbedThrough) =>
+        Commit(tables, fromBuckets ? RemoveFromBuckets(tables, names) : ([], []), state, scrubbedThrough, () =>
+        {
+            foreach (var header in names.Select(name => recent.Find(name.Name)).OfType<RowHeader>())
+                recent.Remove(header);
+        });
 
     /// <summary>Reads the whole index, and returns the size of each part. Commits may happen between two parts.</summary>
     /// <exception cref="DamagedRecordException">A part is damaged or stale.</exception>
@@ -118,9 +144,56 @@ internal sealed class StoreIndex(Lock gate, long recentBytes)
         if (LacksNames)
             yield break;
         var copies = tables.Names().Where(copy => copy.Position > indexedThrough).ToList();
-        if ((ulong)copies.Count != head() - indexedThrough || !checksums.SetEquals(tables.BucketChecksums()))
+        if (!HasAllNames(tables, copies, head()) || !checksums.SetEquals(tables.BucketChecksums()))
             throw new DamagedRecordException("a part of its index is missing, or does not match its checksum");
         yield return copies.Sum(copy => (long)ChosenRow.BytesOf(copy.Name)) + (checksums.Count * sizeof(long));
+    }
+
+    private bool HasAllNames(ChosenTables tables, List<IndexedName> copies, ulong head)
+    {
+        var named = copies.Select(copy => copy.Position).ToHashSet();
+        for (var position = indexedThrough + 1; position <= head; position++)
+        {
+            if (named.Contains(position))
+                continue;
+            if (tables.Gaps.Find(position) is not { } gap)
+                return false;
+            position = gap.Last;
+        }
+        return true;
+    }
+
+    private void Commit(
+        ChosenTables tables, (List<long> Replaced, List<long> Written) buckets, StoreState state, ulong scrubbed, Action changeMemory)
+    {
+        var (replaced, written) = buckets;
+        hash ^= HashOf(replaced) ^ HashOf(written);
+        // A reader sees either the old buckets or the new ones.
+        lock (gate)
+            checksums.UnionWith(written);
+        tables.Commit(new StateRecord(state, indexedThrough, hash, scrubbed));
+        LacksNames = false;
+        lock (gate)
+        {
+            checksums.ExceptWith(replaced.Except(written));
+            changeMemory();
+        }
+    }
+
+    // The next bucket is written again too, so that no empty bucket remains.
+    private (List<long> Replaced, List<long> Written) RemoveFromBuckets(ChosenTables tables, IReadOnlyList<IndexedName> names)
+    {
+        var (run, last) = (new List<NameBucket>(), NameBucket.KeyOf(names[^1].Name));
+        foreach (var bucket in tables.BucketsFrom(NameBucket.KeyOf(names[0].Name)))
+        {
+            run.Add(Current(bucket));
+            if (bucket.Low.AsSpan().SequenceCompareTo(last) > 0)
+                break;
+        }
+        var parts = NameBucket.Without(run, names.Select(name => name.Position).ToHashSet()).ToList();
+        run.ForEach(tables.Delete);
+        parts.ForEach(tables.Write);
+        return (run.ConvertAll(ChosenTables.ChecksumOf), parts.ConvertAll(ChosenTables.ChecksumOf));
     }
 
     private NameBucket Current(NameBucket bucket) =>
@@ -143,7 +216,7 @@ internal sealed class StoreIndex(Lock gate, long recentBytes)
     {
         tables.AddTablesForRepair();
         foreach (var headers in Recent.OrderBy(header => header.Position).Chunk(NamesPerRecord))
-            tables.WriteNames(headers);
+            tables.WriteNames(headers.Select(header => header.Indexed));
     }
 
     // Continues the pass, and returns the names that are due for the buckets.

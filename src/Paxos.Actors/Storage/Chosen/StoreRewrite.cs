@@ -16,9 +16,10 @@ internal sealed class StoreRewrite(ChosenStore store)
     private readonly string file = NewDirectory.RealPath(store.Path);
     private readonly List<RowHeader> holes = [];
     private ulong unnamed;
+    private ulong vacant;
 
     /// <summary>The room that the new file needs.</summary>
-    public long Bytes => new FileInfo(file).Length;
+    public long Bytes => new FileInfo(file).Length - (store.State.Retired.IsEmpty ? 0 : store.Tables.FreeBytes);
 
     /// <summary>Deletes what a crash during a rewrite has left.</summary>
     public static void DeleteUnfinished(string file)
@@ -43,6 +44,8 @@ internal sealed class StoreRewrite(ChosenStore store)
             {
                 fresh.PrepareForWriting();
                 fresh.Create();
+                if (!store.State.Retired.IsEmpty)
+                    fresh.WriteRanges(store.State.Retired);
                 foreach (var step in CopyRows(fresh).Concat(NameMissingRows(fresh)).Concat(BuildIndex(fresh)))
                     yield return step;
                 SqliteFiles.SyncLog(fresh.Connection);
@@ -64,13 +67,19 @@ internal sealed class StoreRewrite(ChosenStore store)
             fresh.Begin();
             foreach (var row in store.Tables.Rows(copied, store.State.Head))
             {
+                CopyGap(fresh, new Gap(copied, row.Position - 1));
                 copied = row.Position;
                 if (row.Header is { } header)
                     fresh.Replace(row.Position, header.Name, row.Value);
                 else
                     unnamed++;
-                if ((bytes += ChosenRow.BytesOf(row.Header?.Name ?? "") + (row.Value?.Bytes.Length ?? 0)) >= CommitBytes)
+                if ((bytes += row.Bytes) >= CommitBytes)
                     break;
+            }
+            if (bytes < CommitBytes)
+            {
+                CopyGap(fresh, new Gap(copied, store.State.Head));
+                copied = store.State.Head;
             }
             fresh.Commit();
             yield return true;
@@ -80,13 +89,15 @@ internal sealed class StoreRewrite(ChosenStore store)
             store.Tables.CheckSchema();
     }
 
+    private void CopyGap(ChosenTables fresh, Gap gap) => vacant += gap.Length > 0 ? fresh.Gaps.Add(gap) : 0;
+
     private IEnumerable<bool> NameMissingRows(ChosenTables fresh)
     {
-        var copies = store.Index.Recent.Select(header => (header.Name, header.Position)).Concat(store.Tables.SecondCopies());
+        var copies = store.Index.Recent.Select(header => header.Indexed).Concat(store.Tables.SecondCopies());
         foreach (var chunk in copies.TakeWhile(_ => unnamed > 0).Where(copy => copy.Position <= store.State.Head).Chunk(NamesPerCommit))
         {
             fresh.Begin();
-            foreach (var (name, position) in chunk.Where(copy => !fresh.Headers(copy.Position - 1, copy.Position).First().Exists))
+            foreach (var (name, position) in chunk.Where(copy => fresh.Headers(copy.Position - 1, copy.Position).Any(row => !row.Exists)))
             {
                 fresh.Replace(position, name, value: null);
                 unnamed--;
@@ -101,19 +112,20 @@ internal sealed class StoreRewrite(ChosenStore store)
         var index = new StoreIndex(new Lock(), store.RecentBytes);
         index.Load(fresh, fresh.ReadState(), _ => { });
         // Small commits, because the memory must hold the names of one commit in addition.
-        var perCommit = (ulong)Math.Clamp(store.RecentBytes / 1024, 1, NamesPerCommit);
+        var perCommit = (int)Math.Clamp(store.RecentBytes / 1024, 1, NamesPerCommit);
         for (var done = 0UL; done < store.State.Head;)
         {
-            var through = Math.Min(done + perCommit, store.State.Head);
-            List<RowHeader> headers = [.. fresh.Headers(done, through).Select(row => row.Header ?? throw BothCopiesLost(row))];
+            var rows = fresh.Headers(done, store.State.Head).Take(perCommit);
+            List<RowHeader> headers = [.. rows.Select(row => row.Header ?? throw BothCopiesLost(row))];
+            done = headers.Count > 0 ? headers[^1].Position : store.State.Head;
             holes.AddRange(headers.Where(header => header.Digest == 0).Take(ChosenStore.MaxHoles - holes.Count));
             fresh.Begin();
-            index.Commit(fresh, headers, StoreState.Empty with { Head = done = through }, scrubbedThrough: 0);
+            index.Commit(fresh, headers, StoreState.Empty with { Head = done }, scrubbedThrough: 0);
             yield return true;
         }
         // The scrub finds the holes for which the list had no room.
         fresh.Begin();
-        index.Commit(fresh, [], store.State, scrubbedThrough: holes.Count > 0 ? holes[0].Position - 1 : 0);
+        index.Commit(fresh, [], store.State with { Vacant = vacant }, scrubbedThrough: holes.Count > 0 ? holes[0].Position - 1 : 0);
     }
 
     // After this, a crash between the deletion of the log and the rename leaves the old file complete.

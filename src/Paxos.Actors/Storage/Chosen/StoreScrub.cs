@@ -7,6 +7,7 @@ namespace Paxos.Actors.Storage;
 internal static class StoreScrub
 {
     private const int SliceBytes = 32 * 1024;
+    private const int GapBytes = 64;
 
     /// <summary>
     /// Continues the pass, and returns the size of each part that it has read. The store notes damaged rows by itself. Commits may happen
@@ -23,10 +24,24 @@ internal static class StoreScrub
         }
         foreach (var bytes in store.Index.Check(store.Tables, () => store.State.Head))
             yield return bytes;
+        foreach (var bytes in CheckRanges(store.Tables, () => store.State))
+            yield return bytes;
         if (store.Tables.ReadState().State != store.State)
             throw new DamagedRecordException("its state is out of date");
         store.Tables.CheckSchema();
         store.ScrubbedThrough = 0;
+    }
+
+    /// <summary>Reads both copies of the gaps, and the second copy of the ranges.</summary>
+    /// <exception cref="DamagedRecordException">A copy is damaged or stale.</exception>
+    public static IEnumerable<long> CheckRanges(ChosenTables tables, Func<StoreState> state)
+    {
+        if (state().Retired.IsEmpty)
+            yield break;
+        foreach (var _ in tables.Gaps.From(0))
+            yield return GapBytes;
+        if (tables.ReadRanges() != state().Retired)
+            throw new DamagedRecordException("the second copy of its retired ranges is missing, or does not match its checksum");
     }
 
     private static long ReadRows(ChosenStore store, ulong end)
@@ -37,9 +52,11 @@ internal static class StoreScrub
             store.ScrubbedThrough = row.Position;
             if (row.Value is null)
                 damaged.Add(row);
-            if ((bytes += ChosenRow.BytesOf(row.Header?.Name ?? "") + (row.Value?.Bytes.Length ?? 0)) >= SliceBytes)
+            if ((bytes += row.Bytes) >= SliceBytes)
                 break;
         }
+        if (bytes < SliceBytes)
+            store.ScrubbedThrough = end;
         store.NoteDamaged(damaged);
         return bytes;
     }

@@ -16,11 +16,22 @@ internal static class EndpointRound
     private static readonly TimeSpan EachTimeout = TimeSpan.FromSeconds(7);
     private static readonly TimeSpan TotalTimeout = TimeSpan.FromSeconds(15);
 
+    public static Task<Outcome> RunAsync(
+        NodeClient node, IReadOnlyList<Uri> endpoints, Func<Uri, CancellationToken, Task<Answer>> ask, CancellationToken ct) =>
+        RunAsync(node, endpoints, ask, longer: TimeSpan.Zero, isRead: false, ct);
+
+    /// <param name="longer">The time that a node may need in addition.</param>
+    /// <param name="isRead">True: an unknown outcome does not hide a later node's refusal.</param>
     public static async Task<Outcome> RunAsync(
-        NodeClient node, IReadOnlyList<Uri> endpoints, Func<Uri, CancellationToken, Task<Answer>> ask, CancellationToken ct)
+        NodeClient node,
+        IReadOnlyList<Uri> endpoints,
+        Func<Uri, CancellationToken, Task<Answer>> ask,
+        TimeSpan longer,
+        bool isRead,
+        CancellationToken ct)
     {
         using var total = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        total.CancelAfter(TotalTimeout);
+        total.CancelAfter(TotalTimeout + longer);
         var said = new List<string>();
         var code = ExitCode.Usage;
         await foreach (var (endpoint, silent) in SideBySide.AskAsync(endpoints, node.ProbeAsync, total.Token))
@@ -28,12 +39,12 @@ internal static class EndpointRound
             if (total.IsCancellationRequested)
                 break;
             using var each = CancellationTokenSource.CreateLinkedTokenSource(total.Token);
-            each.CancelAfter(EachTimeout);
+            each.CancelAfter(EachTimeout + longer);
             switch (silent ?? await ask(endpoint, each.Token))
             {
                 case Answer.Settled settled:
                     return new Outcome(ExitCode.Done, settled, endpoint, said);
-                case Answer.Invalid invalid when code != ExitCode.Unknown:
+                case Answer.Invalid invalid when code != ExitCode.Unknown || isRead:
                     return new Outcome(invalid.Code, null, endpoint, [Line(endpoint, invalid.Detail)]);
                 // An earlier endpoint may have executed the request. A usage error would wrongly say that nothing was done.
                 case Answer.Invalid invalid:

@@ -54,6 +54,16 @@ internal sealed class NodeClient : IDisposable
         isWrite: false,
         ct);
 
+    /// <summary>Reads a decision, after the node has waited for it for up to this time.</summary>
+    public Task<Answer> WaitAsync(Uri endpoint, string name, TimeSpan patience, CancellationToken ct) => SendAsync(
+        () => new HttpRequestMessage(HttpMethod.Get, endpoint.At(FormattableString.Invariant(
+            $"{DecisionRoute.Prefix}{RequestTarget.Encode(name)}?wait={(long)patience.TotalMilliseconds}ms"))),
+        async (response, token) => response is { StatusCode: HttpStatusCode.OK, Content.Headers.ContentType.MediaType: "text/plain" }
+            ? new Answer.Decided(await response.Content.ReadAsByteArrayAsync(token), Mine: false)
+            : null,
+        isWrite: false,
+        ct);
+
     /// <summary>Sends a request whose answer is an <see cref="Answer.Document{T}"/>.</summary>
     public Task<Answer> SendAsync<T>(Uri endpoint, JsonRequest<T> request, CancellationToken ct) => SendAsync(
         () => request.For(endpoint),
@@ -194,6 +204,8 @@ internal sealed class NodeClient : IDisposable
             503 when problem.Type == Problem.NoLeader && !isWrite => new Answer.Unknown(problem.Detail),
             429 or 503 or 507 => new Answer.Refused(problem.Detail),
             >= 500 => new Answer.Unknown(problem.Detail),
+            _ when problem.Type is Problem.NotDecided => new Answer.Absent(),
+            _ when problem.Type is Problem.Retired or Problem.RetirementRefused => new Answer.Invalid(problem.Detail, ExitCode.Refused),
             _ when problem.Type is Problem.StaleToken or Problem.SessionEnded => new Answer.Invalid(problem.Detail, ExitCode.Refused),
             401 or 403 => new Answer.Invalid(problem.Detail, ExitCode.Refused),
             _ => new Answer.Invalid(problem.Detail),

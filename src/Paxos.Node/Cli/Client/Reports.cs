@@ -4,6 +4,8 @@ namespace Paxos.Node.Client;
 
 internal sealed record DecideReport(string Name, string Value, bool Mine, string Endpoint);
 
+internal sealed record WaitReport(string Name, string Value, string Endpoint);
+
 internal sealed record TokenReport(string Name, string Token);
 
 internal sealed record CountReport(long Count);
@@ -48,7 +50,11 @@ internal sealed record DoctorReport(
     string LogsIn,
     int? Decisions,
     IReadOnlyList<DoctorGroup> Groups,
-    IReadOnlyList<DoctorProblem> Problems);
+    IReadOnlyList<DoctorProblem> Problems,
+    IReadOnlyList<DoctorRange> Retired);
+
+/// <inheritdoc cref="Protocol.SingleDecree.RetiredRange"/>
+internal sealed record DoctorRange(string Prefix, string? Below);
 
 /// <param name="Snapshots">The slots of the intact snapshots, the newest first.</param>
 /// <param name="Slot">The last slot that the node can apply with its own data.</param>

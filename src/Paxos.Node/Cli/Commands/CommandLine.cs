@@ -85,6 +85,8 @@ internal static class CommandLine
         NodeCommand.Create(),
         CertificatesCommand.Create(),
         DecideCommand.Create(),
+        WaitCommand.Create(),
+        RetireCommand.Create(),
         GetCommand.Create(),
         WriteCommands.Set(),
         WriteCommands.CompareAndSet(),

@@ -71,7 +71,8 @@ internal static class DoctorCommand
                 node.IsJournalElsewhere ? Elsewhere : node.HasSegments ? "segments" : "sqlite",
                 node.Decisions?.Count,
                 [.. node.Logs.Select(Describe)],
-                [.. node.Problems.Where(problem => problem.IsDamage).Select(problem => new DoctorProblem(problem.What, problem.WayOut))]);
+                [.. node.Problems.Where(problem => problem.IsDamage).Select(problem => new DoctorProblem(problem.What, problem.WayOut))],
+                [.. node.Decisions?.Store.Retired.Items.Select(range => new DoctorRange(range.Prefix, range.Below)) ?? []]);
         }
         finally
         {
@@ -100,6 +101,8 @@ internal static class DoctorCommand
             ? "Journal      elsewhere, for example in PostgreSQL. It is not checked"
             : Invariant($"Journal      {report.JournalBytes} bytes, {report.Records} records, logs in {report.LogsIn}");
         yield return Invariant($"Decisions    {report.Decisions ?? 0}");
+        foreach (var (prefix, below) in report.Retired)
+            yield return Printable.Line($"Retired      {new Protocol.SingleDecree.RetiredRange(prefix, below)}");
         yield return "";
         foreach (var line in StatusTable.Align([Heading, .. report.Groups.Select(Row)]))
             yield return line;

@@ -69,6 +69,8 @@ internal static class RecoverCommand
         if (leftOut == 0 && old.Decisions is { Open.Count: > 0 and var open })
             yield return Invariant($"  Node {old.Identity.Node} had accepted {open} of them without hearing that they were decided. They are decided now.");
         yield return $"Missing: all writes and decisions that node {old.Identity.Node} had not received when it stopped.";
+        if (old.Decisions is { Store: { Retired.IsEmpty: false } or { Loss: not null } })
+            yield return "Missing: all retirements that this node had not received, or has lost. Their names are open again: repeat them.";
         if (old.Decisions is not null && !old.HasAllDecisions)
             yield return "Missing: decisions from before this node had a vote, because it had not taken over all of them.";
         if (old.Decisions is { Unnamed: > 0 })

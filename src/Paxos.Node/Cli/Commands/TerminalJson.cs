@@ -6,6 +6,7 @@ using Paxos.Node.Http;
 namespace Paxos.Node.Commands;
 
 [JsonSerializable(typeof(DecideReport))]
+[JsonSerializable(typeof(WaitReport))]
 [JsonSerializable(typeof(IReadOnlyList<EndpointStatus>))]
 [JsonSerializable(typeof(BallotDocument))]
 [JsonSerializable(typeof(BenchResult))]

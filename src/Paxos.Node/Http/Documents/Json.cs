@@ -26,6 +26,7 @@ namespace Paxos.Node.Http;
 [JsonSerializable(typeof(DeletedDocument))]
 [JsonSerializable(typeof(SessionDocument))]
 [JsonSerializable(typeof(DecisionPage))]
+[JsonSerializable(typeof(RetirementDocument))]
 [JsonSerializable(typeof(LeasePage))]
 internal sealed partial class Json : JsonSerializerContext
 {

@@ -9,6 +9,10 @@ internal sealed record ScenarioDocument(string Name, string Title, string? Proto
 
 internal sealed record ScenariosDocument(IReadOnlyList<ScenarioDocument> Items);
 
+/// <param name="Retired">False: it was a dry run.</param>
+/// <inheritdoc cref="Actors.Decisions.Decision.Retirement"/>
+internal sealed record RetirementDocument(string Prefix, string? Below, bool Retired, long Count, string? Newest, string? Refusal);
+
 internal sealed record UsersDocument(IReadOnlyList<User> Users);
 
 /// <param name="Data">In base64. Null: it was created without data.</param>

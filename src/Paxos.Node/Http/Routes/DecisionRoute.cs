@@ -1,9 +1,12 @@
 using System.Text;
 using Paxos.Actors;
+using Paxos.Actors.Decisions;
+using Paxos.Actors.Exceptions;
 
 namespace Paxos.Node.Http;
 
-internal sealed class DecisionRoute(IDecisions decisions)
+/// <param name="stopping">Ends the waits.</param>
+internal sealed class DecisionRoute(IDecisions decisions, TimeProvider time, CancellationToken stopping)
 {
     public const string Prefix = "/v1/decisions/";
     public const string DecidedHeader = "Paxos-Decided";
@@ -12,16 +15,43 @@ internal sealed class DecisionRoute(IDecisions decisions)
 
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    public void Map(IEndpointRouteBuilder app) => Resource.Map(app, Prefix, Rule.Key, hasName: true).GetAndHead(ReadAsync).Post(DecideAsync);
+    public void Map(IEndpointRouteBuilder app) =>
+        Resource.Map(app, Prefix, Rule.Key, hasName: true).GetAndHead(ReadAsync, RequestInputs.Query("wait")).Post(DecideAsync);
 
     private async Task<Problem?> ReadAsync(HttpContext context)
     {
         var name = RequestTarget.Name(context);
-        if (await decisions.ReadDecisionAsync(name, context.RequestAborted) is not { } value)
+        if ((await WaitAsync(context, name) ?? await decisions.ReadDecisionAsync(name, context.RequestAborted)) is not { } value)
             return Problem.Undecided(name);
         await WriteAsync(context, value);
         return null;
     }
+
+    // Returns null if the request does not wait, or its time is up.
+    private async Task<string?> WaitAsync(HttpContext context, string name)
+    {
+        if (RequestTarget.Parameter(context, "wait") is not { } text || PatienceOf(text) is var patience && patience == TimeSpan.Zero)
+            return null;
+        using var timeout = new CancellationTokenSource(patience, time);
+        using var any = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping, context.RequestAborted);
+        try
+        {
+            return await decisions.WaitForDecisionAsync(name, any.Token);
+        }
+        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            return timeout.IsCancellationRequested
+                ? null
+                : throw new NotAppliedException(NotAppliedReason.NotMember, "This node is stopping. Wait at another node.");
+        }
+    }
+
+    private static TimeSpan PatienceOf(string text) => (QueryValues.Seconds(text), QueryValues.Boolean(text)) switch
+    {
+        (>= 0 and var seconds, _) when (double)seconds <= Decision.Wait.MaxTimeout.TotalSeconds => TimeSpan.FromSeconds((double)seconds),
+        (null, { } waits) => waits ? Timeout.InfiniteTimeSpan : TimeSpan.Zero,
+        _ => throw new ArgumentException($"wait: '{text}' is no time of up to 30 days. Write seconds, or a time such as 500ms, 10s or 5m."),
+    };
 
     private async Task<Problem?> DecideAsync(HttpContext context)
     {

@@ -11,6 +11,8 @@ internal interface IDecisions
     Task<string> DecideAsync(string name, string value, CancellationToken ct);
 
     Task<string?> ReadDecisionAsync(string name, CancellationToken ct);
+
+    Task<string> WaitForDecisionAsync(string name, CancellationToken ct);
 }
 
 internal sealed class NodeDecisions(PaxosExtension paxos) : IDecisions
@@ -20,4 +22,6 @@ internal sealed class NodeDecisions(PaxosExtension paxos) : IDecisions
     public Task<string> DecideAsync(string name, string value, CancellationToken ct) => paxos.DecideAsync(name, value, ct);
 
     public Task<string?> ReadDecisionAsync(string name, CancellationToken ct) => paxos.ReadDecisionAsync(name, ct);
+
+    public Task<string> WaitForDecisionAsync(string name, CancellationToken ct) => paxos.WaitForDecisionAsync(name, ct);
 }

@@ -11,9 +11,11 @@ internal sealed class ListRoutes(IPaxos paxos)
 {
     private static readonly RequestInputs Paging = RequestInputs.Query("prefix", "after", "limit");
 
-    public void Map(IEndpointRouteBuilder app)
+    public void Map(IEndpointRouteBuilder app, RetirementRoute retirement)
     {
-        Resource.Map(app, "/v1/decisions", Rule.Prefix).GetAndHead(DecisionsAsync, Paging);
+        Resource.Map(app, RetirementRoute.Path, Rule.Prefix)
+            .GetAndHead(DecisionsAsync, Paging)
+            .Delete(retirement.RetireAsync, RetirementRoute.Inputs);
         Resource.Map(app, "/v1/locks", Rule.CurrentUser).GetAndHead(context => LeasesAsync(context, LeaseNames.Lock), Paging);
         Resource.Map(app, "/v1/leases", Rule.CurrentUser).GetAndHead(context => LeasesAsync(context, LeaseNames.Lease), Paging);
         Resource.Map(app, "/v1/elections", Rule.CurrentUser).GetAndHead(context => LeasesAsync(context, LeaseNames.Election), Paging);

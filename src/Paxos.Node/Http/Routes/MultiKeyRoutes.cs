@@ -44,7 +44,7 @@ internal sealed class MultiKeyRoutes(ReplicatedRegisters registers)
     }
 
     // The client may rely on that input to limit the change, as with If-Match or limit=1.
-    private static void RefuseIgnoredInputs(HttpContext context)
+    public static void RefuseIgnoredInputs(HttpContext context)
     {
         if (context.Response.Headers[RequestInputs.WarningHeader] is [{ } warning, ..])
             throw new ArgumentException($"Nothing was applied, because the request has an input without effect. {warning.Replace("was ignored", "is not supported")}");

@@ -27,14 +27,18 @@ internal enum Presence
 
 /// <summary>What a node knows about one name. The default: it has not learned a value.</summary>
 /// <param name="IsDamaged">True if the name is decided, or may be, but damage hides its value.</param>
-internal readonly record struct Lookup(Value? Chosen, bool IsDamaged = false)
+/// <param name="Retired">The range that covers the name, or null.</param>
+internal readonly record struct Lookup(Value? Chosen, bool IsDamaged = false, RetiredRange? Retired = null)
 {
     public static readonly Lookup Damaged = new(null, IsDamaged: true);
+
+    /// <summary>The message that answers every request for the name. Null: the name needs a vote, or damage hides its value.</summary>
+    public InstanceMessage? Answer => Retired is { } range ? new Retired(range) : Chosen is { } value ? new Chosen(value) : null;
 }
 
 /// <summary>
-/// The chosen values on a node's disk, one row for each name. Rows have the positions 1, 2, 3 in their order of arrival. A read that fails
-/// throws, because a failure must never look like a missing row.
+/// The chosen values on a node's disk, one row for each name. Rows and retired ranges have the positions 1, 2, 3 in their order of arrival.
+/// A read that fails throws, because a failure must never look like a missing row.
 /// </summary>
 internal interface IChosenStore
 {
@@ -49,10 +53,12 @@ internal interface IChosenStore
     void Fill(IReadOnlyList<ChosenRow> rows);
 
     /// <summary>Adds absent rows and replaces the state, in one transaction that is durable when the call returns.</summary>
+    /// <param name="next">If it has new ranges, they take one position, and there are no rows.</param>
     void Append(IReadOnlyList<ChosenRow> rows, StoreState next);
 
     /// <summary>Returns the rows after a position, up to the one with which they reach the size. They end before a hole.</summary>
-    IReadOnlyList<ChosenRow> ReadAfter(ulong position, int bytes);
+    /// <returns>The rows that are not retired, and the last position that was read.</returns>
+    (IReadOnlyList<ChosenRow> Rows, ulong End) ReadAfter(ulong position, int bytes);
 }
 
 /// <summary>What the acceptor may ask about the values that its node has learned. A lookup that fails throws.</summary>
@@ -61,9 +67,9 @@ internal interface IKnownValues
     /// <summary>The position of the last durable <see cref="StoreMarked"/>.</summary>
     ulong Marked { get; }
 
-    /// <summary>Finds all marked rows, and may find values that are only in memory.</summary>
+    /// <summary>Finds all marked rows and ranges, and may find values that are only in memory.</summary>
     Lookup Find(string name);
 
-    /// <summary>Returns true if the store has the name, and a durable <see cref="StoreMarked"/> covers its row.</summary>
+    /// <summary>Returns true if a durable <see cref="StoreMarked"/> covers the name's row, or a range with the name.</summary>
     bool IsMarked(string name);
 }

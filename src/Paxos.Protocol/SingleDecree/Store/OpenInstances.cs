@@ -7,8 +7,8 @@ namespace Paxos.Protocol.SingleDecree;
 
 /// <summary>The acceptor of all names. It runs one <see cref="Acceptor"/> for each name that is not in the store yet.</summary>
 /// <remarks>
-/// Invariant: nothing is forgotten. An instance with a value is dropped only when a mark covers its row, and the store answers from then
-/// on. An instance with only a promise is dropped only under the floor, which is a promise for all names.
+/// Invariant: nothing is forgotten. An instance with a value is dropped only when a mark covers its row or its range, and the store answers
+/// from then on. An instance with only a promise is dropped only then, or under the floor, which is a promise for all names.
 /// </remarks>
 internal sealed class OpenInstances(IKnownValues known)
 {
@@ -38,9 +38,9 @@ internal sealed class OpenInstances(IKnownValues known)
         // A missing instance may have been dropped, and a new acceptor would vote as if it had accepted nothing. An open instance must not
         // hide a row either, because a move may have brought the value only as that row.
         var stored = instance is null || message is not (Accept or Chosen) ? known.Find(name) : default;
-        if (stored.Chosen is { } value)
+        if (stored.Answer is { } answer)
         {
-            effects.Send(from, new Chosen(value));
+            effects.Send(from, answer);
             return;
         }
         // The node has forgotten its vote with the row, so for this name it is like a node that is down.

@@ -59,6 +59,15 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
         Mark(rows, effects);
     }
 
+    /// <summary>Stores ranges. The rows that they cover may be deleted only after the mark.</summary>
+    public void Retire(RetiredRanges ranges, Effects effects)
+    {
+        if (store.State.Retire(ranges) is var next && next.Head == store.State.Head)
+            return;
+        store.Append([], next);
+        Mark([], effects);
+    }
+
     /// <summary>A voter's heartbeat has its marked position. Heartbeats also repeat the requests that were lost.</summary>
     public void Hear(Member voter, ulong head, Effects effects)
     {
@@ -88,7 +97,11 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
     {
         switch (message)
         {
-            case FetchRows m:
+            case StoreRange m:
+                Retire(RetiredRanges.Of(m.Range), effects);
+                effects.Tell(new RangeMarked(from, m.Id));
+                break;
+            case FetchRows m when !m.IgnoresRanges || store.State.Retired.IsEmpty:
                 SendPages(from, m, effects);
                 break;
             case Rows m when m.Source.Id == from && Continues(m):
@@ -103,10 +116,11 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
         var pages = new List<Rows>();
         for (var after = request.After; after < store.State.Head && pages.Count <= Math.Clamp(request.MorePages, 0, burstPages - 1);)
         {
-            if (store.ReadAfter(after, pageBytes) is not [_, ..] rows)
+            var (rows, end) = store.ReadAfter(after, pageBytes);
+            if (end == after)
                 break;
-            pages.Add(new Rows(self, after, new([.. rows]), store.State));
-            after = pages[^1].End;
+            pages.Add(new Rows(self, after, new([.. rows]), store.State) { Skipped = end - after - (ulong)rows.Count });
+            after = end;
         }
         for (var i = 0; i < pages.Count; i++)
             effects.Send(to, pages[i] with { Burst = Burst.Of(i, pages.Count, pages[^1].End) });
@@ -117,6 +131,8 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
 
     private void On(Rows page, Now now, Effects effects)
     {
+        // The ranges come before the cursor. Otherwise this store could have neither a deleted row nor the range that stands for it.
+        Retire(page.State.Retired, effects);
         var absent = FillHoles(page.Items);
         var reached = new Cursor(page.Source, page.End);
         var before = store.State;
@@ -177,12 +193,12 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
         }
     }
 
-    // Returns the rows that the store lacks.
+    // Returns the rows that the store lacks, and has not retired.
     private List<ChosenRow> FillHoles(IReadOnlyList<ChosenRow> rows)
     {
         var (absent, repairs) = (new List<ChosenRow>(), new List<ChosenRow>());
         var added = new Dictionary<string, Value>(StringComparer.Ordinal);
-        foreach (var row in rows)
+        foreach (var row in rows.Where(row => !store.State.Retired.Covers(row.Name)))
         {
             var presence = store.Compare(row);
             if (presence == Presence.Same)
@@ -204,7 +220,7 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
             marked = store.State.Head;
             effects.Persist(new StoreMarked(marked));
         }
-        effects.Tell(new RowsMarked(marked, new([.. rows])));
+        effects.Tell(new RowsMarked(marked, new([.. rows]), store.State.Retired));
     }
 
     /// <param name="Before">The position in the previous heartbeat.</param>

@@ -8,14 +8,20 @@ internal sealed record FetchRows(ulong After) : EpochMessage
     /// <summary>How many more pages than one the sender asks for. Earlier versions send one.</summary>
     public int MorePages { get; init; }
 
+    /// <summary>True if the sender's version would ignore the ranges of a page, and take their names for undecided.</summary>
+    public bool IgnoresRanges { get; init; }
+
     public override string ToString() => $"FetchRows(after {After})";
 }
 
 /// <summary>Answers a <see cref="FetchRows"/> with consecutive rows. A durable mark covers all of <paramref name="State"/>.</summary>
 internal sealed record Rows(Member Source, ulong After, EquatableArray<ChosenRow> Items, StoreState State) : EpochMessage
 {
-    /// <summary>The position of the last row.</summary>
-    public ulong End => After + (ulong)Items.Count;
+    /// <summary>The number of positions in the page that have no item, because of the ranges in the state.</summary>
+    public ulong Skipped { get; init; }
+
+    /// <summary>The last position of the page.</summary>
+    public ulong End => After + (ulong)Items.Count + Skipped;
 
     public Burst Burst { get; init; }
 
@@ -44,7 +50,8 @@ internal sealed record FloorRaised(Ballot Floor) : Event
 /// A mark is durable. The host must let <see cref="IKnownValues.IsMarked"/> see it, and then call <see cref="OpenInstances.OnMarked"/>.
 /// </summary>
 /// <param name="Items">Some of the rows that the mark covers. The acceptor finds the others by itself.</param>
-internal sealed record RowsMarked(ulong Through, EquatableArray<ChosenRow> Items) : Effect.Told;
+/// <param name="Retired">All ranges that the mark covers. From now on, the host may delete their rows.</param>
+internal sealed record RowsMarked(ulong Through, EquatableArray<ChosenRow> Items, RetiredRanges Retired = default) : Effect.Told;
 
 /// <summary>The store ends before the last mark, so the node must not vote.</summary>
 internal sealed record RowsLost(ulong Head, ulong Marked) : Effect.Told;

@@ -4,7 +4,7 @@ namespace Paxos.Protocol.SingleDecree;
 internal readonly record struct Cursor(Member Source, ulong Position);
 
 /// <summary>What a store knows about its rows. It is committed together with them.</summary>
-/// <param name="Head">The position of the last row, or 0.</param>
+/// <param name="Head">The last position, or 0.</param>
 /// <param name="Cursors">How far the store has replicated others. The one that has advanced last comes last.</param>
 /// <param name="CopiedThrough">All rows up to this position came from other stores, within <paramref name="CopiedFrom"/>.</param>
 internal sealed record StoreState(ulong Head, EquatableArray<Cursor> Cursors, ulong CopiedThrough, EquatableArray<Cursor> CopiedFrom)
@@ -13,6 +13,15 @@ internal sealed record StoreState(ulong Head, EquatableArray<Cursor> Cursors, ul
     private const int MaxCursors = 2 * Configuration.MaxVoters;
 
     public static readonly StoreState Empty = new(0, default, 0, default);
+
+    /// <summary>They stand for the rows that they cover, in every statement about a cursor or a mark.</summary>
+    public RetiredRanges Retired { get; init; }
+
+    /// <summary>The number of positions without a row, because the row is deleted, or a range has taken the position.</summary>
+    public ulong Vacant { get; init; }
+
+    /// <summary>The number of rows.</summary>
+    public ulong Count => Head - Vacant;
 
     /// <summary>True if every row came from another store.</summary>
     public bool IsCopy => CopiedThrough == Head;
@@ -30,6 +39,13 @@ internal sealed record StoreState(ulong Head, EquatableArray<Cursor> Cursors, ul
 
     public StoreState Add(int count) => this with { Head = Head + (ulong)count };
 
+    /// <summary>Returns the state with these ranges. New ones take a position, so that marks, heartbeats and moves cover them.</summary>
+    /// <remarks>A copy remains a copy, because every page has all ranges.</remarks>
+    public StoreState Retire(RetiredRanges ranges) => Retired.With(ranges) is var all && all == Retired
+        ? this
+        : Add(1) with { Retired = all, Vacant = Vacant + 1, CopiedThrough = IsCopy ? Head + 1 : CopiedThrough };
+
+    /// <summary>Writes all but <see cref="Retired"/> and <see cref="Vacant"/>, for which each format has a place of its own.</summary>
     public void Write(CanonicalWriter writer)
     {
         writer.Number(Head);

@@ -44,6 +44,8 @@ internal sealed class Workloads
         Repeat(client, 3, () => client.HasLeases && client.Random.Chance(0.3) ? locks.ObserveAsync(client) : registers.WatchAsync(client));
         Repeat(client, 2, () => client.Random.Chance(0.1) ? decisions.ListAsync(client) : CallKeySetAsync(client));
         Repeat(client, 1.5, order.Start(client));
+        if (world.Plan.Retires)
+            Repeat(client, 8, () => client.Random.Chance(0.4) ? decisions.RetireAsync(client) : decisions.WaitAsync(client));
         if (client.HasLedger)
             Repeat(client, 1.0, () => client.Random.Chance(0.07) ? ledger.HoldAsync(client) : ledger.CallAsync(client));
         if (client.HasLeases)

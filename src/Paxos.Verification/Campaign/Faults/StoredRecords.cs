@@ -69,7 +69,8 @@ internal sealed class StoredRecords
     {
         var (identity, _) = IdentityFile.Decode(File.ReadAllBytes(Path.Combine(directory, DataDirectory.IdentityName)))!.Value;
         var store = new OfflineStore(Path.Combine(directory, DataDirectory.StoreName), scratch, identity.Incarnation, Marked);
-        HasLostRows = (ulong)store.Rows().Count() < Marked;
+        var rows = (ulong)store.Rows().Count();
+        HasLostRows = store.Retired.IsEmpty ? rows < Marked : store.Loss is not null;
         HasErrors |= (store.Loss ?? store.StaleLog ?? store.Mistake() ?? store.MistakeInPages()) is not null;
     }
 

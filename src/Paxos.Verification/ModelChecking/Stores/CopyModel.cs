@@ -31,6 +31,8 @@ internal sealed class CopyModel
 
     public static ChosenRow[] Decisions { get; } = [new("x", Decided.Value), new("y", Decided.Value)];
 
+    public static RetiredRange Range { get; } = new("x", Below: null);
+
     public List<Member> Members { get; }
 
     public StoreNode NodeOf(int node) => nodes[node];
@@ -67,7 +69,9 @@ internal sealed class CopyModel
         if (verdicts.TryGetValue((node, source), out var verdict))
             return verdict;
         var own = nodes[node];
-        return verdicts[(node, source)] = node == source ? JudgeRows(own) ?? JudgeVotes(own) : JudgeCursor(own, nodes[source]);
+        return verdicts[(node, source)] = node == source
+            ? JudgeRows(own) ?? JudgeVotes(own)
+            : JudgeCursor(own, nodes[source]) ?? JudgeRange(own, nodes[source]);
     }
 
     private bool MayArrive(StoreLetter letter) =>
@@ -83,13 +87,21 @@ internal sealed class CopyModel
             var answer = new StoreTurn(node, prepare, First, next).Sent.FirstOrDefault()?.Input ?? "nothing";
             if (node.Store.Holes.Contains(row.Name) && answer is "nothing")
                 continue;
+            if (answer.Equals(new Retired(Range)) && Range.Covers(row.Name))
+                continue;
             if (!answer.Equals(new Chosen(row.Value)) && !answer.Equals(new Promise(ballot, Decided)))
                 return new(Invariant.ChosenStaysChosen, $"{id} would send {answer} for {row.Name}, but {Decided} was chosen");
         }
         return null;
     }
 
-    private static BrokenInvariant? JudgeRows(StoreNode node) => node.Store.Rows.Intersect(Decisions).Count() == node.Store.Rows.Count
+    // With c, which is down, each old voter that has reported the range completes a quorum.
+    private BrokenInvariant? JudgeRange(StoreNode node, StoreNode source) =>
+        source.StoredRangeIn == First.VoterEpoch && node.VotingEpoch == next.VoterEpoch && !node.Store.State.Retired.Includes(Range)
+            ? new(Invariant.ChosenStaysChosen, $"{node.Self.Id} votes without the range that {source.Self.Id} has reported as stored")
+            : null;
+
+    private static BrokenInvariant? JudgeRows(StoreNode node) => node.Store.Rows.Intersect(Decisions).Count() == (int)node.Store.State.Count
         ? null
         : new(Invariant.Prefix, $"{node.Self.Id} has the rows {node.Store.Rows}, but each name was decided once, as {Decided.Value}");
 

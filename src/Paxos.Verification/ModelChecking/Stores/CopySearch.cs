@@ -4,7 +4,7 @@ namespace Paxos.TestKit.Checking.Stores;
 
 /// <summary>
 /// Checks the replication of the stores and the copy at a change of the voters. A cursor never passes a row that its store lacks, and a
-/// voter of the new epoch reports each chosen value.
+/// voter of the new epoch reports each chosen value, or its range. It has each range that an old voter has reported as stored.
 /// </summary>
 /// <remarks>
 /// The search follows one chain of letters at a time: of the letters of a turn, at most one arrives next. Any letter may be lost, also
@@ -14,7 +14,7 @@ internal sealed class CopySearch(StoreCheckOptions options, IProgress<CheckProgr
     : DescribedSearch<int>(Nodes + options.Nodes, options.MaxStates, progress)
 {
     // The numbers of a state: two letters, what is left of the bounds, and the nodes.
-    private const int Due = 0, Delayed = 1, Delays = 2, Crashes = 3, Learns = 4, Heartbeats = 5, Rots = 6, Nodes = 7;
+    private const int Due = 0, Delayed = 1, Delays = 2, Crashes = 3, Learns = 4, Heartbeats = 5, Rots = 6, Retires = 7, Nodes = 8;
     private const int None = -1;
 
     private static readonly StoreAction[] Restarts =
@@ -27,7 +27,8 @@ internal sealed class CopySearch(StoreCheckOptions options, IProgress<CheckProgr
     public StoreCheckResult Run()
     {
         var nodes = Enumerable.Range(0, options.Nodes).Select(model.Begin);
-        Visit([None, None, options.Delays, options.Crashes, options.Learns, options.Heartbeats, options.Rots, .. nodes]);
+        int[] bounds = [options.Delays, options.Crashes, options.Learns, options.Heartbeats, options.Rots, options.Retires];
+        Visit([None, None, .. bounds, .. nodes]);
         return new StoreCheckResult(options, States.Count, Depth, goals, Elapsed, IsComplete, Violation());
     }
 
@@ -85,6 +86,9 @@ internal sealed class CopySearch(StoreCheckOptions options, IProgress<CheckProgr
             else
                 yield return (model.Letter(place, place, new Rot(row.Name)), Rots);
         }
+        yield return (model.Letter(place, place, new StoreRange(1, CopyModel.Range)), Retires);
+        if (!node.MarkedRanges.IsEmpty)
+            yield return (model.Letter(place, place, new Erase(CopyModel.Range.Prefix)), Due);
         foreach (var other in Enumerable.Range(0, options.Nodes).Where(other => other != place && node.Marked > 0))
             yield return (model.Letter(place, other, new Cursor(node.Self, node.Marked)), Heartbeats);
     }

@@ -6,7 +6,7 @@ namespace Paxos.TestKit.Checking.Stores;
 /// <summary>
 /// Checks that one node looks like a single acceptor that forgets nothing, while a name moves from its acceptor to its learner. Three
 /// ballots of two epochs, a copy and the chosen value arrive in any order. The acceptor may crash after any of its writes, and the row
-/// may lose its value.
+/// may lose its value. The name may be retired, and its row deleted.
 /// </summary>
 internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckProgress>? progress)
     : DescribedSearch<(object Input, int? Kept)>(width: 1, options.MaxStates, progress)
@@ -26,6 +26,8 @@ internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckP
         new ForName(Name, new Chosen(Blue)),
         new HandedOver(new ChosenRow(Name, Blue)),
         new Rot(Name),
+        new StoreRange(1, new RetiredRange(Name, Below: null)),
+        new Erase(Name),
         new CopiesArrived(2, Self, 0, new([new InstanceCopy(Name, Copied, null)])),
         .. Enum.GetValues<StoreAction>().Except([StoreAction.MoveOrRetry, StoreAction.RestartEpochs]).Cast<object>(),
     ];
@@ -36,7 +38,7 @@ internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckP
     public StoreCheckResult Run()
     {
         var node = Turn(new StoreNode(Self), StoreAction.RestartWithoutRows).Node;
-        Visit([states.Id(new State(node, options.Crashes, options.Sweeps, options.Checkpoints, options.Rots))]);
+        Visit([states.Id(new State(node, options.Crashes, options.Sweeps, options.Checkpoints, options.Rots, options.Retires))]);
         return new StoreCheckResult(options, States.Count, Depth, goals, Elapsed, IsComplete, Violation());
     }
 
@@ -65,8 +67,8 @@ internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckP
         }
     }
 
-    protected override BrokenInvariant? Judge(ReadOnlySpan<int> state) => states[state[0]].Node.Store.Rows is { Count: > 1 } rows
-        ? new(Invariant.Prefix, $"a has two rows for one name: {rows}")
+    protected override BrokenInvariant? Judge(ReadOnlySpan<int> state) => states[state[0]].Node.Store is { State.Count: > 1 } store
+        ? new(Invariant.Prefix, $"a has two rows for one name: {store.Rows}")
         : null;
 
     protected override string Describe((object Input, int? Kept) move) =>
@@ -80,6 +82,7 @@ internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckP
         ForName { Message: Accept m } when state.HasCopy && Epoch.Of(m.Ballot) == 1 => null,
         CopiesArrived => state.HasCopy ? null : state with { HasCopy = true },
         Rot => state.Rots == 0 || state.Node.Marked == 0 ? null : state with { Rots = state.Rots - 1 },
+        StoreRange => state.Retires == 0 ? null : state with { Retires = state.Retires - 1 },
         StoreAction.Sweep => state.Sweeps == 0 ? null : state with { Sweeps = state.Sweeps - 1 },
         StoreAction.Checkpoint => state.Checkpoints == 0 ? null : state with { Checkpoints = state.Checkpoints - 1 },
         >= StoreAction.RestartAcceptor => state.Crashes == 0 ? null : state with { Crashes = state.Crashes - 1 },
@@ -93,11 +96,13 @@ internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckP
         // After a vote in the new epoch, the copy is late, and must be ignored.
         InstancesTaken when Epoch.Of(state.Promised) == 1 => state with { Accepted = Copied.Ballot },
         RowsMarked m => state with { Marked = m },
+        RangeMarked => state with { IsRetired = true },
         _ => state,
     };
 
     private static BrokenInvariant? Check(State state, object answer) => answer switch
     {
+        Promise or Report when state.IsRetired => new(Invariant.Promise, $"a sent {answer}, after it had reported the range as stored"),
         Accepted m when m.Ballot < state.Promised => new(Invariant.Promise, $"a sent {m}, after it had promised {state.Promised}"),
         Promise m => CheckReported(state, m.Accepted?.Ballot ?? Ballot.None),
         Report m => CheckReported(state, m.Accepted?.Ballot ?? Ballot.None),
@@ -110,8 +115,10 @@ internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckP
         : null;
 
     /// <summary>The node, what is left of the bounds, and what the node has told others.</summary>
-    private sealed record State(StoreNode Node, int Crashes, int Sweeps, int Checkpoints, int Rots)
+    private sealed record State(StoreNode Node, int Crashes, int Sweeps, int Checkpoints, int Rots, int Retires)
     {
+        public bool IsRetired { get; init; }
+
         public bool HasCopy { get; init; }
 
         public Ballot Promised { get; init; }

@@ -29,6 +29,9 @@ internal sealed record StoreCheckOptions
     /// <summary>How often a marked row loses its value. Only a chosen value that arrives later can fill the hole.</summary>
     public int Rots { get; init; }
 
+    /// <summary>How often a node is asked to retire the name x. Once it has marked the range, it may delete the row at any time.</summary>
+    public int Retires { get; init; }
+
     public int Heartbeats { get; init; }
 
     /// <summary>The messages or marks that are put aside for any length of time, one after the other.</summary>

@@ -25,6 +25,12 @@ internal sealed record StoreNode(Member Self)
     /// <summary>The last mark that the learner has reported.</summary>
     public ulong Marked { get; init; }
 
+    /// <summary>The ranges of that report.</summary>
+    public RetiredRanges MarkedRanges { get; init; }
+
+    /// <summary>The first epoch for which the node has sent <see cref="RangeStored"/> as a voter, or 0.</summary>
+    public uint StoredRangeIn { get; init; }
+
     /// <summary>The learner's outbox. If it is not empty, it begins with a mark that is not durable yet.</summary>
     public EquatableArray<Effect> Held { get; init; }
 
@@ -70,6 +76,12 @@ internal sealed record ForName(string Name, Message Message)
 internal sealed record Rot(string Name)
 {
     public override string ToString() => $"the row of {Name} rots";
+}
+
+/// <summary>The sweep deletes the row of this name, if a marked range covers it.</summary>
+internal sealed record Erase(string Name)
+{
+    public override string ToString() => $"deletes the row of {Name}";
 }
 
 /// <param name="Input">

@@ -20,9 +20,10 @@ internal sealed class StoreTurn
     public StoreTurn(StoreNode before, StoreLetter letter, Configuration first, Configuration next)
     {
         (Node, this.first, this.next) = (before, first, next);
-        store = new MemoryChosenStore { Contents = before.Store, Marked = before.Marked };
+        store = new MemoryChosenStore { Contents = before.Store, Marked = before.Marked, MarkedRanges = before.MarkedRanges };
         Handle(letter.From, letter.Input);
         Node = Node with { Store = store.Contents, Marked = store.Marked, Synced = Node.Held.Count > 0 ? Node.Synced : store.Contents };
+        Node = Node with { MarkedRanges = store.MarkedRanges };
     }
 
     public StoreNode Node { get; private set; }
@@ -39,7 +40,15 @@ internal sealed class StoreTurn
             case Rot m when store.IsMarked(m.Name):
                 (store.Contents, Node) = (store.Contents.Rot(m.Name), Node with { Synced = Node.Synced.Rot(m.Name) });
                 break;
-            case Rot:
+            case Erase m when store.Deletable.Contains(m.Name):
+                store.Contents = store.Contents.Delete(m.Name);
+                break;
+            case Rot or Erase:
+                break;
+            case RangeMarked when Node.StoredRangeIn == 0:
+                Node = Node with { StoredRangeIn = Node.VotingEpoch };
+                break;
+            case RangeMarked:
                 break;
             case PageWanted m:
                 AsAcceptor((acceptor, effects) => acceptor.Read(m, maxNames: 1, int.MaxValue, effects));
@@ -63,7 +72,7 @@ internal sealed class StoreTurn
                     learner.Await(m.Page, effects);
                 });
                 break;
-            case FetchRows or Rows:
+            case FetchRows or Rows or StoreRange:
                 AsLearner((learner, effects) => learner.On(from, (Message)input, effects));
                 break;
             case InstancesRead m:
@@ -126,6 +135,7 @@ internal sealed class StoreTurn
                 break;
             case StoreAction.RestartWithoutUnmarkedRows or StoreAction.RestartWithoutRows:
                 (store.Contents, store.Marked) = (action == StoreAction.RestartWithoutRows ? StoreContents.Empty : Node.Synced, 0);
+                store.MarkedRanges = default;
                 Handle(StoreAction.RestartLearner);
                 Handle(StoreAction.WriteMark);
                 Handle(StoreAction.RestartAcceptor);
@@ -194,7 +204,7 @@ internal sealed class StoreTurn
         foreach (var effect in effects)
         {
             if (effect is RowsMarked marked)
-                store.Marked = marked.Through;
+                (store.Marked, store.MarkedRanges) = (marked.Through, marked.Retired);
             if (effect is Effect.Send send)
                 Sent.Add(new StoreLetter(Node.Self.Id, send.To, send.Message));
             else if (effect is RowsLost)

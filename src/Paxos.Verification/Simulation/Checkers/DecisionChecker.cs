@@ -16,6 +16,9 @@ internal sealed class DecisionChecker(LogInvariants invariants, Configuration fi
 
     private readonly List<Configuration> epochs = [first];
 
+    // The ranges that some app has sent, and those that a quorum has stored.
+    private RetiredRanges retiring, retired;
+
     public List<string> Names { get; } = [];
 
     public void Proposed(string name, Value value) => Look(name, instance => instance.Proposed(value));
@@ -32,6 +35,23 @@ internal sealed class DecisionChecker(LogInvariants invariants, Configuration fi
     public void Durable(NodeId node, InstanceEvent written) => Look(written.Name, instance => instance.Durable(node, written.Event));
 
     public bool IsChosen(string name) => Find(name).IsChosen;
+
+    public bool IsRetired(string name) => retired.Covers(name);
+
+    public void Retiring(RetiredRange range) => retiring = retiring.With(range);
+
+    public void Retired(RetiredRange range)
+    {
+        marks.Hit(StoreMarks.RangeStored);
+        retired = retired.With(range);
+    }
+
+    /// <summary>Checks a call that began after its name was retired. A node that lacks the range may still tell it the old value.</summary>
+    public void ToldAfterRetirement(NodeId node, string name, Value? wish, Answer answer)
+    {
+        if (answer is Answer.Undecided || (wish is { } value && proposed.Contains((name, value))))
+            invariants.Break(LogInvariant.Linearizable, $"{name} was retired before a call at {node} began, but the call found it open");
+    }
 
     /// <summary>Checks that a voter would report each value that was chosen before the epoch that it has opened.</summary>
     public void Opened(NodeId node, uint epoch, Func<string, Message?> answerToQuery)
@@ -58,6 +78,11 @@ internal sealed class DecisionChecker(LogInvariants invariants, Configuration fi
                 marks.Hit(DecisionMarks.Undecided);
                 if (wasChosen)
                     invariants.Break(LogInvariant.Linearizable, $"a reader at {node} was told that {name} is undecided; it had been chosen before the read began");
+                break;
+            case Answer.Retired:
+                marks.Hit(StoreMarks.CallRetired);
+                if (!retiring.Covers(name))
+                    invariants.Break(LogInvariant.Validity, $"a caller at {node} was told that {name} is retired, but no range covers it");
                 break;
             case Answer.Failed { Outcome: CallOutcome.NotProposed } when wish is { } value:
                 marks.Hit(DecisionMarks.NotApplied);

@@ -13,6 +13,7 @@ internal sealed class SimulatedDecisions
 
     private readonly List<Configuration> comeThrough = [];
     private readonly SimulatedDecisionCalls calls;
+    private readonly List<Retirer> retirers = [];
     private Configuration inForce;
     private Voting? voting;
     private Attempts? attempts;
@@ -51,6 +52,17 @@ internal sealed class SimulatedDecisions
 
     public void Ask(string name, Value? value, Action<Answer> ended) => calls.Ask(name, value, inForce, attempts, ended);
 
+    /// <summary>Begins a retirement. Nobody repeats its messages, because the apps soon retire a larger range.</summary>
+    public void Retire(RetiredRange range)
+    {
+        if (!inForce.HasStore || !Proposers.IsUp)
+            return;
+        var retirer = new Retirer(new StoreRange((ulong)world.Random.NextInt64(), range), inForce);
+        retirers.Add(retirer);
+        world.Decisions.Retiring(range);
+        Proposers.Act(retirer.Ask);
+    }
+
     public bool Owns(SimulatedRole role) => Roles.Contains(role);
 
     public void OnRound()
@@ -86,6 +98,7 @@ internal sealed class SimulatedDecisions
             voting = null;
         if (role != Proposers)
             return;
+        retirers.Clear();
         attempts?.Drop();
         attempts = null;
     }
@@ -114,6 +127,7 @@ internal sealed class SimulatedDecisions
         comeThrough.Add(next);
         voting?.Move(next);
         attempts?.Move(next);
+        retirers.ForEach(retirer => retirer.Move(next));
     }
 
     public void Told(Effect.Told told)
@@ -143,6 +157,11 @@ internal sealed class SimulatedDecisions
             calls.On(from, name, call.Message, attempts);
             return;
         }
+        if (message is RangeStored stored)
+        {
+            OnStored(from, stored);
+            return;
+        }
         // The proposers answer their callers, and the acceptors remember the value.
         if (message is OfInstance { Message: Chosen chosen } instance)
         {
@@ -154,10 +173,20 @@ internal sealed class SimulatedDecisions
 
     public SimulatedRole ReceiverOf(Message message) => message switch
     {
-        OfInstance { Message: Promise or Accepted or Nack or Report } => Proposers,
-        StoreHeartbeat or FetchRows or Rows => Store!.Learner,
+        OfInstance { Message: Promise or Accepted or Nack or Report or Retired } or RangeStored => Proposers,
+        StoreHeartbeat or FetchRows or Rows or StoreRange => Store!.Learner,
         _ => Acceptors,
     };
+
+    private void OnStored(NodeId from, RangeStored answer)
+    {
+        retirers.ForEach(retirer => retirer.On(from, answer));
+        foreach (var done in retirers.FindAll(retirer => retirer.HasQuorum))
+        {
+            retirers.Remove(done);
+            world.Decisions.Retired(done.Range);
+        }
+    }
 
     private void Remember(Configuration earlier) => former = former.With(earlier);
 }

@@ -39,9 +39,9 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
 
     public bool Lags => learner?.Lags(InForce) != false;
 
-    /// <summary>True if no instance is open, and the store has every chosen value.</summary>
+    /// <summary>True if no instance is open, and the store has every chosen value or its range.</summary>
     public bool HasSettled => instances?.Count == 0 && store.Holes.Count == 0
-        && (int)store.Marked == world.Decisions.Names.Count(world.Decisions.IsChosen);
+        && store.Marked == store.State.Head && world.Decisions.Names.Where(world.Decisions.IsChosen).All(store.Contents.Has);
 
     private Configuration InForce => node.Decisions!.InForce;
 
@@ -111,6 +111,8 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
         inbox.Clear();
         if (world.Options.Rots && learner is not null)
             Rot();
+        if (world.Options.Retires && learner is not null && markedLife == node.Life)
+            DeleteRow();
         if (InForce.HasStore && markedLife == node.Life && InForce.Voters.Contains(node.Self))
         {
             foreach (var other in InForce.Everyone.Where(other => other != node.Id))
@@ -193,6 +195,9 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
             case RowsTaken m:
                 Later(() => node.Decisions!.Voting?.On(m));
                 break;
+            case RangeMarked m:
+                Later(Learner, effects => effects.Send(m.Asker, new RangeStored(m.Id, node.Decisions!.Voting?.VotingEpoch ?? 0)));
+                break;
             case WhenDurable m:
                 m.Continue();
                 break;
@@ -203,7 +208,7 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
 
     private void OnMarked(RowsMarked marked)
     {
-        (store.Marked, markedLife) = (marked.Through, node.Life);
+        (store.Marked, store.MarkedRanges, markedLife) = (marked.Through, marked.Retired, node.Life);
         if (store.State.Head == marked.Through)
             synced = store.Contents;
         if (isAcceptorDue)
@@ -221,10 +226,20 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
             return;
         var name = store.Contents.Rows[world.Random.Next((int)Math.Min(store.Marked, store.State.Head))].Name;
         var copies = InForce.Voters.Select(voter => world.Nodes.Find(other => other.Self == voter)?.Decisions?.Store?.store);
-        if (!copies.All(copy => copy?.IsMarked(name) == true && copy.Holes.Count == 0))
+        if (name is "" || !copies.All(copy => copy?.IsMarked(name) == true && copy.Holes.Count == 0))
             return;
         world.Marks.Hit(StoreMarks.Rotted);
         (store.Contents, synced) = (store.Contents.Rot(name), synced.Rot(name));
+    }
+
+    private void DeleteRow()
+    {
+        if (store.Deletable.ToList() is not [_, ..] names)
+            return;
+        world.Marks.Hit(StoreMarks.RowDeleted);
+        store.Contents = store.Contents.Delete(names[world.Random.Next(names.Count)]);
+        if (store.State.Head == store.Marked)
+            synced = store.Contents;
     }
 
     private void Sweep(Effects effects)

@@ -43,9 +43,10 @@ internal sealed class OfStoreLearner(StoreLearner learner, MemoryChosenStore sto
         if (message is not Rows page)
             return;
         world.Marks.Hit(store.State.Head > before.Head, StoreMarks.Replicated);
+        world.Marks.Hit(store.State.Retired != before.Retired, StoreMarks.RangeCopied);
         foreach (var (source, position) in store.State.Cursors.Except(before.Cursors))
         {
-            world.Marks.Hit(source != page.Source || position > page.After + (ulong)page.Items.Count, StoreMarks.Inferred);
+            world.Marks.Hit(source != page.Source || position > page.End, StoreMarks.Inferred);
             var origin = world.Nodes.Find(node => node.Self == source)!;
             if (!origin.IsOldCopy && !store.Contents.Covers(origin.Decisions!.Store!.Contents, position))
                 world.Invariants.Break(LogInvariant.Prefix, $"after {page}, a store lacks one of the first {position} rows of {source.Id}");

@@ -11,6 +11,8 @@ internal abstract record Answer
 
     public sealed record Undecided : Answer;
 
+    public sealed record Retired : Answer;
+
     public sealed record Failed(CallOutcome Outcome) : Answer;
 }
 
@@ -157,7 +159,12 @@ internal sealed class Attempts(SimulatedRole role, Configuration first, LogSimul
 
         public void StopTimer(Timer timer) => timers.Stop(timer);
 
-        public void Tell(Effect.Told told) => End(told is Effect.Chosen { Value: var value } ? new Answer.Decided(value) : new Answer.Undecided());
+        public void Tell(Effect.Told told) => End(told switch
+        {
+            Effect.Chosen chosen => new Answer.Decided(chosen.Value),
+            NameRetired => new Answer.Retired(),
+            _ => new Answer.Undecided(),
+        });
 
         // The attempt goes on while another caller waits for it.
         private void GiveUp(Action<Answer> ended)

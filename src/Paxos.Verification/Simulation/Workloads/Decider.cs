@@ -1,5 +1,6 @@
 using System.Globalization;
 using Paxos.Protocol;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.TestKit.Simulation;
 
@@ -9,8 +10,11 @@ namespace Paxos.TestKit.Simulation;
 internal sealed class Decider(int number, LogSimulation world)
 {
     private const long NameForUs = 200_000;
+    private const int RetireEveryCalls = 8;
     private readonly Random random = world.Random;
     private int asked;
+
+    private long Period => world.Schedule.NowUs / NameForUs;
 
     public void Begin() => world.Schedule.In(Pause(), Ask);
 
@@ -20,7 +24,7 @@ internal sealed class Decider(int number, LogSimulation world)
         var wish = Value.FromUtf8(string.Create(CultureInfo.InvariantCulture, $"{name} by {node.Id} at {world.Schedule.NowUs}"));
         Ask(world, node, name, wish, answer =>
         {
-            if (answer is Answer.Decided)
+            if (answer is Answer.Decided or Answer.Retired)
                 done();
         });
     }
@@ -35,26 +39,33 @@ internal sealed class Decider(int number, LogSimulation world)
             Next();
             return;
         }
+        // The bound may be in the future, so that calls race with the retirement.
+        if (world.Options.Retires && random.Next(RetireEveryCalls) == 0)
+            up[random.Next(up.Count)].Decisions!.Retire(new RetiredRange("d0/", NameOf(0, Math.Max(0, Period + random.Next(-3, 3)))));
         var wish = Value.FromUtf8(string.Create(CultureInfo.InvariantCulture, $"{number}/{++asked}"));
         Ask(world, up[random.Next(up.Count)], Name(), random.Next(3) == 0 ? null : wish, _ => Next());
     }
 
     private static void Ask(LogSimulation world, SimulatedNode node, string name, Value? wish, Action<Answer> ended)
     {
-        var wasChosen = world.Decisions.IsChosen(name);
+        var (wasChosen, wasRetired) = (world.Decisions.IsChosen(name), world.Decisions.IsRetired(name));
         node.Decisions!.Ask(name, wish, answer =>
         {
             world.Decisions.Told(node.Id, name, wish, wasChosen, answer);
+            if (wasRetired)
+                world.Decisions.ToldAfterRetirement(node.Id, name, wish, answer);
             ended(answer);
         });
     }
+
+    private static string NameOf(int series, long period) => string.Create(CultureInfo.InvariantCulture, $"d{series}/{period}");
 
     private string Name()
     {
         var names = world.Decisions.Names;
         return names.Count > 0 && random.Next(4) == 0
             ? names[random.Next(names.Count)]
-            : string.Create(CultureInfo.InvariantCulture, $"d{random.Next(2)}/{world.Schedule.NowUs / NameForUs}");
+            : NameOf(random.Next(2), Period);
     }
 
     private void Next() => world.Schedule.In(Pause(), Ask);

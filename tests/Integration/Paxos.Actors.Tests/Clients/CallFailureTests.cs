@@ -14,6 +14,8 @@ public sealed class CallFailureTests
         new KeyConflictException("why"),
         new CommandFailedException("why"),
         new WatchLostException(),
+        new DecisionRetiredException("why"),
+        new RetirementRefusedException("why"),
         .. Enum.GetValues<NotAppliedReason>().Select(reason => new NotAppliedException(reason, "why")),
     ];
 
@@ -39,11 +41,13 @@ public sealed class CallFailureTests
 
     [Fact]
     public void The_numbers_are_for_ever() =>
-        Assert.Equal([1u, 2u, 3u, 4u, 5u, 6u, 100u, 101u, 102u, 103u, 104u, 105u, 106u], Told.Select(failure => CallFailure.ToProto(failure).Failure));
+        Assert.Equal(
+            [1u, 2u, 3u, 4u, 5u, 6u, 7u, 8u, 100u, 101u, 102u, 103u, 104u, 105u, 106u],
+            Told.Select(failure => CallFailure.ToProto(failure).Failure));
 
     [Theory]
     [InlineData(0)]
-    [InlineData(7)]
+    [InlineData(9)]
     [InlineData(99)]
     [InlineData(107)]
     [InlineData(uint.MaxValue)]

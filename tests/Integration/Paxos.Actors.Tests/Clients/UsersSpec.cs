@@ -52,6 +52,8 @@ public sealed class UsersSpec : IAsyncLifetime, IDisposable
         ("list more decisions", client => client.ListDecisionsAsync("a", after: "a/"), "reader-of-all writer-of-all admin"),
         ("list leases", client => LeasesOf(client).QueryAsync(LeaseListing.Question(new("lock/", "", 1)), false, default), "reader-of-all writer-of-all admin"),
         ("decide", client => client.DecideAsync("a/x", "blue"), "writer writer-of-all admin"),
+        ("wait for a decision", client => client.WaitForDecisionAsync("a/decided"), "reader writer reader-of-all writer-of-all admin"),
+        ("retire", client => client.RetireDecisionsAsync("a/old", below: null, force: true), "admin"),
         ("read a decision", client => client.ReadDecisionAsync("b"), "reader-of-all writer-of-all admin"),
         ("read a lease", client => LeasesOf(client).QueryAsync(LeaseMachine.Question("lock/a"), false, default), "reader-of-all writer-of-all admin"),
         ("watch a lease", client => FirstAsync(LeasesOf(client).WatchAsync("lease/lock/a", false, null, default)), "reader-of-all writer-of-all admin"),
@@ -103,6 +105,7 @@ public sealed class UsersSpec : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Only_users_with_the_permission_may_make_a_call()
     {
+        await PaxosExtension.For(system).DecideAsync("a/decided", "blue");
         foreach (var user in (string[])["nobody", "reader", "writer", "reader-of-all", "writer-of-all", "admin"])
         {
             var client = Client(files.ClientSettings(user));

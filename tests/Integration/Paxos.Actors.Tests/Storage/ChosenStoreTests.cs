@@ -242,7 +242,7 @@ public sealed class ChosenStoreTests : IDisposable
         }
         Assert.Equal(names.Take(1001), store.Names(new NameRange("", "", 1000)));
         Assert.Equal(names, names.Select(name => store.Find(name).Chosen.ToString()).ToList());
-        Assert.Equal(inOrder, store.ReadAfter(0, int.MaxValue).Select(row => row.Name));
+        Assert.Equal(inOrder, store.ReadAfter(0, int.MaxValue).Rows.Select(row => row.Name));
         return outcome;
     }
 

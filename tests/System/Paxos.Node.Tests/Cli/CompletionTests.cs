@@ -5,7 +5,7 @@ namespace Paxos.Node.Tests.Cli;
 public sealed class CompletionTests
 {
     [Theory]
-    [InlineData("watch", ":wa")]
+    [InlineData("watch", ":wat")]
     [InlineData("remove replace", "members", ":re")]
     [InlineData("remove replace", "--endpoints", "h:1", "members", ":re")]
     [InlineData("--local --limit", "get", "k", ":--l")]

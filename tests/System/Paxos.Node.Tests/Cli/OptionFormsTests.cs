@@ -24,7 +24,7 @@ public sealed class OptionFormsTests
     private static readonly (string[] Forms, string Options)[] Rows =
     [
         (Flag, "--json,--local,get --version,--raw,--keys-only,--count,--if-absent,--bootstrap,--auto-join,--heal,--join,--users,--insecure,--partial,--leave-undecided,--dry-run,--wait-for-children"),
-        (Flag, "--whole-nodes,--events,--all,--tokens-only,--random-names"),
+        (Flag, "--whole-nodes,--events,--all,--tokens-only,--random-names,--force"),
         (Number, "--nodes,--days,--acceptors,--proposers,--readers,--learners,--rounds,--crashes,--cores,--voters"),
         (LargeNumber, "--http-port,up --zookeeper,--limit,--max-states,--seed,--steps,--runs,--minutes,--clients,--total,--rate,--keys,--groups,--watches"),
         (LargeNumber, "--session,--fence"),
@@ -37,7 +37,7 @@ public sealed class OptionFormsTests
         (["http", "HTTP"], "--over"),
         (["sqlite", "SQLite"], "--to"),
         (["json", "JSON"], "--log-format"),
-        (Text, "--endpoints,--prefix,--if-version,--from,--floor,--id,--cluster,--mistake,--read,--write,--admin"),
+        (Text, "--endpoints,--prefix,--if-version,--from,--floor,--id,--cluster,--mistake,--read,--write,--admin,--below"),
         (Text, "--bind,--http,--members,--founders,--discover,--address,node --zookeeper,node --data"),
     ];
 

@@ -70,4 +70,7 @@ internal sealed class StandInDecisions : IDecisions
 
     public Task<string?> ReadDecisionAsync(string name, CancellationToken ct) =>
         Failure is null ? Task.FromResult(Values.GetValueOrDefault(name)) : throw Failure;
+
+    public async Task<string> WaitForDecisionAsync(string name, CancellationToken ct) =>
+        await ReadDecisionAsync(name, ct) ?? await new TaskCompletionSource<string>().Task.WaitAsync(ct);
 }

@@ -37,6 +37,20 @@ public sealed class StoreCheckTests(ITestOutputHelper output)
     public void No_cursor_passes_a_hole() =>
         Check(new() { Nodes = 3, Changes = 0, Learns = 3, Heartbeats = 2, Rots = 1 }, 220_687, 19);
 
+    [Fact]
+    public void No_retired_name_looks_undecided() => Check(new() { Crashes = 1, Sweeps = 1, Retires = 1 }, 116_257, 17);
+
+    [Fact]
+    public void A_voter_that_stays_gets_each_row_or_its_range() =>
+        Check(new() { Nodes = 2, Learns = 1, Retires = 1, Crashes = 1 }, 24_479, 45);
+
+    [Fact]
+    public void A_new_voter_gets_each_row_or_its_range() => Check(new() { Nodes = 3, Relays = 1, Learns = 1, Retires = 1 }, 449_269, 67);
+
+    [Fact]
+    public void No_cursor_passes_a_missing_range() =>
+        Check(new() { Nodes = 3, Changes = 0, Learns = 2, Heartbeats = 2, Retires = 1 }, 179_622, 21);
+
     private void Check(StoreCheckOptions options, int states, int depth)
     {
         var result = StoreCheck.Run(options);

@@ -1,0 +1,97 @@
+using Paxos.Actors.Decisions;
+using Paxos.Actors.State;
+using Paxos.Actors.Storage;
+using Paxos.Protocol.SingleDecree;
+
+namespace Paxos.Actors.SingleDecree;
+
+/// <summary>Finds out what a range covers in this node's store, and whether it looks like a slip.</summary>
+/// <remarks>
+/// An app retires old names, so the names at or above the bound should be the newest. If they are not, the bound is in the future, or the
+/// names are random. This is a heuristic: it knows only the order in which the decisions have reached this node.
+/// </remarks>
+internal sealed class RangeSurvey
+{
+    private const int ProtectedNewest = 100;
+    private const int NamesPerStep = 2000;
+
+    private readonly KnownValues known;
+    private readonly RetiredRange range;
+    private readonly RetiredRanges before;
+
+    // The values that wait for a commit, with positions after those of the store.
+    private readonly Dictionary<string, ulong> unstored;
+    private readonly ulong head;
+    private string? from;
+    private IndexedName newest;
+    private long covered, others, newer;
+
+    public RangeSurvey(KnownValues known, RetiredRange range)
+    {
+        var waiting = known.Waiting();
+        (this.known, this.range, before, head, from) = (known, range, known.State.Retired, known.State.Head, range.Prefix);
+        unstored = waiting.Index().ToDictionary(each => each.Item.Name, each => head + (ulong)each.Index + 1, StringComparer.Ordinal);
+        foreach (var (name, position) in unstored.Where(each => range.Covers(each.Key)))
+            Count(new IndexedName(name, position));
+    }
+
+    /// <summary>Reads some more names, and returns false at the end. The covered names are lower, so they come first.</summary>
+    /// <exception cref="IOException">The store cannot be read.</exception>
+    public bool Step()
+    {
+        for (var read = 0; from is not null && read < NamesPerStep;)
+        {
+            var (names, next) = known.Slice(from);
+            // Later arrivals do not count, so that a long survey does not find ever newer names.
+            foreach (var name in names.Where(name => name.Position <= head && !unstored.ContainsKey(name.Name)))
+                Count(name);
+            read += names.Count + 1;
+            from = next is null || IsDoneAt(next) ? null : next;
+        }
+        if (from is not null)
+            return true;
+        foreach (var (name, position) in unstored.Where(each => !range.Covers(each.Key)))
+            Count(new IndexedName(name, position));
+        return false;
+    }
+
+    public Decision.Retirement Result(bool isForced) =>
+        new(range.Prefix, range.Below, covered, newest.Name, before.Includes(range) ? null : TooMany() ?? (isForced ? null : Slip()));
+
+    private bool IsDoneAt(string next) => range.EndsBefore(next)
+        && (range.Below is null || newer >= ProtectedNewest || !next.StartsWith(range.Prefix, StringComparison.Ordinal));
+
+    private void Count(IndexedName name)
+    {
+        if (before.Covers(name.Name))
+            return;
+        if (range.Covers(name.Name))
+            (covered, newest) = (covered + 1, name.Position > newest.Position ? name : newest);
+        else if (range.HasFormOfBound(name.Name))
+            (others, newer) = (others + 1, name.Position > newest.Position ? newer + 1 : newer);
+    }
+
+    private string? TooMany() => before.With(range).Encode().Length is > RetiredRanges.MaxBytes and var bytes
+        && bytes > before.Encode().Length
+        ? $"The retired ranges would have more than {RetiredRanges.MaxBytes} bytes. Ranges with the same prefix and length count as one. "
+            + "Retire a range that includes several of the earlier ones."
+        : null;
+
+    private string? Slip()
+    {
+        const string Force = "If that is intended, repeat the call with the option 'force'.";
+        if (range.Below is null)
+            return $"Without a bound, this closes {range} for ever, also the future ones. {Force}";
+        if (covered + others == 0)
+        {
+            return $"No decision has the prefix '{range.Prefix}' and the length of '{range.Below}', up to its next slash. "
+                + $"So the range would close only names that may be needed later. {Force}";
+        }
+        var wanted = Math.Clamp((covered + others) / 2, 1, ProtectedNewest);
+        var place = wanted == 1 ? "the newest decision" : FormattableString.Invariant($"among the newest {wanted} decisions");
+        return newer >= wanted
+            ? null
+            : $"The range covers '{newest.Name}', which is {place} under '{range.Prefix}' with a name of that length. "
+                + $"The bound may be too high, or the names may not grow with time. {Force}";
+    }
+}

@@ -1,0 +1,96 @@
+using Paxos.Protocol.SingleDecree;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>Deletes the rows of retired ranges on the learner's connection, in small commits.</summary>
+/// <remarks>
+/// The rows go in the order of their positions, and their names in the order of the index. In one order for both, random names would
+/// cost a page for each row. The names go last, so a sweep that was interrupted finds all that is left.
+/// </remarks>
+internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
+{
+    private const int StepBytes = 256 * 1024;
+
+    // Reading needs no sync, so such a step may do more.
+    private const int ReadingStepBytes = 4 * StepBytes;
+
+    // The write-ahead log must hold a step, also on a disk that is nearly full.
+    private const int MaxStepBytes = 8 * 1024 * 1024;
+
+    private long appendedBefore;
+
+    /// <summary>Does the work in steps, between which the learner may commit. A durable mark must cover the ranges.</summary>
+    /// <exception cref="Exception">If <see cref="ChosenTables.IsDamage"/>, the store needs a rewrite.</exception>
+    public IEnumerable<bool> Steps()
+    {
+        var found = new List<(RetiredRange Range, ulong First, ulong Last)>();
+        foreach (var range in ranges.Items)
+        {
+            var (first, last) = (ulong.MaxValue, 0UL);
+            for (var from = range.Prefix; from is not null;)
+            {
+                foreach (var name in NextNames(range, ref from, ReadingStepBytes))
+                    (first, last) = (Math.Min(first, name.Position), Math.Max(last, name.Position));
+                yield return true;
+            }
+            if (last > 0)
+                found.Add((range, first, last));
+        }
+        // One pass serves all ranges, because their rows may alternate.
+        (appendedBefore, var after) = (store.AppendedBytes, 0UL);
+        foreach (var (_, first, last) in found.OrderBy(each => each.First))
+        {
+            for (after = Math.Max(after, first - 1); after < last;)
+            {
+                store.Delete(NextRows(ref after, last), fromIndex: false);
+                yield return true;
+            }
+        }
+        // This also deletes the damaged rows, whose names only the index has.
+        foreach (var (range, _, _) in found)
+        {
+            for (var from = range.Prefix; from is not null;)
+            {
+                store.Delete(NextNames(range, ref from, NextStepBytes()), fromIndex: true);
+                yield return true;
+            }
+        }
+    }
+
+    private List<IndexedName> NextNames(RetiredRange range, ref string? from, long bytes)
+    {
+        var covered = new List<IndexedName>();
+        while (from is not null && bytes > 0)
+        {
+            var (names, next) = store.Index.Slice(store.Tables, from);
+            covered.AddRange(names.Where(name => range.Covers(name.Name)));
+            bytes -= names.Sum(name => ChosenRow.BytesOf(name.Name));
+            from = next is null || range.EndsBefore(next) ? null : next;
+        }
+        return covered;
+    }
+
+    private List<IndexedName> NextRows(ref ulong after, ulong last)
+    {
+        var (covered, bytes, begin) = (new List<IndexedName>(), NextStepBytes(), after);
+        after = last;
+        foreach (var row in store.Tables.Rows(begin, last))
+        {
+            if (row.Header is { } header && ranges.Covers(header.Name))
+                covered.Add(new IndexedName(header.Name, row.Position));
+            if ((bytes -= row.Bytes) > 0)
+                continue;
+            after = row.Position;
+            break;
+        }
+        return covered;
+    }
+
+    // Under load, a step does more than the learner has added since the last one, so that the sweep keeps up.
+    private long NextStepBytes()
+    {
+        var appended = store.AppendedBytes - appendedBefore;
+        appendedBefore = store.AppendedBytes;
+        return Math.Clamp(3 * appended, StepBytes, MaxStepBytes);
+    }
+}
