@@ -23,12 +23,28 @@ app.MapPut("/settings", async (IRequiredActor<PaxosGateway> gateway, ShopSetting
     await gateway.ActorRef.Ask<GatewayReply>(new Put<ShopSettings>(ShopSettings.Key, settings), patience) is RequestFailed failed
         ? Failure(failed.Cause)
         : Results.NoContent());
+// The orders with a lower id of the same length are forgotten, and can never be claimed again.
+app.MapDelete("/orders", async (IPaxos paxos, string below) =>
+{
+    try
+    {
+        return Results.Ok((await paxos.RetireDecisionsAsync("orders/", $"orders/{below}")).Count);
+    }
+    catch (Exception e) when (e is PaxosException or ArgumentException)
+    {
+        return Failure(e);
+    }
+}).RequireAuthorization("operators");
 app.MapGet("/truck", async (IRegister<Truck> last) => (await last.ReadAsync())?.Value);
 app.MapHealthChecks("/ready");
 app.MapPaxosAdmin("operators");
 await app.RunAsync();
 return 0;
 
-// A claim and a change of the settings are both safe to repeat.
-static IResult Failure(Exception cause) => Results.Problem(
-    cause.Message, statusCode: cause is ArgumentException ? StatusCodes.Status400BadRequest : StatusCodes.Status503ServiceUnavailable);
+// A claim, a retirement and a change of the settings are all safe to repeat.
+static IResult Failure(Exception cause) => Results.Problem(cause.Message, statusCode: cause switch
+{
+    ArgumentException or RetirementRefusedException => StatusCodes.Status400BadRequest,
+    DecisionRetiredException => StatusCodes.Status410Gone,
+    _ => StatusCodes.Status503ServiceUnavailable,
+});

@@ -20,12 +20,24 @@ public sealed class WebFactoryTests
                     .UseSetting("Paxos:Node", "b")
                     .UseSetting("Paxos:SingleNode", "true")
                     .UseSetting("Paxos:TemporaryData", "true")
+                    .UseSetting("OperatorToken", "secret")
                     .UseSetting("Paxos:WaitUntilReady", "true"));
                 using var answer = await app.CreateClient().PostAsync($"/orders/17/claim/worker-{copy}", null);
                 Assert.Equal((HttpStatusCode.OK, $"worker-{copy}"), (answer.StatusCode, await answer.Content.ReadAsStringAsync()));
+                await RetireAsync(app.CreateClient());
                 directory = app.Services.GetRequiredService<PaxosExtension>().Settings.DataDirectory;
                 Assert.True(Directory.Exists(directory));
             }
             Assert.False(Directory.Exists(directory));
         })));
+
+    private static async Task RetireAsync(HttpClient http)
+    {
+        Assert.Equal(HttpStatusCode.OK, (await http.PostAsync("/orders/18/claim/ann", null)).StatusCode);
+        Assert.False((await http.DeleteAsync("/orders?below=18")).IsSuccessStatusCode);
+        http.DefaultRequestHeaders.Authorization = new("Bearer", "secret");
+        Assert.Equal(HttpStatusCode.BadRequest, (await http.DeleteAsync("/orders?below=99")).StatusCode);
+        Assert.Equal("1", await (await http.DeleteAsync("/orders?below=18")).Content.ReadAsStringAsync());
+        Assert.Equal(HttpStatusCode.Gone, (await http.PostAsync("/orders/17/claim/ann", null)).StatusCode);
+    }
 }
