@@ -24,6 +24,7 @@ run "Disks that fail" "$faults/bad-disk.sh"
 run "Syncs that fail" "$faults/failed-syncs.sh"
 run "Damaged files" "$faults/damaged-files.sh" "${1:-40}"
 run "Rotting bits" "$faults/rot.sh"
+run "Retiring decisions" "$faults/retire.sh"
 run "A wiped disk" "$faults/wiped-disk.sh"
 run "Leases in a cluster that splits" "$faults/leases.sh" 1
 printf '\n%s UTC, load %s\n' "$(date -u '+%F %R')" "$(cut -d' ' -f1-3 /proc/loadavg)"
