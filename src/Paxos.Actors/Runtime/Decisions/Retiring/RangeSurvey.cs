@@ -18,6 +18,7 @@ internal sealed class RangeSurvey
     private readonly KnownValues known;
     private readonly RetiredRange range;
     private readonly RetiredRanges before;
+    private readonly bool isGuarded;
 
     // The values that wait for a commit, with positions after those of the store.
     private readonly Dictionary<string, ulong> unstored;
@@ -26,10 +27,11 @@ internal sealed class RangeSurvey
     private IndexedName newest;
     private long covered, others, newer;
 
-    public RangeSurvey(KnownValues known, RetiredRange range)
+    public RangeSurvey(KnownValues known, RetiredRange range, bool isForced)
     {
         var waiting = known.Waiting();
         (this.known, this.range, before, head, from) = (known, range, known.State.Retired, known.State.Head, range.Prefix);
+        isGuarded = !isForced && !before.Includes(range);
         unstored = waiting.Index().ToDictionary(each => each.Item.Name, each => head + (ulong)each.Index + 1, StringComparer.Ordinal);
         foreach (var (name, position) in unstored.Where(each => range.Covers(each.Key)))
             Count(new IndexedName(name, position));
@@ -55,11 +57,12 @@ internal sealed class RangeSurvey
         return false;
     }
 
-    public Decision.Retirement Result(bool isForced) =>
-        new(range.Prefix, range.Below, covered, newest.Name, before.Includes(range) ? null : TooMany() ?? (isForced ? null : Slip()));
+    public Decision.Retirement Result() =>
+        new(range.Prefix, range.Below, covered, newest.Name, before.Includes(range) ? null : TooMany() ?? (isGuarded ? Slip() : null));
 
+    // Only the guard needs the names above the bound.
     private bool IsDoneAt(string next) => range.EndsBefore(next)
-        && (range.Below is null || newer >= ProtectedNewest || !next.StartsWith(range.Prefix, StringComparison.Ordinal));
+        && (!isGuarded || range.Below is null || newer >= ProtectedNewest || !next.StartsWith(range.Prefix, StringComparison.Ordinal));
 
     private void Count(IndexedName name)
     {

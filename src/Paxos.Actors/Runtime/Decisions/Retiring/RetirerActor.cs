@@ -51,7 +51,7 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
         }
         else if (Node.Board.Decisions is { Known: { } known, IsImporting: false })
         {
-            survey = new RangeSurvey(known, request.Range);
+            survey = new RangeSurvey(known, request.Range, request.Force);
             Self.Tell(new Tick(Due.Survey));
         }
         else
@@ -62,7 +62,7 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
 
     protected override void PostStop() => call.End(response ?? (retirer is null
         ? Failed(Decision.Failure.NotMember, "Nothing was retired, because this node has stopped. Ask another node.")
-        : retirer.HasQuorum ? survey!.Result(isForced: true)
+        : retirer.HasQuorum ? survey!.Result()
         : Failed(
             Decision.Failure.OutcomeUnknown,
             $"No quorum has stored the range in time. No answer came from {string.Join(", ", retirer.Silent)}. "
@@ -108,7 +108,7 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
             Fail(Decision.Failure.NoQuorum, $"Nothing was retired, because this node cannot read its store. Ask another node. {e.Message}");
             return;
         }
-        var result = survey.Result(request.Force);
+        var result = survey.Result();
         if (request.DryRun)
             End(result);
         else if (result.Refusal is { } refusal)
