@@ -132,6 +132,8 @@ public sealed class WaitForDecisionSpec
     {
         await using var cluster = await Simulated.StartAsync("paxos.memory-bytes = 256MiB");
         var waiter = CallerAt(cluster, at);
+        // A client begins at any member, and then moves to the leader.
+        await VirtualTime.DelayAsync(AWhile);
         var reads = cluster.Network.Watch<Report>(from: cluster.Others(at is "app" ? await cluster.LeaderAsync() : at)[0]);
         List<Task<string>> waits = [.. Enumerable.Range(0, 10_000).Select(number => waiter.WaitForDecisionAsync($"order/{number}"))];
         await VirtualTime.DelayAsync(2 * AWhile);
