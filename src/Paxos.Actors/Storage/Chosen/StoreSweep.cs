@@ -12,7 +12,7 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
     private const int StepBytes = 256 * 1024;
 
     // Reading needs no sync, so such a step may do more.
-    private const int ReadingStepBytes = 4 * StepBytes;
+    private const int ReadingStepBytes = 16 * StepBytes;
 
     // The write-ahead log must hold a step, also on a disk that is nearly full.
     private const int MaxStepBytes = 8 * 1024 * 1024;
@@ -23,22 +23,22 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
     /// <exception cref="Exception">If <see cref="ChosenTables.IsDamage"/>, the store needs a rewrite.</exception>
     public IEnumerable<bool> Steps()
     {
-        var found = new List<(RetiredRange Range, ulong First, ulong Last)>();
+        var found = new List<Extent>();
         foreach (var range in ranges.Items)
         {
-            var (first, last) = (ulong.MaxValue, 0UL);
+            Extent? extent = null;
             for (var from = range.Prefix; from is not null;)
             {
-                foreach (var name in NextNames(range, ref from, ReadingStepBytes))
-                    (first, last) = (Math.Min(first, name.Position), Math.Max(last, name.Position));
+                foreach (var name in NextNames(range, ref from, lastName: null, ReadingStepBytes))
+                    extent = (extent ?? new Extent(range, name.Name, name.Name, name.Position, name.Position)).With(name);
                 yield return true;
             }
-            if (last > 0)
-                found.Add((range, first, last));
+            if (extent is not null)
+                found.Add(extent);
         }
         // One pass serves all ranges, because their rows may alternate.
         (appendedBefore, var after) = (store.AppendedBytes, 0UL);
-        foreach (var (_, first, last) in found.OrderBy(each => each.First))
+        foreach (var (_, _, _, first, last) in found.OrderBy(each => each.First))
         {
             for (after = Math.Max(after, first - 1); after < last;)
             {
@@ -47,17 +47,17 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
             }
         }
         // This also deletes the damaged rows, whose names only the index has.
-        foreach (var (range, _, _) in found)
+        foreach (var extent in found)
         {
-            for (var from = range.Prefix; from is not null;)
+            for (var from = extent.FirstName; from is not null;)
             {
-                store.Delete(NextNames(range, ref from, NextStepBytes()), fromIndex: true);
+                store.Delete(NextNames(extent.Range, ref from, extent.LastName, NextStepBytes()), fromIndex: true);
                 yield return true;
             }
         }
     }
 
-    private List<IndexedName> NextNames(RetiredRange range, ref string? from, long bytes)
+    private List<IndexedName> NextNames(RetiredRange range, ref string? from, string? lastName, long bytes)
     {
         var covered = new List<IndexedName>();
         while (from is not null && bytes > 0)
@@ -65,7 +65,8 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
             var (names, next) = store.Index.Slice(store.Tables, from);
             covered.AddRange(names.Where(name => range.Covers(name.Name)));
             bytes -= names.Sum(name => ChosenRow.BytesOf(name.Name));
-            from = next is null || range.EndsBefore(next) ? null : next;
+            var isAtEnd = next is null || (lastName is null ? range.EndsBefore(next) : string.CompareOrdinal(next, lastName) > 0);
+            from = isAtEnd ? null : next;
         }
         return covered;
     }
@@ -92,5 +93,12 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
         var appended = store.AppendedBytes - appendedBefore;
         appendedBefore = store.AppendedBytes;
         return Math.Clamp(3 * appended, StepBytes, MaxStepBytes);
+    }
+
+    /// <summary>Where the rows of a range are. Longer names sort among them, so the range itself may span far more of the index.</summary>
+    private sealed record Extent(RetiredRange Range, string FirstName, string LastName, ulong First, ulong Last)
+    {
+        public Extent With(IndexedName next) =>
+            this with { LastName = next.Name, First = Math.Min(First, next.Position), Last = Math.Max(Last, next.Position) };
     }
 }
