@@ -2,8 +2,14 @@
 # Measures what depends on the number of stored decisions: disk, memory, lists, backup, restore, throughput, restart and member changes.
 # A decision has a random name, and 30 bytes with its value. Some measurements add decisions, so each line begins with their number.
 # usage: [CONFIG=FILE] [CLIENT=COMMAND] decisions.sh [DECISIONS=100000 1000000]...    see cluster.sh and decider.sh
+#        decisions.sh --retire [DECISIONS=1000000] [KEPT=100000]    the same costs if all but the newest decisions are retired
 # shellcheck source-path=SCRIPTDIR
 . "$(dirname "$0")/probe.sh"
+retiring=()
+if [[ ${1:-} == --retire ]]; then
+  retiring=("$(number "${2:-$(sized 1000000 900)}" DECISIONS)" "$(number "${3:-$(sized 100000 300)}" KEPT)")
+  set -- "${retiring[0]}"
+fi
 (($# > 0)) || if is_quick; then set -- 240; else set -- 100000 1000000; fi
 previous=0
 for wanted in "$@"; do
@@ -158,9 +164,33 @@ measure_change() { # add|replace|remove ID
   stored=$((stored + made))
 }
 
+retire_under_load() { # MODE NUMBER...: see retiring.py
+  python3 -B "$here/retiring.py" "$1" "${*:2}" "$(endpoints a b c)" "$work" "$clients" "${paxos[@]}"
+}
+
+measure_kept() {
+  stored=$(scrape now a && metric now a paxos_decisions_stored)
+  stored=${stored%.*}
+  "${paxos[@]}" backup "$work/backup" --endpoints "$(endpoints a)" >/dev/null
+  report "decisions.db $(largest database_bytes) bytes, backup $(wc -c <"$work/backup") bytes"
+  rm "$work/backup"
+  measure_change add d
+  measure_change remove d
+  wipe d
+}
+database_bytes() { file_bytes "$1" decisions.db; } # ID
+
 start_all
+if ((${#retiring[@]} > 0)); then
+  retire_under_load fill "${retiring[1]}"
+  measure_kept
+  retire_under_load keep "${retiring[@]}"
+  measure_kept
+  retire_under_load sweep "${retiring[1]}"
+  exit
+fi
 decide_one a first
-# Decisions cannot be deleted, so a warmed-up store is not quite empty. The JIT compiler needs time rather than calls, so the rate is low.
+# A warmed-up store is not quite empty. The JIT compiler needs time rather than calls, so the rate is low.
 decide "$(min 15000 $(($1 * 3 / 20 + 1)))" 2000 --rate 1000
 first_page >/dev/null
 # All samples are equally large, because the client gets faster during a run.
