@@ -48,7 +48,7 @@ internal sealed class DecisionRoute(IDecisions decisions, TimeProvider time, Can
 
     private static TimeSpan PatienceOf(string text) => (QueryValues.Seconds(text), QueryValues.Boolean(text)) switch
     {
-        (>= 0 and var seconds, _) when (double)seconds <= Decision.Wait.MaxTimeout.TotalSeconds => TimeSpan.FromSeconds((double)seconds),
+        ( >= 0 and var seconds, _) when (double)seconds <= Decision.Wait.MaxTimeout.TotalSeconds => TimeSpan.FromSeconds((double)seconds),
         (null, { } waits) => waits ? Timeout.InfiniteTimeSpan : TimeSpan.Zero,
         _ => throw new ArgumentException($"wait: '{text}' is no time of up to 30 days. Write seconds, or a time such as 500ms, 10s or 5m."),
     };
