@@ -66,7 +66,7 @@ internal sealed class CallSender(
         return HasWaiting && member.Pacing.HeldUntilMs(Untaken(member)) is { } dueMs ? TimeSpan.FromMilliseconds(dueMs - nowMs) : null;
     }
 
-    /// <summary>Sends additional copies of calls that may run twice.</summary>
+    /// <summary>Sends these calls to a second member too. Each of them must be safe to run twice.</summary>
     public void SendCopies(IEnumerable<PendingCall> calls, Address member, IActorRef receptionist)
     {
         var copies = new Queue<PendingCall>(calls);

@@ -111,7 +111,8 @@ internal sealed class AcceptorActor(GroupContext group, KnownValues known)
 
     private void List(NodeId asker, ListNames list)
     {
-        // The open names come first, because an instance is dropped only after the store has it. The ranges come last, for a like reason.
+        // The open names come first, because an instance is dropped only after the store has it. The ranges come last, because a row is
+        // deleted only after the store has its range.
         var open = instances.NamesWithValues.Where(list.Range.Contains).ToList();
         var names = list.Range.Merge(open, list.OnlyOpen ? [] : known.StoredNames(list.Range));
         if (known.State.Retired is var retired && (retired.IsEmpty || !list.IgnoresRanges))

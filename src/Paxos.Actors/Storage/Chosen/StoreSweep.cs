@@ -19,7 +19,7 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
 
     private long appendedBefore;
 
-    /// <summary>Does the work in steps, between which the learner may commit. A durable mark must cover the ranges.</summary>
+    /// <summary>Deletes in steps, so that the learner can commit in between. Call it only after the ranges' mark is durable.</summary>
     /// <exception cref="Exception">If <see cref="ChosenTables.IsDamage"/>, the store needs a rewrite.</exception>
     public IEnumerable<bool> Steps()
     {
