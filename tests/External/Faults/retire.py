@@ -10,7 +10,7 @@ import sys
 import threading
 import time
 
-from rot import IDS, Node, until
+from rot import Node, main, until
 
 CLIENTS = 12
 KEPT = 1000
@@ -122,17 +122,5 @@ class Retire:
         return verdicts + [(self.counts[kind] > 0, f'{self.counts[kind]} {kind}') for kind in kinds]
 
 
-def main(count: str, seed: str, work: str, *program: str) -> int:
-    nodes = [Node(name, work, list(program)) for name in IDS]
-    try:
-        verdicts = Retire(nodes, int(count), int(seed)).run()
-    finally:
-        for node in nodes:
-            node.process.kill()
-    for has_passed, text in verdicts:
-        print('ok    ' if has_passed else 'FAILED', text)
-    return int(not all(has_passed for has_passed, _ in verdicts))
-
-
 if __name__ == '__main__':
-    sys.exit(main(*sys.argv[1:]))
+    sys.exit(main(Retire, *sys.argv[1:]))

@@ -192,10 +192,10 @@ class Rot:
         return verdicts + [(self.counts[kind] > 0, f'{self.counts[kind]} {kind}') for kind in kinds]
 
 
-def main(count: str, seed: str, work: str, *program: str) -> int:
+def main(test: Callable[[list[Node], int, int], Any], count: str, seed: str, work: str, *program: str) -> int:
     nodes = [Node(name, work, list(program)) for name in IDS]
     try:
-        verdicts = Rot(nodes, int(count), int(seed)).run()
+        verdicts = test(nodes, int(count), int(seed)).run()
     finally:
         for node in nodes:
             node.process.kill()
@@ -205,4 +205,4 @@ def main(count: str, seed: str, work: str, *program: str) -> int:
 
 
 if __name__ == '__main__':
-    sys.exit(main(*sys.argv[1:]))
+    sys.exit(main(Rot, *sys.argv[1:]))
