@@ -3,6 +3,7 @@ using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Settings;
+using Paxos.Actors.SingleDecree;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
@@ -10,10 +11,6 @@ using Paxos.Protocol.Log;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.Backups;
-
-/// <param name="Items">Begins to read the decisions when it is enumerated.</param>
-/// <param name="Retired">Returns the ranges, after the items were read. They cover each name that the items have left out.</param>
-internal sealed record AllDecisions(IAsyncEnumerable<Decision.Decided> Items, Func<RetiredRanges> Retired);
 
 /// <summary>
 /// Writes the state of all groups and all decisions into one ZIP archive, while the cluster goes on. Each group is copied as it is at one

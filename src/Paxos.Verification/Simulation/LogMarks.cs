@@ -6,7 +6,6 @@ internal static class LogMarks
     public const string Fetched = "a node fetched what it had missed";
     public const string Read = "a read was confirmed";
     public const string Vouched = "a follower vouched for its own read";
-    public const string Burst = "a node caught up in a burst of pages";
     public const string CrashKept = "a crash kept a write that nobody had heard of";
     public const string CrashLost = "a crash lost a write that nobody had heard of";
     public const string Expired = "a command met an expired session";

@@ -170,7 +170,7 @@ public sealed class LogSimulation
         else
         {
             Marks.Hit(from.Group.Number == 0 && message is Entries && to != from.Place.Node, LogMarks.Fetched);
-            Marks.Hit(message is Entries { Burst.IsFirst: true }, LogMarks.Burst);
+            Marks.Hit(message is Entries { Burst.IsFirst: true }, MultiPaxosWitness.Burst);
             from.Group.Invariants.Sent(from.Place, from.Member, from.Life, to, message);
         }
         var node = from.Node;

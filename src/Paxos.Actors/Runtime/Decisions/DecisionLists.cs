@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
-using Paxos.Actors.Backups;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
@@ -10,6 +9,10 @@ using Paxos.Protocol.Log;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.SingleDecree;
+
+/// <param name="Items">Begins to read the decisions when it is enumerated.</param>
+/// <param name="Retired">Returns the ranges, after the items were read. They cover each name that the items have left out.</param>
+internal sealed record AllDecisions(IAsyncEnumerable<Decision.Decided> Items, Func<RetiredRanges> Retired);
 
 /// <summary>
 /// Lists decisions for a caller outside the actors. It asks the voters for the names. A value that this node lacks needs a read round.

@@ -7,6 +7,8 @@ namespace Paxos.TestKit.Protocols;
 /// <summary>Checks promises and ballots, and counts the quorums of Multi-Paxos.</summary>
 internal sealed class MultiPaxosWitness(LogInvariants invariants, Marks marks) : IWitness
 {
+    public const string Burst = "a node caught up in a burst of pages";
+
     private const string Gap = "a gap was filled by a no-op";
     private const string Adopted = "a value was adopted from a lower ballot";
     private const string FenceAdopted = "a new leader found the fence in a promise";
@@ -21,8 +23,7 @@ internal sealed class MultiPaxosWitness(LogInvariants invariants, Marks marks) :
 
     public static readonly string[] RareEvents =
     [
-        Gap, Adopted, FenceAdopted, Ticked, Page, TrimmedSkipped, LateAccept, LatePrepare, Led, TookOver, Transferred,
-        Simulation.LogMarks.Burst,
+        Gap, Adopted, FenceAdopted, Ticked, Page, TrimmedSkipped, LateAccept, LatePrepare, Led, TookOver, Transferred, Burst,
     ];
 
     private readonly Dictionary<(Ballot Ballot, Incarnation Incarnation), int> lives = [];
