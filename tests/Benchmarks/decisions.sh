@@ -178,7 +178,15 @@ measure_kept() {
   measure_change remove d
   wipe d
 }
-database_bytes() { file_bytes "$1" decisions.db; } # ID
+
+# The newest pages are only in the write-ahead log, so this asks a copy of both files for its size.
+database_bytes() { # ID
+  cp "$work/$1/decisions.db" "$work/sized.db"
+  cp "$work/$1/decisions.db-wal" "$work/sized.db-wal"
+  python3 -c 'import sqlite3, sys; print(*sqlite3.connect(sys.argv[1]).execute(sys.argv[2]).fetchone())' "$work/sized.db" \
+    'SELECT page_count * page_size FROM pragma_page_count, pragma_page_size'
+  rm -f "$work"/sized.db*
+}
 
 start_all
 if ((${#retiring[@]} > 0)); then

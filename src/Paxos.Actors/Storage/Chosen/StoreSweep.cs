@@ -12,7 +12,10 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
     private const int StepBytes = 256 * 1024;
 
     // Reading needs no sync, so such a step may do more.
-    private const int ReadingStepBytes = 16 * StepBytes;
+    private const int ReadingSpeedUp = 16;
+
+    // A sweep has two passes, so it deletes three times as fast as the learner adds. A sweep that barely keeps up lets the file grow.
+    private const int BytesPerAppendedByte = 6;
 
     // The write-ahead log must hold a step, also on a disk that is nearly full.
     private const int MaxStepBytes = 8 * 1024 * 1024;
@@ -29,7 +32,7 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
             Extent? extent = null;
             for (var from = range.Prefix; from is not null;)
             {
-                foreach (var name in NextNames(range, ref from, lastName: null, ReadingStepBytes))
+                foreach (var name in NextNames(range, ref from, lastName: null, ReadingSpeedUp * StepBytes))
                     extent = (extent ?? new Extent(range, name.Name, name.Name, name.Position, name.Position)).With(name);
                 yield return true;
             }
@@ -63,8 +66,13 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
         while (from is not null && bytes > 0)
         {
             var (names, next) = store.Index.Slice(store.Tables, from);
-            covered.AddRange(names.Where(name => range.Covers(name.Name)));
-            bytes -= names.Sum(name => ChosenRow.BytesOf(name.Name));
+            foreach (var name in names)
+            {
+                var isCovered = range.Covers(name.Name);
+                if (isCovered)
+                    covered.Add(name);
+                bytes -= ChosenRow.BytesOf(name.Name) / (isCovered || lastName is null ? 1 : ReadingSpeedUp);
+            }
             var isAtEnd = next is null || (lastName is null ? range.EndsBefore(next) : string.CompareOrdinal(next, lastName) > 0);
             from = isAtEnd ? null : next;
         }
@@ -92,7 +100,7 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
     {
         var appended = store.AppendedBytes - appendedBefore;
         appendedBefore = store.AppendedBytes;
-        return Math.Clamp(3 * appended, StepBytes, MaxStepBytes);
+        return Math.Clamp(BytesPerAppendedByte * appended, StepBytes, MaxStepBytes);
     }
 
     /// <summary>Where the rows of a range are. Longer names sort among them, so the range itself may span far more of the index.</summary>
