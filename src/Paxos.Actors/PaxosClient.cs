@@ -34,6 +34,7 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
         Registers = new ReplicatedRegisters(new RemoteRegisters(Calls))
         {
             DroppedProperties = new DroppedProperties(Logging.GetLogger(system, typeof(PaxosClient))),
+            Observer = Calls.Sessions.Platform.Observer,
         };
         leases = new RemoteMachine(Calls, LeaseGroup.Name);
         waits = new RemoteWaits(Calls);
@@ -56,9 +57,11 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
 
     public IRegister<T> Register<T>(string key, ICodec<T>? codec = null) => Registers.Register(key, codec);
 
-    public Task<string> DecideAsync(string name, string value, CancellationToken ct = default) => Calls.DecideAsync(name, value, ct);
+    public Task<string> DecideAsync(string name, string value, CancellationToken ct = default) =>
+        Observed(new Decision.Decide(name, value), Calls.DecideAsync(name, value, ct));
 
-    public Task<string?> ReadDecisionAsync(string name, CancellationToken ct = default) => Calls.ReadDecisionAsync(name, ct);
+    public Task<string?> ReadDecisionAsync(string name, CancellationToken ct = default) =>
+        Observed(new Decision.Read(name), Calls.ReadDecisionAsync(name, ct));
 
     public Task<DecisionPage> ListDecisionsAsync(string prefix = "", string? after = null, int limit = 100, CancellationToken ct = default) =>
         Calls.ListDecisionsAsync(new NameRange(prefix, after ?? "", limit), ct);
@@ -82,6 +85,10 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
             return new StateMachineClient<TCommand, TResult>(name, machine, Codecs.For<TCommand>(), Codecs.For<TResult>(), _ => null);
         return known.Connect(machine) as IStateMachineClient<TCommand, TResult> ?? throw known.WrongTypes<TCommand, TResult>();
     }
+
+    private Task<T> Observed<T>(Decision.Request request, Task<T> outcome) =>
+        Calls.Sessions.Platform.Observer?.OnCallAsync(new(request, request is Decision.Decide, Calls.Sessions.OperationTimeout), outcome)
+        ?? outcome;
 }
 
 /// <summary>Creates the extension once for each actor system.</summary>

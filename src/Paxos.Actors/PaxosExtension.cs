@@ -69,7 +69,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         (directory, node) = NodeSetup.Open(system, Settings, setup, Ports);
         IsNew = !directory.IsFormed;
         var registers = RegisterGroups.Create(Settings);
-        Registers = RegisterGroups.Open(registers, Settings, Logger);
+        var store = RegisterGroups.Open(registers, Settings, Logger);
+        Registers = store;
         machines = setup.Machines.ToDictionary(machine => machine.Name, machine => machine.Host(Settings, node.Time));
         var hosted = new Dictionary<string, HostedMachine>(machines);
         if (Settings.KeepsLeases)
@@ -87,7 +88,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
                 node,
                 registers,
                 hosted,
-                Registers,
+                new ReplicatedRegisters(store.Calls),
                 new DecisionReception(node, endpoint, decisions, lists, Logger),
                 setup.Users is null ? null : new CallerCheck(setup.Users, node.Board, Tls.Of(system) is { HasRules: true, AcceptsBoth: false })),
             ReceptionistActor.Name);

@@ -30,6 +30,9 @@ internal sealed class KeptLease
 
     public LeaseTimes Times { get; }
 
+    /// <summary>The name in the state machine.</summary>
+    public string Name { get; init; } = "";
+
     /// <summary>Canceled when the app leaves the cluster of this lease. In another cluster, the ticket is somebody else's.</summary>
     public CancellationToken ClusterLeft { get; init; }
 
@@ -80,6 +83,16 @@ internal sealed class KeptLease
 
     private TimeSpan UntilExpiry => TimeSpan.FromMilliseconds(hold.ValidUntilMs - Math.Min(clock.NowMs, hold.ValidUntilMs));
 
+    /// <summary>Returns <see cref="IsValid"/> to the app, which is about to rely on it.</summary>
+    public bool Check()
+    {
+        var isValid = IsValid;
+        Report(isValid ? LockEvent.FoundHeld : LockEvent.FoundLost);
+        return isValid;
+    }
+
+    public void Report(LockEvent what) => clock.Platform.Observer?.OnLock(what, Name, Token, Times.Timeout);
+
     /// <param name="sentMs">When the renewal was first sent.</param>
     public void OnRenewed(ulong sentMs, ulong token)
     {
@@ -116,7 +129,10 @@ internal sealed class KeptLease
         }
         expiry.Dispose();
         if (!won.TrySetResult())
+        {
             LeaseMeter.OnEnded(reason);
+            Report(reason is null ? LockEvent.Released : LockEvent.Lost);
+        }
         ended.TrySetResult(reason);
         return true;
     }

@@ -92,7 +92,7 @@ internal sealed class LeaseKeeper
         }
         if (answer.Ticket == 0)
             return null;
-        var lease = new KeptLease(answer.Ticket, times, clock) { ClusterLeft = cluster.Sessions.ClusterLeft() };
+        var lease = new KeptLease(answer.Ticket, times, clock) { Name = name, ClusterLeft = cluster.Sessions.ClusterLeft() };
         lock (gate)
         {
             leases.Add(lease);

@@ -37,9 +37,15 @@ public static class PaxosCoordination
             }
             // If this process was cut off for too long, its place in the queue is lost, and it asks again.
             if (lease.IsValid)
-                return new HeldLock(keeper, lease);
+                return Grant(keeper, lease);
             _ = keeper.GiveUpAsync(lease);
         }
+    }
+
+    private static HeldLock Grant(LeaseKeeper keeper, KeptLease lease)
+    {
+        lease.Report(LockEvent.Granted);
+        return new HeldLock(keeper, lease);
     }
 
     private sealed class LeasedLock(LeaseKeeper keeper, string name, LeaseTimes times) : ILock
@@ -61,7 +67,7 @@ public static class PaxosCoordination
             try
             {
                 isHeld = await keeper.EnsureTimeAsync(won, patience.Token).ConfigureAwait(false);
-                return isHeld ? new HeldLock(keeper, won) : null;
+                return isHeld ? Grant(keeper, won) : null;
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
@@ -104,7 +110,7 @@ public static class PaxosCoordination
 
         public CancellationToken Lost => lease.Lost;
 
-        public bool IsHeld => lease.IsValid;
+        public bool IsHeld => lease.Check();
 
         public Task ResignAsync() => DisposeAsync().AsTask();
 

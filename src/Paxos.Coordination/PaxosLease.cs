@@ -55,7 +55,7 @@ public sealed class PaxosLease : Lease
     /// The fencing token. Each new holder has a higher one. Send it with every write to what the lease protects, and refuse lower tokens
     /// there. Null: the lease is not held.
     /// </summary>
-    public ulong? FencingToken => held is { IsValid: true } lease ? lease.Token : null;
+    public ulong? FencingToken => held is { } lease && lease.Check() ? lease.Token : null;
 
     /// <summary>Returns the lease of a cluster singleton, so that the singleton can read its <see cref="FencingToken"/>.</summary>
     /// <param name="singleton">The context of the singleton's actor.</param>
@@ -70,7 +70,7 @@ public sealed class PaxosLease : Lease
         Get(system, $"{system.Name}-shard-{typeName}-{shardId}", configPath);
 
     /// <summary>Returns true only while the lease is certainly held.</summary>
-    public override bool CheckLease() => held?.IsValid == true;
+    public override bool CheckLease() => held?.Check() == true;
 
     /// <inheritdoc cref="Acquire(Action{Exception})"/>
     public override Task<bool> Acquire() => Acquire(null);
@@ -117,6 +117,7 @@ public sealed class PaxosLease : Lease
             if (lease is null)
                 return false;
             await EnsureTimeAsync(lease, ct).ConfigureAwait(false);
+            lease.Report(LockEvent.Granted);
             log.Debug("Lease {0}: {1} holds it with the token {2}.", Settings.LeaseName, Settings.OwnerName, lease.Token);
         }
         (onLost, held) = (lost, lease);

@@ -30,6 +30,9 @@ internal sealed class Platform : Setup
 
     public Connections Connections { get; init; } = Connections.Real;
 
+    /// <summary>Null outside the test kit.</summary>
+    public IAppObserver? Observer { get; init; }
+
     /// <summary>Runs a long write on another thread, and returns its size.</summary>
     public Func<Func<long>, Task<long>> WriteInBackground { get; init; } = Task.Run;
 

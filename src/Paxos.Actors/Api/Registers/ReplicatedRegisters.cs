@@ -23,16 +23,20 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
 
     public DroppedProperties? DroppedProperties { get; init; }
 
+    /// <summary>Null for the store that serves the clients, because their calls do not belong to this node's app.</summary>
+    public IAppObserver? Observer { get; init; }
+
     private CallOptions CallOptions { get; init; }
 
     /// <summary>Returns registers whose commands have these options.</summary>
-    public ReplicatedRegisters With(CallOptions options) =>
-        options == CallOptions ? this : new(calls, authorize) { CallOptions = options, DroppedProperties = DroppedProperties };
+    public ReplicatedRegisters With(CallOptions options) => options == CallOptions
+        ? this
+        : new(calls, authorize) { CallOptions = options, DroppedProperties = DroppedProperties, Observer = Observer };
 
     public async Task<RegisterItem?> ReadAsync(string key, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
     {
         CheckKey(key);
-        var answer = await calls.QueryAsync(new RegisterQuery.Get(key), consistency, ct).ConfigureAwait(false);
+        var answer = await QueryAsync(new RegisterQuery.Get(key), consistency, ct).ConfigureAwait(false);
         return answer.Rows.Count == 0 ? null : ToItem(answer.Rows[0]);
     }
 
@@ -104,7 +108,7 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
         CheckPrefix(prefix);
         if (limit is < 1 or > MaxLimit)
             throw new ArgumentException($"The limit is {limit}, but must be 1 to {MaxLimit}.", nameof(limit));
-        var answer = await calls.QueryAsync(new RegisterQuery.Range(prefix, after, limit), consistency, ct).ConfigureAwait(false);
+        var answer = await QueryAsync(new RegisterQuery.Range(prefix, after, limit), consistency, ct).ConfigureAwait(false);
         return new RegisterPage(answer.Revision, [.. answer.Rows.Select(ToItem)], answer.Next);
     }
 
@@ -134,7 +138,14 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     // Puts and deletes call it directly, which saves a task.
     private Task<Value> SendAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) => command.Problem is { } problem
         ? throw new ArgumentException(problem)
-        : calls.ApplyAsync(authorize?.Invoke(command) ?? command, idempotencyKey, ct, CallOptions);
+        : Observed(command, idempotencyKey, calls.ApplyAsync(authorize?.Invoke(command) ?? command, idempotencyKey, ct, CallOptions));
+
+    private Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct) =>
+        Observed(query, key: null, calls.QueryAsync(query, consistency, ct));
+
+    private Task<T> Observed<T>(object request, string? key, Task<T> outcome) => Observer?.OnCallAsync(
+        new AppCall(request, request is RegisterCommand { OnlyReads: false }, Context.OperationTimeout) { IdempotencyKey = key }, outcome)
+        ?? outcome;
 
     private static Value Unrefused(Value result) => RegisterRefusal.In(result) is { } refusal ? throw ToException(refusal) : result;
 

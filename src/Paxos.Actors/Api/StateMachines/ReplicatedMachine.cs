@@ -21,6 +21,7 @@ internal sealed class ReplicatedMachine<TCommand, TResult>(
     public Task<TAnswer> QueryAsync<TMachine, TAnswer>(
         Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
         where TMachine : StateMachine<TCommand, TResult> => rules.Machine is TMachine
-            ? calls.AskAsync(machine => question((TMachine)((MachineAdapter<TCommand, TResult>)machine).Machine), isLocal: consistency == Consistency.Local, ct)
+            ? Observed("a query", isWrite: false, key: null, calls.AskAsync(
+                machine => question((TMachine)((MachineAdapter<TCommand, TResult>)machine).Machine), consistency == Consistency.Local, ct))
             : throw new ArgumentException($"The machine '{Name}' is a {rules.Machine.GetType().Name}, and the question is for a {typeof(TMachine).Name}.", nameof(question));
 }

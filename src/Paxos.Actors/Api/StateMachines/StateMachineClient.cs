@@ -27,11 +27,12 @@ internal class StateMachineClient<TCommand, TResult>(
     public StateMachineClient<TCommand, TResult> With(CallOptions options) =>
         new(name, calls, commands, results, refuse) { Options = options };
 
-    public async Task<TResult> ApplyAsync(TCommand command, string? idempotencyKey = null, CancellationToken ct = default) =>
-        Decode(await calls.ApplyAsync(Encode(command), idempotencyKey, ct, Options).ConfigureAwait(false));
+    public Task<TResult> ApplyAsync(TCommand command, string? idempotencyKey = null, CancellationToken ct = default) =>
+        Observed(command, isWrite: true, idempotencyKey, SendAsync(command, idempotencyKey, ct));
 
-    public async Task<TResult> QueryAsync(TCommand question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
-        Decode(await calls.QueryAsync(Encode(question), isLocal: consistency == Consistency.Local, ct).ConfigureAwait(false));
+    public Task<TResult> QueryAsync(
+        TCommand question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
+        Observed(question, isWrite: false, key: null, AskAsync(question, consistency, ct));
 
     public IAsyncEnumerable<MachineEvent<TResult>> WatchAsync(
         string topic, bool isPrefix = false, ulong? after = null, CancellationToken ct = default) =>
@@ -59,6 +60,17 @@ internal class StateMachineClient<TCommand, TResult>(
         ArgumentOutOfRangeException.ThrowIfGreaterThan(timeout, MaxTimeout);
         return new Session(this, await LogSession.OpenAsync(calls.InThisCluster(), timeout, ct).ConfigureAwait(false));
     }
+
+    protected Task<T> Observed<TRequest, T>(TRequest request, bool isWrite, string? key, Task<T> outcome) =>
+        calls.Sessions.Platform.Observer is { } observer && request is not null
+            ? observer.OnCallAsync(new(request, isWrite, calls.Sessions.OperationTimeout) { Machine = name, IdempotencyKey = key }, outcome)
+            : outcome;
+
+    private async Task<TResult> SendAsync(TCommand command, string? idempotencyKey, CancellationToken ct) =>
+        Decode(await calls.ApplyAsync(Encode(command), idempotencyKey, ct, Options).ConfigureAwait(false));
+
+    private async Task<TResult> AskAsync(TCommand question, Consistency consistency, CancellationToken ct) =>
+        Decode(await calls.QueryAsync(Encode(question), isLocal: consistency == Consistency.Local, ct).ConfigureAwait(false));
 
     private TResult Decode(Value result)
     {
@@ -100,16 +112,19 @@ internal class StateMachineClient<TCommand, TResult>(
 
         public CancellationToken Ended => session.Ended;
 
-        public async Task<TResult> ApplyAsync(TCommand command, CancellationToken ct = default)
-        {
-            ObjectDisposedException.ThrowIf(isDisposed == 1, this);
-            return machine.Decode(await session.ApplyAsync(machine.Encode(command), ct).ConfigureAwait(false));
-        }
+        public Task<TResult> ApplyAsync(TCommand command, CancellationToken ct = default) =>
+            machine.Observed(command, isWrite: true, key: null, SendAsync(command, ct));
 
         public async ValueTask DisposeAsync()
         {
             if (Interlocked.Exchange(ref isDisposed, 1) == 0 && !session.IsLost)
                 await session.CloseAsync().ConfigureAwait(false);
+        }
+
+        private async Task<TResult> SendAsync(TCommand command, CancellationToken ct)
+        {
+            ObjectDisposedException.ThrowIf(isDisposed == 1, this);
+            return machine.Decode(await session.ApplyAsync(machine.Encode(command), ct).ConfigureAwait(false));
         }
     }
 }

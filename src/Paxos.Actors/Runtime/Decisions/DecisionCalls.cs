@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 
@@ -9,7 +10,13 @@ namespace Paxos.Actors.SingleDecree;
 /// <summary>Sends the requests for decisions to this node's endpoint, and turns failures into exceptions.</summary>
 internal sealed class DecisionCalls(NodeContext node, IActorRef endpoint)
 {
-    public async Task<Decision.Response> AskAsync(Decision.Request request, CancellationToken ct)
+    public Task<Decision.Response> AskAsync(Decision.Request request, CancellationToken ct) =>
+        node.Platform.Observer?.OnCallAsync(CallFor(node, request), SendAsync(request, ct)) ?? SendAsync(request, ct);
+
+    public static AppCall CallFor(NodeContext node, Decision.Request request) =>
+        new(request, request is Decision.Decide, node.Settings.OperationTimeout);
+
+    private async Task<Decision.Response> SendAsync(Decision.Request request, CancellationToken ct)
     {
         if (request.Problem is { } problem)
             throw new ArgumentException(problem);

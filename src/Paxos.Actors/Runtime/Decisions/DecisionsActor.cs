@@ -69,7 +69,9 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
                 open?.Roles.Tell(message);
                 break;
             case Decision.Request request:
-                Begin(request, node.Settings.OperationTimeout, new Caller.Local(Sender));
+                var answered = node.Platform.Observer is null ? null : new TaskCompletionSource<Decision.Response>();
+                _ = node.Platform.Observer?.OnCallAsync(DecisionCalls.CallFor(node, request), answered!.Task);
+                Begin(request, node.Settings.OperationTimeout, new Caller.Local(Sender, answered));
                 break;
             // The outcome of the first call was unknown, so its value may still be chosen. Half of each limit stays free for users.
             case Relayed { Told: Abandoned instance } when pending.Count <= node.Settings.MaxInFlight / 2
@@ -269,6 +271,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         switch (caller)
         {
             case Caller.Local local:
+                local.Observed?.TrySetResult(response);
                 local.Actor.Tell(response);
                 break;
             case Caller.Remote remote:
@@ -293,7 +296,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
 
     private abstract record Caller
     {
-        public sealed record Local(IActorRef Actor) : Caller;
+        public sealed record Local(IActorRef Actor, TaskCompletionSource<Decision.Response>? Observed) : Caller;
 
         public sealed record Remote(NodeId Node, ulong Call) : Caller;
 

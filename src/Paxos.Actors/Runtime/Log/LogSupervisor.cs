@@ -174,6 +174,8 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
             next.Leader == default ? "nobody" : next.Leader.ToString(),
             log.Describe(next.Ballot),
             isFailover ? $", because {lastLeader} is not heard" : "");
+        if (next.Leader == self)
+            log.Group.Node.Platform.Observer?.OnLeading(log.Group.Group.ToString());
         if (next.Leader != default)
         {
             log.Board.Counts.LeaderChanges.Add();
