@@ -13,6 +13,7 @@ public static class HostedCluster
     /// the members, the data directory, the journal and remoting.
     /// </param>
     /// <param name="settings">HOCON that overrides the settings of the app and of the kit.</param>
+    /// <returns>The cluster, with all its faults and waits. The other methods of this class extend it.</returns>
     /// <exception cref="InvalidOperationException">The caller does not run in virtual time, or the app does not call AddAkka.</exception>
     /// <exception cref="NotSupportedException">The app uses Akka.Cluster.</exception>
     public static async Task<SimulatedCluster> StartAsync(int nodes, Action<IHostApplicationBuilder> configure, string settings = "")

@@ -38,7 +38,8 @@ public sealed class SimulatedCluster : IAsyncDisposable
     private SimulatedCluster(int count, string settings, PaxosSetup setup, TimeSpan patience)
     {
         (this.settings, this.setup) = (settings, setup);
-        cluster = new VirtualCluster(run);
+        Facts = new ClusterFacts(Spec);
+        cluster = new VirtualCluster(run) { NewObserver = Facts.OnStart };
         for (var i = 0; i < count; i++)
             cluster.Add($"{(char)('a' + i)}", hasDisk: true);
         defaults = $"""
@@ -62,6 +63,12 @@ public sealed class SimulatedCluster : IAsyncDisposable
 
     /// <summary>The names of the nodes that are up, including those that are paused.</summary>
     public IReadOnlyList<string> Up => [.. Names.Where(node => cluster.Machines[node].Node is not null)];
+
+    internal SpecRun Spec { get; } = SpecRun.Current;
+
+    internal ClusterFacts Facts { get; }
+
+    internal IReadOnlyDictionary<string, Machine> Machines => cluster.Machines;
 
     /// <summary>Makes the user's app for each start of a node.</summary>
     internal Func<IVirtualApp>? NewApp { get; set; }
@@ -114,13 +121,38 @@ public sealed class SimulatedCluster : IAsyncDisposable
     public SimulatedProbe CreateTestProbe(string name) => new(Running(name).System, Known(name));
 
     /// <summary>
-    /// Makes random faults happen to the nodes for a virtual time, up to two at once. Then it ends them and all cuts, and waits until the
-    /// nodes are ready. If the run fails, its report lists the faults.
+    /// Makes random faults happen for a virtual time, up to two at once. Then it ends them and all cuts, and waits until the nodes are
+    /// ready. If the run fails, its report lists the faults that the failure needs.
     /// </summary>
+    /// <remarks>
+    /// Each seed uses some of the kinds. Many faults begin at a call, a lock or a log line of your app, and outlast the timeout of the call
+    /// or the lock. An app that is not a member gets only pauses and partitions.
+    /// </remarks>
+    /// <param name="duration">About twice the longest timeout that should pass: 30 seconds with the default locks.</param>
     /// <returns>One line for each fault.</returns>
     /// <exception cref="ArgumentException">No kind is named, the time is not positive, or no node is up.</exception>
     public Task<IReadOnlyList<string>> ExploreAsync(FaultKinds kinds, TimeSpan duration) =>
         new RandomFaults(this, kinds).RunAsync(duration);
+
+    /// <summary>
+    /// Makes random faults happen like the other overload, and meanwhile calls an operation about five times a second on each node that is
+    /// up. The calls may overlap, also on one node. The operation runs in the node's process, so it pauses and dies with it.
+    /// </summary>
+    /// <param name="operation">
+    /// Gets the name of the node and a number that no other call has. Exceptions of Paxos, timeouts and cancellations become its outcome,
+    /// also as inner exceptions. Any other exception fails the run.
+    /// </param>
+    /// <param name="on">The nodes or apps that call the operation. Null: all nodes.</param>
+    /// <exception cref="ArgumentException">No kind is named, the time is not positive, no node is up, or a name is unknown.</exception>
+    public async Task<Exploration> ExploreAsync(
+        FaultKinds kinds, TimeSpan duration, Func<string, int, Task> operation, IEnumerable<string>? on = null)
+    {
+        ArgumentNullException.ThrowIfNull(operation);
+        var (faults, callers) = (new RandomFaults(this, kinds), (on ?? Names).Select(Known).ToList());
+        faults.Check(duration);
+        var calls = new Load(this, operation).RunAsync(callers, duration);
+        return new Exploration(await faults.RunAsync(duration), await calls);
+    }
 
     /// <summary>The disk of a node, where a spec can make faults happen.</summary>
     public NodeDisk DiskOf(string node) => new(Node(node).Disk!);
@@ -282,14 +314,18 @@ public sealed class SimulatedCluster : IAsyncDisposable
     /// <inheritdoc cref="PaxosCluster.ReadyAsync"/>
     public Task ReadyAsync(string? except = null, TimeSpan? within = null)
     {
-        var those = Those(except);
-        return Array.Exists(those, node => Running(node).App is not null) ? WithAppsAsync() : waits.ReadyAsync(those, within);
+        return WaitAsync(Those(except));
 
-        async Task WithAppsAsync()
+        async Task WaitAsync(string[] those)
         {
-            await UntilAsync(() => those.All(node => Running(node).App?.HasStarted != false), "the hosted services have started", within)
-                .ConfigureAwait(false);
+            if (Array.Exists(those, node => Running(node).App is not null))
+            {
+                await UntilAsync(
+                    () => those.All(node => Running(node).App?.HasStarted != false), "the hosted services have started", within)
+                    .ConfigureAwait(false);
+            }
             await waits.ReadyAsync(those, within).ConfigureAwait(false);
+            Facts.HasBeenReady = true;
         }
     }
 
@@ -309,7 +345,11 @@ public sealed class SimulatedCluster : IAsyncDisposable
     public override string ToString() => cluster.Describe();
 
     /// <summary>Ends all nodes and apps, and deletes their files. The end of the run does this too.</summary>
-    public ValueTask DisposeAsync() => new(cluster.EndAsync());
+    public ValueTask DisposeAsync()
+    {
+        Facts.End();
+        return new(cluster.EndAsync());
+    }
 
     private Config Settings(string more, string own) => ConfigurationFactory.ParseString(more)
         .WithFallback(ConfigurationFactory.ParseString(settings))

@@ -1,6 +1,3 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
-using System.Globalization;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Clusters;
@@ -10,8 +7,9 @@ namespace Paxos.TestKit.Clusters;
 /// seed decides their order. So a wait takes no real time, and the same seed gives the same run.
 /// </summary>
 /// <remarks>
-/// The environment variable PAXOS_SEED runs every spec with this one seed. PAXOS_TRACE=1 prints every event. A run fails if its code starts
-/// a real thread, or blocks. A seed that fails runs again, to find out whether it repeats its run.
+/// The environment variable PAXOS_SEED runs every spec with this one seed. PAXOS_FAULTS replaces the random faults with those from a
+/// report. PAXOS_TRACE=1 prints every event. A run fails if its code starts a real thread, or blocks. A seed that fails runs again, to find
+/// out whether it repeats its run, and which of its random faults the failure needs.
 /// </remarks>
 /// <example><code>
 /// [Fact]
@@ -24,10 +22,6 @@ namespace Paxos.TestKit.Clusters;
 /// </code></example>
 public static class VirtualTime
 {
-    private const string SeedVariable = "PAXOS_SEED";
-
-    private static int hasWarned;
-
     /// <summary>True if the calling code belongs to a spec that <see cref="RunAsync(Func{Task})"/> runs.</summary>
     public static bool IsRunning => VirtualRun.Current is not null;
 
@@ -49,12 +43,37 @@ public static class VirtualTime
     internal static VirtualRun Run => VirtualRun.Current
         ?? throw new InvalidOperationException("This needs virtual time. Put the spec into VirtualTime.RunAsync(async () => { ... }).");
 
+    private static SpecRun Spec
+    {
+        get
+        {
+            _ = Run;
+            return SpecRun.Current;
+        }
+    }
+
     /// <summary>Lets virtual time pass.</summary>
     /// <inheritdoc cref="Clock" path="/exception"/>
     public static Task DelayAsync(TimeSpan delay, CancellationToken ct = default) => Task.Delay(delay, Clock, ct);
 
+    /// <summary>Returns how often this event has happened in this run so far.</summary>
+    /// <inheritdoc cref="Clock" path="/exception"/>
+    public static int CountOf(CoveredEvent what) => Spec.CountOf(what);
+
+    /// <summary>
+    /// Fails the spec after its last seed if one of these events has happened in none of its runs. With PAXOS_SEED, it has no effect.
+    /// </summary>
+    /// <inheritdoc cref="Clock" path="/exception"/>
+    /// <exception cref="ArgumentOutOfRangeException">An event is not defined.</exception>
+    public static void Require(params CoveredEvent[] events)
+    {
+        if (!Array.TrueForAll(events, Enum.IsDefined))
+            throw new ArgumentOutOfRangeException(nameof(events), $"The events are {string.Join(", ", Enum.GetNames<CoveredEvent>())}.");
+        Spec.Required.UnionWith(events);
+    }
+
     /// <summary>Runs the spec with the seed 1.</summary>
-    /// <exception cref="SpecFailedException">The spec has failed. The message has the seed, the nodes' status and the last messages.</exception>
+    /// <exception cref="SpecFailedException">The spec has failed. The message has the seed and a report of the run.</exception>
     public static Task RunAsync(Func<Task> spec) => RunAsync(new VirtualTimeOptions(), spec);
 
     /// <summary>Runs the spec with the seeds 1 to <paramref name="seeds"/>, one after the other, until it fails.</summary>
@@ -63,72 +82,15 @@ public static class VirtualTime
 
     /// <summary>Runs the spec with each seed, one after the other, until it fails.</summary>
     /// <inheritdoc cref="RunAsync(Func{Task})" path="/exception"/>
-    /// <exception cref="ArgumentException">An option is out of range, or PAXOS_SEED is not a number.</exception>
+    /// <exception cref="ArgumentException">An option is out of range, or PAXOS_SEED or PAXOS_FAULTS is malformed.</exception>
     /// <exception cref="InvalidOperationException">The caller runs in virtual time already.</exception>
     public static async Task RunAsync(VirtualTimeOptions options, Func<Task> spec)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Seeds, 1);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.TimeLimit, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfNegative(options.MaxShrinkRuns);
         if (IsRunning)
             throw new InvalidOperationException("This code runs in virtual time already. One run cannot contain another.");
-        var observer = Environment.GetEnvironmentVariable("PAXOS_TRACE") == "1" ? Print : (Action<RunEvent>?)null;
-        var seeds = ChosenSeed() is { } chosen ? [chosen] : Enumerable.Range(options.FirstSeed, options.Seeds);
-        var notes = new ConcurrentQueue<RunEvent>();
-        if (options.Output is not null)
-            observer += next => KeepNote(notes, next);
-        foreach (var seed in seeds)
-        {
-            notes.Clear();
-            var run = new RunOptions(seed, options.TimeLimit)
-            {
-                Observer = observer,
-                TakesPoolQueue = options.TakesPoolQueue,
-                Log = options.RepeatsFailedSeed && !Debugger.IsAttached ? new StepLog() : null,
-            };
-            var result = await VirtualRun.RunAsync(run, spec).ConfigureAwait(false);
-            if (result.WhyNotRepeatable is not null && Interlocked.Exchange(ref hasWarned, 1) == 0)
-                await Console.Error.WriteLineAsync(HowToRepeat(result)).ConfigureAwait(false);
-            if (result.Failure is not null || seed == seeds.Last())
-                notes.Select(EventChart.Describe).ToList().ForEach(line => options.Output!(line));
-            if (result.Failure is not { } failure)
-                continue;
-            var advice = await FindDifferenceAsync(run, result, spec).ConfigureAwait(false) ?? HowToRepeat(result);
-            var message = $"Seed {seed} failed: {failure.Message}\n{advice}\n\n{result.Report}".TrimEnd();
-            throw failure is SimulationException ? new SpecFailedException(message) : new SpecFailedException(message, failure);
-        }
+        await new SeedRunner(options, spec).RunAsync().ConfigureAwait(false);
     }
-
-    // Null: a second run is the same, or was not tried.
-    private static async Task<string?> FindDifferenceAsync(RunOptions run, RunResult first, Func<Task> spec)
-    {
-        if (run.Log is null || first.WhyNotRepeatable is not null || first.WasBlocked)
-            return null;
-        var again = run with { Observer = null, Log = new StepLog() };
-        var second = await VirtualRun.RunAsync(again, spec).ConfigureAwait(false);
-        if (second.WasBlocked || (second.Trace == first.Trace && second.Failure is not null))
-            return null;
-        return $"This seed does not repeat its run. A second run {(second.Failure is null ? "passed" : "failed too")}. "
-            + $"{run.Log.FirstDifferenceTo(again.Log)}\nLikely sources, at or before that step: DateTime.UtcNow, Stopwatch, "
-            + "Guid.NewGuid, new Random(), the hash codes of objects, real threads or I/O, and static or captured state of an earlier run.";
-    }
-
-    private static void KeepNote(ConcurrentQueue<RunEvent> notes, RunEvent next)
-    {
-        if (next.To is null)
-            notes.Enqueue(next);
-    }
-
-    private static void Print(RunEvent next) => Console.WriteLine(EventChart.Describe(next));
-
-    private static string HowToRepeat(RunResult result) => result.WhyNotRepeatable is { } why
-        ? $"Paxos.TestKit cannot control all tasks with this version of .NET or Akka.NET ({why}). The time is still virtual, but a seed "
-            + "does not repeat its run. Update Paxos.TestKit."
-        : $"To repeat this run, run the spec with the environment variable {SeedVariable}={result.Seed}.";
-
-    private static int? ChosenSeed() => Environment.GetEnvironmentVariable(SeedVariable) switch
-    {
-        null or "" => null,
-        var text when int.TryParse(text, CultureInfo.InvariantCulture, out var seed) => seed,
-        var text => throw new ArgumentException($"The environment variable {SeedVariable} is '{text}', but must be a whole number."),
-    };
 }

@@ -8,6 +8,10 @@ internal sealed class Cuts
     private readonly HashSet<(NodeId From, NodeId To)> oneWay = [];
     private readonly HashSet<NodeId> alone = [];
 
+    /// <summary>Returns the nodes that cannot reach some other node. Reads them only when it is enumerated.</summary>
+    public IEnumerable<string> Senders() =>
+        alone.Union(oneWay.Select(cut => cut.From)).Select(node => node.ToString()).Order(StringComparer.Ordinal);
+
     public void Add(NodeId from, NodeId to) => oneWay.Add((from, to));
 
     /// <summary>Cuts the node off from all others, including nodes that join later.</summary>

@@ -30,6 +30,8 @@ namespace Paxos.TestKit.Network;
 /// </code></example>
 public sealed class FaultyNetwork
 {
+    private const string Healed = "is connected again";
+
     private readonly Lock gate = new();
     private readonly Dictionary<NodeId, Link> links = [];
     private readonly List<Fault> faults = [];
@@ -151,29 +153,37 @@ public sealed class FaultyNetwork
     internal static TimeSpan AssertionTimeout => TimeSpan.FromSeconds(10);
 
     /// <summary>Cuts this node off from all others until <see cref="Heal()"/>.</summary>
-    public void Isolate(string node) => Change(() => cuts.Isolate(Id(node)));
+    public void Isolate(string node) => Change([node], "is cut off from all others", () => cuts.Isolate(Id(node)));
 
     /// <summary>Cuts these two nodes off from each other until <see cref="Heal()"/>.</summary>
     public void Cut(string one, string other) => Partition([one], [other]);
 
     /// <summary>Loses all messages from the first node to the second until <see cref="Heal()"/>. The other direction still works.</summary>
-    public void CutOneWay(string from, string to) => Change(() => cuts.Add(Id(from), Id(to)));
+    public void CutOneWay(string from, string to) => Change([from], $"cannot reach {to}", () => cuts.Add(Id(from), Id(to)));
 
     /// <summary>Cuts the nodes of one side off from those of the other until <see cref="Heal()"/>.</summary>
-    public void Partition(IReadOnlyCollection<string> one, IReadOnlyCollection<string> other) => Change(() =>
-    {
-        foreach (var (left, right) in one.SelectMany(left => other.Select(right => (Id(left), Id(right)))))
+    public void Partition(IReadOnlyCollection<string> one, IReadOnlyCollection<string> other) =>
+        Change(one, $"is cut off from {string.Join(", ", other)}", () =>
         {
-            cuts.Add(left, right);
-            cuts.Add(right, left);
-        }
-    });
+            foreach (var (left, right) in one.SelectMany(left => other.Select(right => (Id(left), Id(right)))))
+            {
+                cuts.Add(left, right);
+                cuts.Add(right, left);
+            }
+        });
 
     /// <summary>Ends all cuts. Faults continue.</summary>
-    public void Heal() => Change(cuts.Clear);
+    public void Heal() => Change(cuts.Senders(), Healed, cuts.Clear);
 
     /// <summary>Ends the cuts of this node.</summary>
-    public void Heal(string node) => Change(() => cuts.Clear(Id(node)));
+    public void Heal(string node) => Change([node], Healed, () => cuts.Clear(Id(node)));
+
+    internal void CutOneWay(string node, IEnumerable<string> others, bool isInbound) =>
+        Change([node], isInbound ? "still sends, but receives nothing" : "still receives, but reaches nobody", () =>
+        {
+            foreach (var other in others)
+                cuts.Add(Id(isInbound ? other : node), Id(isInbound ? node : other));
+        });
 
     // A crashed node sends and receives nothing from now on, even if its actors are still running.
     internal void Kill(ITransport transport)
@@ -205,10 +215,15 @@ public sealed class FaultyNetwork
             return faults.Aggregate(TimeSpan.Zero, (delay, fault) => fault.MeetsCall(from, to, apps) ? delay + fault.By : delay);
     }
 
-    private void Change(Action change)
+    private void Change(IEnumerable<string> nodes, string note, Action change)
     {
+        List<string> noted;
         lock (gate)
+        {
+            noted = [.. nodes];
             change();
+        }
+        noted.ForEach(node => carrier?.Note(node, note));
     }
 
     private NodeId Id(string node) => names is null || names.Contains(node)

@@ -17,6 +17,7 @@ namespace Paxos.TestKit.Roles;
 /// <summary>
 /// Runs the real actor of one role of the decisions alone, with its real journal, in real time. Probes play its peers, and exchange the
 /// messages of <c>Paxos.Protocol.SingleDecree</c> with <see cref="Ref"/>. All messages are about the decision <see cref="Name"/>.
+/// Create them as <c>Promise</c>, <c>Accept</c> and so on. <c>DecisionPromise</c> is abstract, and only selects the messages of a fault.
 /// </summary>
 public sealed class RoleHarness : IAsyncDisposable
 {

@@ -11,13 +11,16 @@ internal static class EventChart
     private const int Spacing = 8;
     private const int MaxNote = 300;
 
-    public static string Render(IReadOnlyList<RunEvent> earlier, IReadOnlyList<RunEvent> latest)
+    public static string Render(IReadOnlyList<RunEvent> earlier, IReadOnlyList<RunEvent> latest) =>
+        Render([(earlier, earlier.Count == 0 ? null : "above this line, messages that arrived are left out"), (latest, null)]);
+
+    /// <param name="parts">Each has a remark on what is left out after it, or null.</param>
+    public static string Render(IReadOnlyList<(IReadOnlyList<RunEvent> Events, string? Gap)> parts)
     {
-        List<string> lanes =
-            [.. earlier.Concat(latest).SelectMany(each => (string[])[each.From, each.To ?? each.From]).Distinct().Order(StringComparer.Ordinal)];
-        var heading = $"  time in s  {string.Concat(lanes.Select(Heading)).TrimEnd()}\n";
-        var gap = earlier.Count == 0 ? "" : "          ⋮  above this line, messages that arrived are left out\n";
-        return heading + string.Concat(earlier.Select(Row)) + gap + string.Concat(latest.Select(Row));
+        var names = parts.SelectMany(part => part.Events).SelectMany(each => (string[])[each.From, each.To ?? each.From]);
+        List<string> lanes = [.. names.Distinct().Order(StringComparer.Ordinal)];
+        return $"  time in s  {string.Concat(lanes.Select(Heading)).TrimEnd()}\n" + string.Concat(parts.Select(
+            part => string.Concat(part.Events.Select(Row)) + (part.Gap is null ? "" : $"          ⋮  {part.Gap}\n")));
 
         string Row(RunEvent each)
         {

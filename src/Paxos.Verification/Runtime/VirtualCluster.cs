@@ -33,6 +33,9 @@ internal sealed class VirtualCluster : IRunPart
     /// <summary>True: nodes use the production transport, over <see cref="VirtualAssociations"/>. False: they go by their ids.</summary>
     public bool UsesAddresses { get; init; }
 
+    /// <summary>Makes the observer for each start of a node or an app.</summary>
+    public Func<VirtualProcess, IAppObserver>? NewObserver { get; init; }
+
     /// <summary>By name, in order.</summary>
     public IReadOnlyDictionary<string, Machine> Machines => machines;
 
@@ -78,7 +81,7 @@ internal sealed class VirtualCluster : IRunPart
     /// <summary>Returns the platform of a command, such as a restore, that fills the disk of a machine that is down.</summary>
     public Platform CommandOn(Machine machine)
     {
-        commands.Add(NewSystem(machine));
+        commands.Add(NewSystem(machine, newObserver: null));
         return commands[^1].Platform;
     }
 
@@ -114,19 +117,19 @@ internal sealed class VirtualCluster : IRunPart
     private static string StateOf(Machine machine) => (machine.Running?.Process.IsPaused == true ? "paused; " : "")
         + (machine.Node is { } node ? StatusLine.Of(node.Status) : machine.Running is null ? "down" : "up");
 
-    private VirtualSystem NewSystem(Machine machine)
+    private VirtualSystem NewSystem(Machine machine, Func<VirtualProcess, IAppObserver>? newObserver)
     {
         if (machine.Running is not null || !machine.Ended.IsCompleted)
             throw new InvalidOperationException($"The last process of '{machine.Name}' has not ended. Await its crash or stop first.");
         var process = new VirtualProcess(run.Loop, machine.Name);
         process.Clock.Rate = machine.ClockRate;
         process.Clock.Shift(machine.ClockShift);
-        return new VirtualSystem(process, Network, machine.Disk, entry => OnLogged(machine, entry));
+        return new VirtualSystem(process, Network, machine.Disk, entry => OnLogged(machine, entry), newObserver?.Invoke(process));
     }
 
     private T Start<T>(Machine machine, string name, Config settings, PaxosSetup setup, Func<ActorSystem, T> extension)
     {
-        var system = machine.Running = NewSystem(machine);
+        var system = machine.Running = NewSystem(machine, NewObserver);
         run.Events.Note(machine.Name, "starts");
         try
         {
@@ -182,7 +185,7 @@ internal sealed class VirtualCluster : IRunPart
         machine.Log.Enqueue(entry);
         machine.Logged?.Invoke(entry);
         if (entry.LogLevel() >= LogLevel.InfoLevel)
-            run.Events.Note(machine.Name, entry.Cause is { } cause ? $"{entry.LogSource}: {entry.Message} {cause.GetType().Name}: {cause.Message}" : $"{entry.Message}");
+            run.Events.OnLogged(machine.Name, entry);
     }
 
     private async Task EndAllAsync()

@@ -18,6 +18,9 @@ internal sealed record RunOptions(int Seed, TimeSpan TimeLimit)
     /// <summary>Gets every event of the run, on the run's thread.</summary>
     public Action<RunEvent>? Observer { get; init; }
 
+    /// <summary>Returns the chart for a failure. Null: the report shows the last messages.</summary>
+    public Func<Exception, string>? Chart { get; init; }
+
     /// <summary>Gets the steps of the run.</summary>
     public StepLog? Log { get; init; }
 
@@ -108,7 +111,9 @@ internal sealed class VirtualRun
         }
 
         run!.Loop.Fail(new SimulationException(
-            $"The only thread of the simulation is blocked by {run.Loop.Running}. Use await instead of Wait, Result or a lock that another task must release."));
+            $"The only thread of the simulation is blocked by {run.Loop.Running}. "
+            + "Use await instead of Wait, Result or a lock that another task must release.")
+        { Escape = Escape.Blocking, Actor = run.Loop.Running?.ActorType });
         var blocked = run.Result(run.Loop.Failure, report: "") with { WasBlocked = true };
         // The wait throws, so that the run can clean up.
         thread.Interrupt();
@@ -128,7 +133,7 @@ internal sealed class VirtualRun
         }
 
         var failure = Loop.Failure ?? FailureOf(task);
-        var result = Result(failure, failure is null ? "" : Report());
+        var result = Result(failure, failure is null ? "" : Report(failure));
         var cleanup = Loop.Outside.RunAsync(() => Task.WhenAll(parts.Select(part => part.EndAsync())));
         // Code that never rests keeps the time from advancing during the cleanup too.
         var lastStep = Loop.Steps + VirtualLoop.MaxStepsAtOneTime;
@@ -144,11 +149,11 @@ internal sealed class VirtualRun
     private RunResult Result(Exception? failure, string report) =>
         new(Seed, Loop.Trace.Value, Loop.Steps, Loop.Now, failure, report, whyNotRepeatable);
 
-    private string Report()
-    {
-        var chart = Events.Latest.Count == 0 ? "" : $"\nThe last events, without heartbeats:\n{EventChart.Render(Events.Earlier, Events.Latest)}";
-        return string.Concat(parts.Select(part => $"{part.Describe()}\n")) + chart;
-    }
+    private string Report(Exception failure) =>
+        string.Concat(parts.Select(part => $"{part.Describe()}\n")) + (options.Chart?.Invoke(failure) ?? LastMessages());
+
+    private string LastMessages() =>
+        Events.Latest.Count == 0 ? "" : $"\nThe last events, without heartbeats:\n{EventChart.Render(Events.Earlier, Events.Latest)}";
 
     private static Exception? FailureOf(Task task)
     {

@@ -49,6 +49,8 @@ internal sealed class VirtualNetwork(VirtualRun run)
         return new Transport(this, system);
     }
 
+    public void Note(string process, string text) => run.Events.Note(process, text);
+
     /// <summary>Takes a process off the network, and closes its connections.</summary>
     /// <param name="isNoticed">False: the machine is gone too, so nobody tells the peers.</param>
     public void Leave(VirtualSystem system, bool isNoticed)
@@ -160,7 +162,7 @@ internal sealed class VirtualNetwork(VirtualRun run)
     private void Record(string from, string to, object message, bool isLost)
     {
         if (message is not (NodeEnvelope { Message: Heartbeat or Ping or Pong } or Calls { Content.Items.Count: 0 } or Replies { Content.Items.Count: 0 }))
-            run.Events.OnMessage(from, to, message, isLost);
+            run.Events.OnMessage(from, to, message, isLost, isDropped: isLost && listening.ContainsKey(to) && !Faults.IsCut(from, to));
     }
 
     private sealed class Transport(VirtualNetwork network, VirtualSystem system) : ITransport

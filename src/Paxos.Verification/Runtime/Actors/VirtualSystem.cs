@@ -20,7 +20,8 @@ internal sealed class VirtualSystem
     private readonly Action<LogEvent> logged;
 
     /// <param name="disk">Null: the process stores nothing.</param>
-    public VirtualSystem(VirtualProcess process, VirtualNetwork network, VirtualDisk? disk, Action<LogEvent> logged)
+    public VirtualSystem(
+        VirtualProcess process, VirtualNetwork network, VirtualDisk? disk, Action<LogEvent> logged, IAppObserver? observer = null)
     {
         (Process, Network, Disk, this.logged) = (process, network, disk, logged);
         Platform = new Platform
@@ -29,6 +30,7 @@ internal sealed class VirtualSystem
             Random = process.Random,
             FillUnique = process.Random.NextBytes,
             ProcessName = process.Name,
+            Observer = observer,
             Connections = new Connections(process.Clock, (address, timeout) => network.TestAsync(this, address, timeout))
             {
                 QueryOf = _ => (address, timeout) => network.Associations.AskAsync(this, address, timeout),

@@ -4,7 +4,7 @@ namespace Paxos.TestKit.Runtime;
 /// Deals with other threads that run code of a simulation. Normally that code has escaped, and the run fails. Without a
 /// <see cref="PoolQueue"/>, the thread pool runs the tasks, and its threads take turns with the loop.
 /// </summary>
-internal sealed class GuestThreads(bool areExpected, Action<string> onEscape)
+internal sealed class GuestThreads(bool areExpected, Action<SimulationException> onEscape)
 {
     private const string Advice = "Use Task.Run, actors and fakes. New threads, ThreadPool.QueueUserWorkItem, Parallel, Task.Yield, "
         + "channels and asynchronous I/O can leave the simulation. A channel with AllowSynchronousContinuations stays in it.";
@@ -20,7 +20,7 @@ internal sealed class GuestThreads(bool areExpected, Action<string> onEscape)
     {
         if (areExpected || Thread.CurrentThread == own)
             return true;
-        onEscape($"The simulation was used by {CurrentThread()}:\n{CallStack.Here()}\n{Advice}");
+        onEscape(new($"The simulation was used by {CurrentThread()}:\n{CallStack.Here()}\n{Advice}") { Escape = Escape.Thread });
         return false;
     }
 
@@ -30,7 +30,8 @@ internal sealed class GuestThreads(bool areExpected, Action<string> onEscape)
             return;
         if (!areExpected)
         {
-            onEscape($"Work that was started by {origin} runs on {CurrentThread()}. {Advice}");
+            var message = $"Work that was started by {origin} runs on {CurrentThread()}. {Advice}";
+            onEscape(new(message) { Escape = Escape.Thread, Actor = origin.ActorType });
             return;
         }
 

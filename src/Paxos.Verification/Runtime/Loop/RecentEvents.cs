@@ -1,9 +1,18 @@
+using Akka.Event;
+
 namespace Paxos.TestKit.Runtime;
 
 /// <summary>A message, or a note about a process.</summary>
 /// <param name="To">Null: the event is a note.</param>
 /// <param name="What">The message, or the text of the note.</param>
-internal readonly record struct RunEvent(TimeSpan At, string From, string? To, object What, bool IsLost = false);
+internal readonly record struct RunEvent(TimeSpan At, string From, string? To, object What, bool IsLost = false)
+{
+    /// <summary>Null: the event is not a line of a log.</summary>
+    public LogEvent? Entry { get; init; }
+
+    /// <summary>True if the message was lost although its link was up.</summary>
+    public bool IsDropped { get; init; }
+}
 
 /// <summary>Keeps the last messages and notes of a run, for the report of a failure.</summary>
 internal sealed class RecentEvents(VirtualLoop loop)
@@ -26,7 +35,16 @@ internal sealed class RecentEvents(VirtualLoop loop)
     /// <summary>Log lines, faults and lost messages from before <see cref="Latest"/>. They often explain a failure.</summary>
     public IReadOnlyList<RunEvent> Earlier => [.. notes.Concat(losses).OrderBy(each => each.Number).Select(each => each.Event)];
 
-    public void OnMessage(string from, string to, object message, bool isLost) => Add(new RunEvent(loop.Now, from, to, message, isLost));
+    public void OnMessage(string from, string to, object message, bool isLost, bool isDropped = false) =>
+        Add(new RunEvent(loop.Now, from, to, message, isLost) { IsDropped = isDropped });
+
+    public void OnLogged(string process, LogEvent entry)
+    {
+        var text = entry.Cause is { } cause
+            ? $"{entry.LogSource}: {entry.Message} {cause.GetType().Name}: {cause.Message}"
+            : $"{entry.Message}";
+        Add(new RunEvent(loop.Now, process, null, text) { Entry = entry });
+    }
 
     public void Note(string process, string text) => Add(new RunEvent(loop.Now, process, null, text));
 

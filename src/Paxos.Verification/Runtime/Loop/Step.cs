@@ -12,6 +12,9 @@ internal sealed record Step(VirtualProcess Process, object Work, bool WaitsDurin
     /// <summary>The step in which the running code began. It flows with the execution context, also to other threads.</summary>
     public static Step? Current { get => Flowing.Value; set => Flowing.Value = value; }
 
+    /// <summary>Null: the step is not an actor's.</summary>
+    public Type? ActorType => ActorNames.CellOf(Work)?.Props?.Type;
+
     public static string Describe(string process, ActorPath? actor) =>
         actor is null ? $"code of {process}" : $"the actor {actor.ToStringWithoutAddress()} of {process}";
 

@@ -28,7 +28,7 @@ internal sealed class VirtualLoop
         this.pool = pool;
         Random = new SeededRandom((ulong)seed);
         choices = Random.Fork();
-        Guests = new GuestThreads(areExpected: pool is null, escape => Fail(new SimulationException(escape)));
+        Guests = new GuestThreads(areExpected: pool is null, Fail);
         Outside = new VirtualProcess(this, "the spec");
     }
 
@@ -202,6 +202,20 @@ internal sealed class VirtualLoop
 /// <summary>The simulation cannot go on, for example because code has escaped from it. The message says what to do.</summary>
 internal sealed class SimulationException(string message) : Exception(message)
 {
+    /// <summary>Null: no code has escaped.</summary>
+    public Escape? Escape { get; init; }
+
+    /// <summary>The class of the actor whose code has escaped, or null.</summary>
+    public Type? Actor { get; init; }
+
     public static SimulationException OfAkkaTestKit() =>
         new("The probes of Akka.TestKit need real time. Use cluster.CreateTestProbe(node), and 'await probe.ExpectMsgAsync(...)'.");
+}
+
+/// <summary>The ways in which code can leave a simulation.</summary>
+internal enum Escape
+{
+    Thread,
+    Blocking,
+    ClockOrChance,
 }

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Tests.Clusters;
@@ -9,13 +11,15 @@ public sealed class DocumentTests
     [Theory]
     [InlineData("LostMessagesSpec.cs")]
     [InlineData("AcceptorSpec.cs")]
+    [InlineData("BoxOffice.cs")]
+    [InlineData("BoxOfficeSpec.cs")]
     [InlineData("ReportWriter.cs")]
     [InlineData("PausedHolderSpec.cs")]
     [InlineData("../../../System/Paxos.Samples.Tests/Orders/ClaimSpec.cs")]
     public void The_page_on_specs_shows_them_as_they_stand(string file)
     {
-        // The page shows the spec with the faulty actor. The test suite runs it with the fixed one.
-        var shown = Code(file).Replace(nameof(FencedReportWriter), nameof(ReportWriter), StringComparison.Ordinal);
+        // The page shows the spec with the faulty code. The test suite runs it with the fixed one.
+        var shown = Regex.Replace(Code(file), @"Fenced(?=ReportWriter)|Keyed(?=BoxOffice)| *\[Trait.*\n", "");
         Assert.Contains($"```csharp\n{shown}```", Page, StringComparison.Ordinal);
     }
 
@@ -25,14 +29,32 @@ public sealed class DocumentTests
         File.ReadAllText(Path.Combine(Repository.Root, "src", "Paxos.TestKit", "README.md")),
         StringComparison.Ordinal);
 
-    [Fact]
-    public void The_fix_on_the_page_is_the_only_difference_between_the_writers()
+    [Theory]
+    [InlineData(1, nameof(BoxOffice), nameof(KeyedBoxOffice))]
+    [InlineData(2, nameof(ReportWriter), nameof(FencedReportWriter))]
+    public void The_fix_on_the_page_is_the_only_difference(int number, string faulty, string mended)
     {
-        var diff = Page.Split("```diff\n")[1].Split('\n');
-        var patched = Code("ReportWriter.cs")
+        var diff = Page.Split("```diff\n")[number].Split('\n');
+        var patched = Code($"{faulty}.cs")
             .Replace(diff[0].TrimStart('-', ' '), diff[1].TrimStart('+', ' '), StringComparison.Ordinal)
-            .Replace(nameof(ReportWriter), nameof(FencedReportWriter), StringComparison.Ordinal);
-        Assert.Equal(Code("FencedReportWriter.cs"), patched);
+            .Replace(faulty, mended, StringComparison.Ordinal);
+        Assert.Equal(Code($"{mended}.cs"), patched);
+    }
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public async Task The_first_example_of_random_faults_finds_its_bug()
+    {
+        var failed = await Assert.ThrowsAsync<SpecFailedException>(() => VirtualTime.RunAsync(seeds: 20, async () =>
+        {
+            await using var cluster = await SimulatedCluster.StartAsync(nodes: 3);
+            await cluster.ExploreAsync(FaultKinds.All, TimeSpan.FromSeconds(30), async (node, number) => Assert.True(
+                await BoxOffice.BookAsync(cluster[node], $"seats/{number}", "ann"), $"seats/{number} was free, but was refused."));
+        }));
+
+        Assert.Matches(
+            @"(?s)(seats/\d+) was free.*needs [12] of.*'\1'[^\n]*→ OutcomeUnknownException.*'\1'[^\n]*→ nothing changed",
+            failed.Message);
     }
 
     [Fact]

@@ -63,7 +63,8 @@ public sealed class HostedClusterSpec
     [Fact]
     public async Task A_service_that_throws_fails_the_run_and_the_report_has_the_random_faults()
     {
-        var failed = await Assert.ThrowsAsync<SpecFailedException>(() => VirtualTime.RunAsync(async () =>
+        var unshrunk = new VirtualTimeOptions { MaxShrinkRuns = 0 };
+        var failed = await Assert.ThrowsAsync<SpecFailedException>(() => VirtualTime.RunAsync(unshrunk, async () =>
         {
             await using var cluster = await HostedCluster.StartAsync(nodes: 1, app => AddApp(app, async stopping =>
             {

@@ -35,7 +35,7 @@ public sealed class VirtualTimeTests
     }
 
     [Fact]
-    public async Task The_chart_keeps_early_losses_and_exceptions_and_marks_the_gap()
+    public async Task The_chart_keeps_the_losses_of_the_spec_and_exceptions_and_marks_the_gap()
     {
         var failed = await FailureOfAsync(new VirtualTimeOptions(), async () =>
         {
@@ -43,12 +43,13 @@ public sealed class VirtualTimeTests
             cluster.Network.Lose<DecisionPromise>(from: "b", times: 1);
             await cluster["a"].DecideAsync("color", "blue");
             cluster.System("a").ActorOf(Props.Create<Escaper>(), "thrower").Tell("throw");
-            for (var i = 0; i < 20; i++)
+            for (var i = 0; i < 100; i++)
                 await cluster["a"].Register<int>("n").WriteAsync(i);
             throw new InvalidOperationException();
         });
 
-        Assert.Matches("(?s)✗╌+│ +Promise.* for 'color'.*/user/thrower.*FormatException: Oops.*⋮  above this line.*Accept", failed.Message);
+        Assert.Matches(
+            "(?s)✗╌+│ +Promise.* for 'color'.*/user/thrower.*FormatException: Oops.*⋮  \\d+ lines.*write 'n' = 99", failed.Message);
     }
 
     [Fact]

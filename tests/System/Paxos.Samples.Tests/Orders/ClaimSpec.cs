@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Paxos.Samples.Orders;
@@ -9,20 +10,19 @@ namespace Paxos.Samples.Tests.Orders;
 public sealed class ClaimSpec
 {
     [Fact]
-    public Task An_order_keeps_its_worker_through_any_fault() => VirtualTime.RunAsync(seeds: 20, async () =>
+    public Task An_order_has_one_worker_through_any_fault() => VirtualTime.RunAsync(seeds: 5, async () =>
     {
         await using var cluster = await HostedCluster.StartAsync(nodes: 3, app => app.Services.AddOrders(app.Configuration));
-        await Claim("a", "ann").ExpectMsgAsync(new ClaimResult.Won("ann"));
+        Dictionary<int, string> winners = [];
 
-        await cluster.ExploreAsync(FaultKinds.All, TimeSpan.FromSeconds(5));
-
-        await Claim("b", "bob").ExpectMsgAsync(new ClaimResult.Won("ann"));
-
-        SimulatedProbe Claim(string node, string worker)
+        await cluster.ExploreAsync(FaultKinds.All, TimeSpan.FromSeconds(30), async (node, number) =>
         {
-            var probe = cluster.CreateTestProbe(node);
-            probe.Send(cluster.ServicesOf(node).GetRequiredService<ActorRegistry>().Get<OrderDesk>(), new Claim("17", worker));
-            return probe;
-        }
+            var desk = cluster.ServicesOf(node).GetRequiredService<ActorRegistry>().Get<OrderDesk>();
+            var order = number / 3;
+            if (await desk.Ask<ClaimResult>(new Claim($"{order}", $"worker-{number}")) is ClaimResult.Won(var worker))
+                Assert.Equal(winners.TryAdd(order, worker) ? worker : winners[order], worker);
+        });
+
+        Assert.NotEmpty(winners);
     });
 }

@@ -1,0 +1,169 @@
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.Clusters;
+
+/// <summary>Draws faults by the seed. It prefers the kinds, moments and lengths that break the usual wrong assumptions of an app.</summary>
+/// <remarks>tests/Integration/Paxos.TestKit.Tests/PlantedBugs measures what the weights achieve.</remarks>
+internal sealed class DrawnFaults : IFaultSource
+{
+    private const double ChanceOfKind = 0.7;
+    private const int WeightAtLock = 48;
+    private const int MaxSkips = 4;
+
+    private static readonly TimeSpan Recent = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxFirstGap = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan MaxGap = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxSparseGap = TimeSpan.FromSeconds(6);
+    private static readonly (TimeSpan Min, TimeSpan Max) Short = (TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2));
+
+    // Every other pair has the weight 1.
+    private static readonly Dictionary<(Moment, FaultKinds), int> Favorites = new()
+    {
+        [(Moment.CallSent, FaultKinds.Partition)] = 48,
+        [(Moment.BeforeAnswer, FaultKinds.Crash)] = 16,
+        [(Moment.BeforeAnswer, FaultKinds.PowerLoss)] = 16,
+        [(Moment.Read, FaultKinds.Pause)] = 8,
+        [(Moment.Logged, FaultKinds.Pause)] = 4,
+        [(Moment.Logged, FaultKinds.Crash)] = 4,
+    };
+
+    private readonly FaultTargets targets;
+    private readonly ClusterFacts facts;
+    private readonly SeededRandom random;
+    private readonly TimeSpan end;
+    private readonly List<FaultKinds> kinds;
+    private readonly Series main, sparse;
+    private readonly Queue<(TimeSpan At, AppEvent Event)> recent = new();
+
+    // The last part of a fault that outlasts a lock.
+    private (TimeSpan Begin, TimeSpan End) takeover;
+
+    public DrawnFaults(FaultKinds[] allowed, TimeSpan end, FaultTargets targets, ClusterFacts facts, SeededRandom random)
+    {
+        (this.end, this.targets, this.facts, this.random) = (end, targets, facts, random);
+        // Swarm testing (Groce et al., 2012): one kind of fault can keep another from having its effect.
+        do
+            kinds = [.. allowed.Where(_ => random.Chance(ChanceOfKind))];
+        while (kinds.Count == 0);
+        // The first gap lets the app show its moments. The second series is sparse, because it usually takes the quorum away.
+        var first = Min(MaxFirstGap, Remaining / 4);
+        main = new Series(MaxGap, Now + random.Between(first / 2, first));
+        sparse = new Series(MaxSparseGap, Now + random.Between(2 * MaxFirstGap, MaxSparseGap));
+    }
+
+    private static TimeSpan Now => VirtualTime.Elapsed;
+
+    private TimeSpan Remaining => end - Now;
+
+    /// <summary>The least length of a fault after which this timeout has passed, and the other nodes have acted on it.</summary>
+    public static TimeSpan Outlasting(TimeSpan timeout) => (timeout * 1.1) + TimeSpan.FromMilliseconds(500);
+
+    public RandomFault? Take(AppEvent? seen)
+    {
+        if (seen is not null)
+            recent.Enqueue((Now, seen));
+        while (recent.TryPeek(out var oldest) && Now - oldest.At > Recent)
+            recent.Dequeue();
+        foreach (var each in ((Series[])[main, sparse]).Where(each => Now >= each.NextAt))
+        {
+            var aim = each.Aim ??= DrawAim(atLocks: each == main);
+            if (TargetOf(aim, seen) is not { } target)
+                continue;
+            // A call that was just sent must lose its answer.
+            var cut = random.Pick([Cut.Both, Cut.Inbound, seen?.Moment == Moment.CallSent ? Cut.Inbound : Cut.Outbound]);
+            var length = each == main || aim.Kind == FaultKinds.Partition ? DrawLength(aim, target, atLocks: each == main) : ShortLength();
+            var fault = new RandomFault(aim.Kind, target, Now, length, cut);
+            (each.Aim, each.NextAt) = (null, Now + length + random.Between(each.MaxGap / 10, each.MaxGap));
+            if (each == sparse && WouldDisturbTakeover(fault))
+                continue;
+            if (facts.LockTimeouts.Any(timeout => length >= Outlasting(timeout)) && random.Chance(0.8))
+                takeover = (Now + (length * 0.6), Now + length);
+            return seen is null ? fault : fault with { Moment = seen.Moment, Source = seen.Process, Shape = seen.Shape };
+        }
+        return null;
+    }
+
+    // The next holder of a lock needs a quorum, and would lose its place in the queue with a restart.
+    private bool WouldDisturbTakeover(RandomFault fault) => Now < takeover.End
+        && (Now + fault.Length > takeover.Begin || fault.Kind is FaultKinds.Crash or FaultKinds.PowerLoss or FaultKinds.Stop);
+
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    // A fault that outlasts a lock takes most of a usual exploration, so it is likely as long as it fits.
+    private Aim DrawAim(bool atLocks)
+    {
+        var hasLocks = atLocks && LocksThatFit().Count > 0;
+        // An app may rely on its lock without checking it.
+        var atLock = facts.HasCheckedLock ? Moment.LockChecked : Moment.AnyTime;
+        var choices =
+            from moment in Enum.GetValues<Moment>()
+            where moment == Moment.AnyTime || recent.Any(each => each.Event.Moment == moment) || (hasLocks && moment == atLock)
+            from kind in kinds
+            let isAtLock = hasLocks && kind is FaultKinds.Pause && (moment == atLock || moment == Moment.LockGranted)
+            let weight = isAtLock ? WeightAtLock : Favorites.GetValueOrDefault((moment, kind), 1)
+            from _ in Enumerable.Range(0, weight)
+            select (Kind: kind, Moment: moment);
+        var chosen = random.Pick(choices.ToList());
+        // A rare kind of call gets as many faults as a frequent one.
+        var verbs = recent.Where(each => each.Event.Moment == chosen.Moment).CountBy(each => each.Event.Verb).ToList();
+        var (verb, count) = verbs.Count == 0 ? default : random.Pick(verbs);
+        // Without skips, the fault would always hit the first of several calls that follow each other.
+        return new Aim(chosen.Kind, chosen.Moment, verb, GiveUpAt: Now + Min(Recent * 1.5, Remaining / 4))
+        {
+            Skips = random.Next(Math.Min(count, MaxSkips)),
+        };
+    }
+
+    // Null: the moment has not come, or no process can get the fault.
+    private string? TargetOf(Aim aim, AppEvent? seen)
+    {
+        var isDue = seen is null
+            ? aim.Moment == Moment.AnyTime || Now >= aim.GiveUpAt
+            : seen.Moment == aim.Moment && (aim.Verb is null || aim.Verb == seen.Verb) && aim.Skips-- <= 0;
+        if (!isDue)
+            return null;
+        if (seen is not null && targets.CanGet(seen.Process, aim.Kind))
+            return seen.Process;
+        if (seen is not null && (!targets.IsApp(seen.Process) || targets.Busy.Contains(seen.Process)))
+            return null;
+        List<string> holders = [.. LocksThatFit().Select(held => held.Holder.Name).Where(name => targets.CanGet(name, aim.Kind))];
+        var candidates = holders.Count > 0 && random.Chance(0.8) ? holders : targets.NodesFor(aim.Kind);
+        return candidates.Count == 0 ? null : random.Pick(candidates);
+    }
+
+    // A node that is down or slow has no calls that could time out, so most of those faults are short, and leave time for others.
+    private TimeSpan DrawLength(Aim aim, string target, bool atLocks)
+    {
+        var stalls = aim.Kind is FaultKinds.Pause or FaultKinds.Partition;
+        List<TimeSpan> locks = [.. LocksThatFit().Where(held => held.Holder.Name == target).Select(held => held.Timeout)];
+        var isAtLock = atLocks && locks.Count > 0 && random.Chance(aim.Kind == FaultKinds.Pause ? 0.85 : 0.15);
+        var others = facts.Lifetimes.Count > 0 && random.Chance(0.5) ? facts.Lifetimes : facts.CallTimeouts;
+        var timeouts = isAtLock ? locks : [.. others.Where(timeout => Outlasting(timeout) <= Remaining)];
+        if (timeouts.Count == 0 || !(isAtLock || random.Chance(stalls ? 0.8 : 0.2)))
+            return ShortLength();
+        // A fault that outlasts the longest timeout of calls also outlasts that of a client.
+        var chosen = others == facts.CallTimeouts && !isAtLock ? timeouts.Max() : random.Pick(timeouts);
+        return Outlasting(chosen) + random.Between(TimeSpan.Zero, chosen / 5);
+    }
+
+    private TimeSpan ShortLength() => random.Between(Short.Min, Short.Max);
+
+    private List<HeldLease> LocksThatFit() => facts.Locks.FindAll(held => !held.Holder.IsDead && Outlasting(held.Timeout) <= Remaining);
+
+    /// <summary>The next fault of a series, which waits for its moment.</summary>
+    private sealed record Aim(FaultKinds Kind, Moment Moment, string? Verb, TimeSpan GiveUpAt)
+    {
+        /// <summary>How many matching events still pass.</summary>
+        public int Skips { get; set; }
+    }
+
+    /// <summary>Faults that follow each other.</summary>
+    private sealed class Series(TimeSpan maxGap, TimeSpan firstAt)
+    {
+        public TimeSpan MaxGap => maxGap;
+
+        public TimeSpan NextAt { get; set; } = firstAt;
+
+        public Aim? Aim { get; set; }
+    }
+}

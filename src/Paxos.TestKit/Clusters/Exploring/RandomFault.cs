@@ -1,0 +1,70 @@
+using System.Globalization;
+
+namespace Paxos.TestKit.Clusters;
+
+/// <summary>The directions that a partition cuts.</summary>
+internal enum Cut
+{
+    Both,
+    Inbound,
+    Outbound,
+}
+
+/// <summary>One random fault, with all that is needed to repeat it.</summary>
+/// <param name="At">The time of its moment, since the run began.</param>
+internal sealed record RandomFault(FaultKinds Kind, string Target, TimeSpan At, TimeSpan Length, Cut Cut = Cut.Both)
+{
+    private const string None = "none";
+
+    public Moment Moment { get; init; }
+
+    /// <summary>The process whose event has begun the fault. It is the target, unless it is an app that cannot get such a fault.</summary>
+    public string Source { get; init; } = Target;
+
+    /// <inheritdoc cref="AppEvent.Shape"/>
+    public ushort Shape { get; init; }
+
+    /// <summary>The line that ExploreAsync returns.</summary>
+    public string Line => FormattableString.Invariant($"{At.TotalSeconds:F3} s: {Kind} of {Target} for {Length.TotalSeconds:F3} s");
+
+    public string When => Moment switch
+    {
+        Moment.CallSent => $", just after {Source} sent a call",
+        Moment.BeforeAnswer => $", after a call of {Source} took effect, but before the app got its answer",
+        Moment.Read => $", after a read of {Source}",
+        Moment.LockGranted => $", after {Source} got a lock",
+        Moment.LockChecked => $", after {Source} checked a lock",
+        Moment.Logged => $", after a log line of {Source}",
+        _ => "",
+    };
+
+    /// <summary>Returns the value of PAXOS_FAULTS. It needs no quotes in a shell.</summary>
+    public static string Format(IReadOnlyList<RandomFault> faults) => faults.Count == 0 ? None : string.Join('+', faults.Select(it =>
+        FormattableString.Invariant(
+            $"{it.Kind}:{it.Target}:{Seconds(it.At)}:{Seconds(it.Length)}:{it.Cut}:{it.Moment}:{it.Source}:{it.Shape}")));
+
+    /// <returns>Null: the text is not one from <see cref="Format"/>.</returns>
+    public static List<RandomFault>? Parse(string text)
+    {
+        List<RandomFault?> faults = text == None ? [] : [.. text.Split('+').Select(ParseOne)];
+        return faults.Contains(null) ? null : [.. faults.OfType<RandomFault>()];
+    }
+
+    private static RandomFault? ParseOne(string text) =>
+        text.Split(':') is [var kind, var target, var at, var length, var cut, var moment, var source, var shape]
+        && Named<FaultKinds>(kind) is { } one && int.IsPow2((int)one)
+        && Named<Cut>(cut) is { } direction && Named<Moment>(moment) is { } when
+        && Time(at) is { } begin && Time(length) is { } time && ushort.TryParse(shape, CultureInfo.InvariantCulture, out var digest)
+            ? new RandomFault(one, target, begin, time, direction) { Moment = when, Source = source, Shape = digest }
+            : null;
+
+    private static T? Named<T>(string name)
+        where T : struct, Enum => Enum.IsDefined(typeof(T), name) ? Enum.Parse<T>(name) : null;
+
+    private static decimal Seconds(TimeSpan time) => (decimal)time.Ticks / TimeSpan.TicksPerSecond;
+
+    private static TimeSpan? Time(string text) =>
+        decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds) && seconds < int.MaxValue
+            ? new TimeSpan((long)(seconds * TimeSpan.TicksPerSecond))
+            : null;
+}

@@ -1,0 +1,116 @@
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.Clusters;
+
+/// <summary>Runs one exploration. It offers each moment to the source of the faults, and ends each fault within the duration.</summary>
+internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed) : IRunPart
+{
+    // A prime number, so that the ticks do not keep step with the heartbeats.
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(17);
+    private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
+
+    // After this time, the message of a call has left its process, and no answer has been sent.
+    private static readonly TimeSpan InFlight = TimeSpan.FromMicroseconds(50);
+
+    private readonly VirtualLoop loop = VirtualTime.Run.Loop;
+    private readonly SpecRun run = cluster.Spec;
+    private readonly FaultTargets targets = new(cluster, VirtualTime.Run.Loop.Random.Fork());
+    private readonly FaultKinds[] kinds = [.. Enum.GetValues<FaultKinds>().Where(kind => int.IsPow2((int)kind) && allowed.HasFlag(kind))];
+    private readonly List<RandomFault> happened = [];
+    private readonly List<Task> running = [];
+
+    /// <exception cref="ArgumentException">No kind is named, the time is not positive, or no node is up.</exception>
+    public void Check(TimeSpan duration)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(duration, TimeSpan.Zero);
+        if (kinds.Length == 0 || cluster.Up.Count == 0)
+            throw new ArgumentException(kinds.Length == 0 ? "Name at least one kind of fault." : "No node is up.");
+    }
+
+    public async Task<IReadOnlyList<string>> RunAsync(TimeSpan duration)
+    {
+        Check(duration);
+        VirtualTime.Run.Add(this);
+        run.HasExplored = true;
+        cluster.Facts.CallTimeouts.UnionWith(cluster.Up.Select(node => cluster[node].Settings.OperationTimeout));
+        var (end, random) = (loop.Now + duration, loop.Random.Fork());
+        IFaultSource source = run.Given is { } given
+            ? new GivenFaults(given.Where(fault => fault.At >= loop.Now && allowed.HasFlag(fault.Kind)), targets)
+            : new DrawnFaults(kinds, end, targets, cluster.Facts, random);
+        run.OnMoment += Offer;
+        for (var tick = Shortest(Tick, duration / 8); loop.Now < end && !running.Exists(fault => fault.IsFaulted);)
+        {
+            Offer(seen: null);
+            await VirtualTime.DelayAsync(Shortest(tick, end - loop.Now));
+        }
+        run.OnMoment -= Offer;
+        await Task.WhenAll(running);
+        WarnIfTooShort(duration);
+        cluster.Network.Heal();
+        await cluster.ReadyAsync();
+        return happened.ConvertAll(fault => fault.Line);
+
+        void Offer(AppEvent? seen)
+        {
+            // The delay of a fault's end is rounded to milliseconds.
+            var left = TimeSpan.FromMilliseconds((long)(end - loop.Now - InFlight).TotalMilliseconds);
+            if (left > TimeSpan.Zero && source.Take(seen) is { } fault)
+                Begin(fault with { At = loop.Now, Length = Shortest(fault.Length, left) });
+        }
+    }
+
+    public string Describe() => happened.Count == 0
+        ? "\nNo random fault has happened."
+        : $"\nThe random faults:\n  {string.Join("\n  ", happened.Select(fault => fault.Line + fault.When))}";
+
+    public Task EndAsync() => Task.CompletedTask;
+
+    // In whole milliseconds, and at least one, so that the time advances.
+    private static TimeSpan Shortest(TimeSpan one, TimeSpan other) =>
+        Math.Max(1, (long)Math.Min(one.TotalMilliseconds, other.TotalMilliseconds)) * Millisecond;
+
+    // The caller may be in the middle of a step of the app. So the process only stands still, until a step of the spec begins the fault.
+    private void Begin(RandomFault fault)
+    {
+        happened.Add(fault);
+        run.Faults.Add(fault);
+        targets.Busy.Add(fault.Target);
+        var frozen = fault.Moment is Moment.AnyTime or Moment.CallSent ? null : cluster.Machines[fault.Source].Running?.Process;
+        frozen = frozen?.IsPaused == false ? frozen : null;
+        frozen?.Pause();
+        running.Add(loop.Outside.RunAsync(() => RunAsync(fault, frozen)));
+    }
+
+    private async Task RunAsync(RandomFault fault, VirtualProcess? frozen)
+    {
+        if (fault.Moment == Moment.CallSent)
+        {
+            var sent = new TaskCompletionSource();
+            loop.Outside.Clock.After(InFlight, sent.SetResult);
+            await sent.Task;
+        }
+        frozen?.Resume();
+        var text = FormattableString.Invariant($"random fault: {fault.Kind} for {fault.Length.TotalSeconds:F3} s{fault.When}");
+        VirtualTime.Run.Events.Note(fault.Target, text);
+        var over = VirtualTime.DelayAsync(fault.Length);
+        var heal = await targets.BeginAsync(fault);
+        await over;
+        heal();
+        targets.Busy.Remove(fault.Target);
+    }
+
+    // A fault begins some time after the exploration.
+    private void WarnIfTooShort(TimeSpan duration)
+    {
+        var (call, locks) = (cluster.Facts.CallTimeouts.Min, cluster.Facts.LockTimeouts);
+        var (timeout, what) = duration < Needed(call) || locks.Count == 0 ? (call, "a call to time out") : (locks.Min, "a lock to expire");
+        if (duration < Needed(timeout))
+        {
+            run.Warnings.Add(FormattableString.Invariant(
+                $"{duration.TotalSeconds:0.###} s of random faults are too short for {what}, which takes {timeout.TotalSeconds:0.###} s.")
+                + FormattableString.Invariant($" Explore for at least {Math.Ceiling(timeout.TotalSeconds * 2)} s."));
+        }
+
+        static TimeSpan Needed(TimeSpan timeout) => DrawnFaults.Outlasting(timeout) + TimeSpan.FromSeconds(1);
+    }
+}

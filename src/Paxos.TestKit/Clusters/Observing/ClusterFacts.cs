@@ -1,0 +1,73 @@
+using Paxos.Actors.Platforms;
+using Paxos.Protocol.Registers;
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.Clusters;
+
+internal sealed record HeldLease(VirtualProcess Holder, string Name, TimeSpan Timeout);
+
+/// <summary>What the observers of a cluster's processes have learned together.</summary>
+internal sealed class ClusterFacts(SpecRun run)
+{
+    private readonly HashSet<string> started = [];
+    private readonly Dictionary<string, string> leaders = [];
+    private readonly Dictionary<string, int> lossesAtGrant = [];
+    private bool hasEnded;
+
+    public List<HeldLease> Locks { get; } = [];
+
+    /// <summary>The operation timeouts of the processes that have made a call.</summary>
+    public SortedSet<TimeSpan> CallTimeouts { get; } = [];
+
+    public SortedSet<TimeSpan> LockTimeouts { get; } = [];
+
+    /// <summary>Before that, the nodes only spread the leaderships of a new cluster.</summary>
+    public bool HasBeenReady { get; set; }
+
+    public bool HasCheckedLock { get; set; }
+
+    /// <summary>The timeouts of the app's sessions, and the times to live of its keys.</summary>
+    public SortedSet<TimeSpan> Lifetimes { get; } = [];
+
+    /// <summary>The highest version that a write has returned for each key.</summary>
+    public Dictionary<string, ulong> Versions { get; } = [];
+
+    /// <summary>The locks and calls that end with the cluster have covered nothing.</summary>
+    public void End() => hasEnded = true;
+
+    public void Count(CoveredEvent what)
+    {
+        if (!hasEnded)
+            run.Count(what);
+    }
+
+    public IAppObserver OnStart(VirtualProcess process)
+    {
+        if (!started.Add(process.Name))
+            run.Count(CoveredEvent.Restart);
+        return new ProcessObserver(process, this, run);
+    }
+
+    public bool IsLeaderChange(string group, string leader)
+    {
+        var before = leaders.GetValueOrDefault(group, leader);
+        leaders[group] = leader;
+        return before != leader && HasBeenReady;
+    }
+
+    /// <summary>Returns true for a grant after a loss, or while another process still believes that it holds the lock.</summary>
+    public bool FollowsLostHolder(string name)
+    {
+        var (before, losses) = (lossesAtGrant.GetValueOrDefault(name), run.CountOf(CoveredEvent.ExpiredLock));
+        lossesAtGrant[name] = losses;
+        return losses > before || Locks.Count(held => held.Name == name) > 1;
+    }
+
+    public void Learn(AppCall call)
+    {
+        CallTimeouts.Add(call.Timeout);
+        var ms = (call.Request as RegisterCommand.OpenSession)?.TimeoutMs ?? (call.Request as RegisterCommand.Put)?.TtlMs;
+        if (ms < TimeSpan.MillisecondsPerDay)
+            Lifetimes.Add(TimeSpan.FromMilliseconds((long)ms.Value));
+    }
+}

@@ -1,0 +1,132 @@
+using Paxos.Actors.Decisions;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
+using Paxos.Actors.State;
+using Paxos.Protocol;
+using Paxos.Protocol.Registers;
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.Clusters;
+
+/// <summary>Writes the calls and locks of one process into the story of the run, and offers them as moments for faults.</summary>
+internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts, SpecRun run) : IAppObserver
+{
+    // A quicker call gets one line instead of two.
+    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(50);
+
+    // A call for a decision passes both the method and the actor behind it.
+    private readonly HashSet<object> openDecisions = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<string, ulong> readVersions = [];
+
+    public Task<T> OnCallAsync<T>(AppCall call, Task<T> outcome) =>
+        call.Request is RegisterCommand.RenewSession || (call.Request is Decision.Request && !openDecisions.Add(call.Request))
+            ? outcome
+            : FollowAsync(call, outcome);
+
+    public void OnLock(LockEvent what, string name, ulong token, TimeSpan timeout)
+    {
+        facts.LockTimeouts.Add(timeout);
+        facts.HasCheckedLock |= what == LockEvent.FoundHeld;
+        if (what == LockEvent.Granted)
+            facts.Locks.Add(new HeldLease(process, name, timeout));
+        else if (what is LockEvent.Released or LockEvent.Lost)
+            facts.Locks.Remove(new HeldLease(process, name, timeout));
+        if (what == LockEvent.Lost)
+            facts.Count(CoveredEvent.ExpiredLock);
+        var (text, moment) = what switch
+        {
+            LockEvent.Granted => ($"gets '{name}' with the token {token}", Moment.LockGranted),
+            LockEvent.FoundHeld => ($"checks '{name}': held with the token {token}", Moment.LockChecked),
+            LockEvent.FoundLost => ($"checks '{name}': not held", (Moment?)null),
+            LockEvent.Released => ($"releases '{name}'", null),
+            _ => ($"loses '{name}', which it did not renew in time", null),
+        };
+        Tell(text, isNotable: what == LockEvent.Lost || (what == LockEvent.Granted && facts.FollowsLostHolder(name)));
+        if (moment is not null)
+            Offer(moment.Value, text);
+    }
+
+    public void OnLeading(string group)
+    {
+        if (!process.IsDead && facts.IsLeaderChange(group, process.Name))
+            facts.Count(CoveredEvent.LeaderChange);
+    }
+
+    private async Task<T> FollowAsync<T>(AppCall call, Task<T> outcome)
+    {
+        var (text, began) = (CallWords.Of(call), process.Loop.Now);
+        facts.Learn(call);
+        var first = Tell($"{text} …", isNotable: false);
+        // A member's decision can take effect only in phase 2, so its moment is the arrival of an Accept.
+        if (call.IsWrite && !outcome.IsCompleted && outcome is not Task<Decision.Response>)
+            Offer(Moment.CallSent, text);
+        try
+        {
+            var answer = await outcome.ConfigureAwait(false);
+            var isUnknown = answer is Decision.Failed { Failure: Decision.Failure.OutcomeUnknown };
+            if (isUnknown)
+                facts.Count(CoveredEvent.UnknownOutcome);
+            var remark = Overwritten(call.Request, answer);
+            End($"{CallWords.Answer(call, answer)}{remark}", isNotable: isUnknown || remark is not null);
+            if (answer is not Decision.Failed && Offer(call.IsWrite ? Moment.BeforeAnswer : Moment.Read, text))
+                await HoldAnswerAsync(call).ConfigureAwait(false);
+            return answer;
+        }
+        catch (Exception e)
+        {
+            if (e is OutcomeUnknownException)
+                facts.Count(CoveredEvent.UnknownOutcome);
+            End(CallWords.Failure(e), isNotable: true);
+            throw;
+        }
+        finally
+        {
+            openDecisions.Remove(call.Request);
+        }
+
+        void End(string result, bool isNotable)
+        {
+            if (Tell($"{text} → {result}", isNotable) is not null && process.Loop.Now - began < Slow)
+                first?.IsSuperseded = true;
+        }
+    }
+
+    // A pause does not hold tasks back, so the answer waits in a step of the process.
+    private async Task HoldAnswerAsync(AppCall call)
+    {
+        var resumed = new TaskCompletionSource();
+        process.Loop.Post(new Step(process, () => resumed.SetResult()));
+        await resumed.Task.ConfigureAwait(false);
+        if (process.IsDead)
+            throw call.IsWrite ? NodeEnd.Unknown() : NodeEnd.Unanswered();
+    }
+
+    // A lost update happens in a few milliseconds among thousands of calls, so the report must point it out.
+    private string? Overwritten(object request, object? answer)
+    {
+        if (request is RegisterQuery.Get get && answer is RegisterAnswer found)
+            readVersions[get.Key] = found.Rows is [var row] ? row.Version : 0;
+        if (request is not RegisterCommand.Put put || answer is not Value result || RegisterRefusal.In(result) is not null
+            || RegisterResult.Decode(result) is not { Happened: true, Version: var version })
+        {
+            return null;
+        }
+        var before = facts.Versions.GetValueOrDefault(put.Key);
+        facts.Versions[put.Key] = Math.Max(before, version);
+        return readVersions.Remove(put.Key, out var read) && put is { Condition: null, Versions: null } && read < before && before < version
+            ? $". This overwrites version {before}, but {process.Name} has last read version {read}"
+            : null;
+    }
+
+    private StoryLine? Tell(string text, bool isNotable) =>
+        process.IsDead ? null : run.OnCall(new RunEvent(process.Loop.Now, process.Name, null, text), isNotable);
+
+    // Returns true if a fault has stopped the process.
+    private bool Offer(Moment moment, string text)
+    {
+        if (process.IsDead || process.IsPaused)
+            return false;
+        run.Offer(new AppEvent(process.Name, moment, text));
+        return process.IsPaused;
+    }
+}

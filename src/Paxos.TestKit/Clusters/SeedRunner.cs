@@ -1,0 +1,138 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Reflection;
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.Clusters;
+
+/// <summary>Runs a spec with each of its seeds, and explains the first failure.</summary>
+internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
+{
+    private const string SeedVariable = "PAXOS_SEED";
+    private const string FaultsVariable = "PAXOS_FAULTS";
+
+    private static int hasWarned;
+
+    private readonly int? chosenSeed = ChosenSeed();
+    private readonly List<RandomFault>? chosenFaults = ChosenFaults();
+    private readonly Action<RunEvent>? tracer = Environment.GetEnvironmentVariable("PAXOS_TRACE") == "1" ? Print : null;
+
+    // The test is on the stack only until the first await.
+    private readonly MethodBase? test = new StackTrace().GetFrames().Select(frame => frame.GetMethod()).FirstOrDefault(IsTest);
+
+    public async Task RunAsync()
+    {
+        var seeds = chosenSeed is { } chosen ? [chosen] : Enumerable.Range(options.FirstSeed, options.Seeds);
+        var coverage = new Coverage();
+        foreach (var seed in seeds)
+        {
+            var notes = new ConcurrentQueue<RunEvent>();
+            var first = new RunOptions(seed, options.TimeLimit)
+            {
+                Observer = options.Output is null ? tracer : tracer + (next => KeepNote(notes, next)),
+                TakesPoolQueue = options.TakesPoolQueue,
+                Log = options.RepeatsFailedSeed && !Debugger.IsAttached ? new StepLog() : null,
+            };
+            var run = await RunAsync(first, chosenFaults, tracer).ConfigureAwait(false);
+            if (run.Result.WhyNotRepeatable is not null && Interlocked.Exchange(ref hasWarned, 1) == 0)
+                await Console.Error.WriteLineAsync(HowToRepeat(run.Result)).ConfigureAwait(false);
+            if (run.Result.Failure is not null || seed == seeds.Last())
+                notes.Select(EventChart.Describe).ToList().ForEach(line => options.Output!(line));
+            if (run.Result.Failure is { } failure)
+            {
+                var message = $"Seed {seed} failed: {failure.Message}{await ExplainAsync(run, first).ConfigureAwait(false)}".TrimEnd();
+                throw failure is SimulationException ? new SpecFailedException(message) : new SpecFailedException(message, failure);
+            }
+            coverage.Add(run);
+        }
+        Conclude(coverage);
+    }
+
+    private void Conclude(Coverage coverage)
+    {
+        if (coverage.Missing.Count > 0 && chosenSeed is null)
+        {
+            throw new SpecFailedException(
+                $"The spec requires {string.Join(" and ", coverage.Missing)}, which none of its runs had. Use more seeds, a longer "
+                + $"duration or other kinds of faults, and let the app work during the faults.\n{string.Join('\n', coverage.Lines)}");
+        }
+        if (options.Output is not null || coverage.HasExplored)
+            coverage.Lines.ToList().ForEach(options.Output ?? Console.Error.WriteLine);
+    }
+
+    private async Task<SpecRun> RunAsync(RunOptions how, IReadOnlyList<RandomFault>? faults, Action<RunEvent>? onCall = null)
+    {
+        var run = new SpecRun { Given = faults, Tracer = onCall };
+        await run.RunAsync(how, spec).ConfigureAwait(false);
+        return run;
+    }
+
+    private async Task<string> ExplainAsync(SpecRun run, RunOptions first)
+    {
+        var result = run.Result;
+        if (result.Failure is SimulationException { Escape: { } escape } escaped)
+            return $"{SuspectCalls.Describe(escape, escaped.Actor ?? spec.Method.DeclaringType)}\n{HowToRepeat(result)}\n\n{result.Report}";
+        if (first.Log is null || result.WhyNotRepeatable is not null || result.WasBlocked)
+            return $"\n{HowToRepeat(result)}\n\n{result.Report}";
+        var quiet = first with { Observer = null, Log = null };
+        var difference = await FindDifferenceAsync(result, first.Log, quiet).ConfigureAwait(false);
+        var shorter = difference is null && chosenSeed is null && chosenFaults is null
+            ? await new Shrinker(run, options.MaxShrinkRuns, faults => RunAsync(quiet, faults)).RunAsync().ConfigureAwait(false)
+            : null;
+        return $"\n{difference ?? HowToRepeat(result)}\n\n{(shorter is null ? result.Report : Describe(shorter, run))}";
+    }
+
+    // Null: a second run is the same.
+    private async Task<string?> FindDifferenceAsync(RunResult first, StepLog steps, RunOptions quiet)
+    {
+        var again = new StepLog();
+        var second = (await RunAsync(quiet with { Log = again }, chosenFaults).ConfigureAwait(false)).Result;
+        if (second.WasBlocked || (second.Trace == first.Trace && second.Failure is not null))
+            return null;
+        return $"This seed does not repeat its run. A second run {(second.Failure is null ? "passed" : "failed too")}. "
+            + $"{steps.FirstDifferenceTo(again)}\nLikely sources, at or before that step: DateTime.UtcNow, Stopwatch, "
+            + "Guid.NewGuid, new Random(), the hash codes of objects, real threads or I/O, and static or captured state of an earlier run."
+            + SuspectCalls.Describe(Escape.ClockOrChance, spec.Method.DeclaringType);
+    }
+
+    private string Describe(SpecRun shorter, SpecRun full)
+    {
+        var filter = test is null ? "" : $" --filter {test.DeclaringType!.Name}.{test.Name}";
+        var message = shorter.Result.Failure!.Message;
+        return $"The same failure needs {shorter.Faults.Count} of the {full.Faults.Count} random faults. "
+            + "The rest of this report shows that shorter run. To repeat it:\n"
+            + $"  {SeedVariable}={shorter.Result.Seed} {FaultsVariable}={RandomFault.Format(shorter.Given!)} dotnet test{filter}\n"
+            + (message == full.Result.Failure!.Message ? "" : $"Its message: {message}\n")
+            + $"\n{shorter.Result.Report}";
+    }
+
+    private string HowToRepeat(RunResult result) => result.WhyNotRepeatable is { } why
+        ? $"Paxos.TestKit cannot control all tasks with this version of .NET or Akka.NET ({why}). The time is still virtual, but a seed "
+            + "does not repeat its run. Update Paxos.TestKit."
+        : $"To repeat this run, run the spec with the environment variable {SeedVariable}={result.Seed}"
+            + (chosenFaults is null ? "." : $", and the same {FaultsVariable}.");
+
+    private static bool IsTest(MethodBase? method) => method?.CustomAttributes.Any(attribute =>
+        attribute.AttributeType.Name is "FactAttribute" or "TheoryAttribute" or "TestAttribute" or "TestMethodAttribute") == true;
+
+    private static void KeepNote(ConcurrentQueue<RunEvent> notes, RunEvent next)
+    {
+        if (next.To is null)
+            notes.Enqueue(next);
+    }
+
+    private static void Print(RunEvent next) => Console.WriteLine(EventChart.Describe(next));
+
+    private static int? ChosenSeed() => Environment.GetEnvironmentVariable(SeedVariable) switch
+    {
+        null or "" => null,
+        var text when int.TryParse(text, CultureInfo.InvariantCulture, out var seed) => seed,
+        var text => throw new ArgumentException($"The environment variable {SeedVariable} is '{text}', but must be a whole number."),
+    };
+
+    private static List<RandomFault>? ChosenFaults() => Environment.GetEnvironmentVariable(FaultsVariable) is { Length: > 0 } text
+        ? RandomFault.Parse(text) ?? throw new ArgumentException(
+            $"The environment variable {FaultsVariable} is '{text}'. Copy its value from the report of a failed spec, or unset it.")
+        : null;
+}

@@ -1,0 +1,104 @@
+using Akka.Event;
+using Paxos.Actors.Wire;
+using Paxos.Protocol.SingleDecree;
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.Clusters;
+
+/// <summary>Collects what happens in one run of a spec: its story, its random faults and its coverage.</summary>
+internal sealed class SpecRun
+{
+    private static readonly AsyncLocal<SpecRun?> Ambient = new();
+
+    private readonly Dictionary<CoveredEvent, int> counts = [];
+    private string? lastProposed;
+    private bool hasEnded;
+
+    /// <summary>A run that <see cref="VirtualTime"/> has not started gets an instance that nobody reads.</summary>
+    public static SpecRun Current => Ambient.Value ?? new SpecRun();
+
+    /// <summary>The faults to repeat. Null: the seed draws them.</summary>
+    public IReadOnlyList<RandomFault>? Given { get; init; }
+
+    /// <summary>Gets the calls of the app, which are not events of the simulation.</summary>
+    public Action<RunEvent>? Tracer { get; init; }
+
+    /// <summary>The random faults that have begun.</summary>
+    public List<RandomFault> Faults { get; } = [];
+
+    public bool HasExplored { get; set; }
+
+    public HashSet<string> Warnings { get; } = [];
+
+    public HashSet<CoveredEvent> Required { get; } = [];
+
+    /// <summary>Gets the moments of the app.</summary>
+    public Action<AppEvent>? OnMoment { get; set; }
+
+    public RunResult Result { get; private set; } = null!;
+
+    private Story Story { get; } = new();
+
+    public async Task RunAsync(RunOptions options, Func<Task> spec)
+    {
+        Ambient.Value = this;
+        var observed = options with { Observer = options.Observer + OnEvent, Chart = failure => Story.Render(failure.Message) };
+        Result = await VirtualRun.RunAsync(observed, RunToEndAsync).ConfigureAwait(false);
+
+        async Task RunToEndAsync()
+        {
+            await spec();
+            hasEnded = true;
+        }
+    }
+
+    public int CountOf(CoveredEvent what) => counts.GetValueOrDefault(what);
+
+    public void Count(CoveredEvent what)
+    {
+        if (!hasEnded)
+            counts[what] = CountOf(what) + 1;
+    }
+
+    public void Offer(AppEvent moment) => OnMoment?.Invoke(moment);
+
+    public StoryLine OnCall(RunEvent call, bool isNotable)
+    {
+        Tracer?.Invoke(call);
+        return Story.Add(call, isNotable ? LineKind.Notable : LineKind.Routine);
+    }
+
+    private void OnEvent(RunEvent next)
+    {
+        // The first Accept for a name is the moment of a member's decision.
+        if (next is { IsLost: false, What: NodeEnvelope { Message: Accept, Name: var name } }
+            && next.To != next.From && name != lastProposed)
+        {
+            lastProposed = name;
+            Offer(new AppEvent(next.From, Moment.CallSent, nameof(Accept)));
+        }
+        if (next.Entry is { } entry && LibraryCode.HasWritten(entry))
+        {
+            if (entry.LogLevel() >= LogLevel.WarningLevel)
+                Story.Add(next, entry.LogLevel() == LogLevel.WarningLevel ? LineKind.Library : LineKind.Notable);
+        }
+        else if (next.Entry is not null)
+        {
+            Story.Add(next, LineKind.Logged);
+            Offer(new AppEvent(next.From, Moment.Logged, (string)next.What));
+        }
+        else if (next.To is null)
+        {
+            Story.Add(next, LineKind.Fault);
+        }
+        else if (!LibraryCode.Contains(next.What.GetType().Assembly))
+        {
+            Story.Add(next, LineKind.Routine);
+        }
+        // The spec itself has asked for this loss.
+        else if (next.IsDropped && !HasExplored)
+        {
+            Story.Add(next, LineKind.Notable);
+        }
+    }
+}
