@@ -28,7 +28,7 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
         var defaults = PaxosSettings.Defaults();
         SettingWarnings.Log(system, SettingWarnings.Of(system.Settings.Config, defaults));
         ListenGuard.ThrowIfRefused(system);
-        system.Settings.InjectTopLevelFallback(defaults);
+        DefaultsOnce.Inject(system, defaults);
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         Calls = new ClientCalls(system, new ClientSettings(system, system.Settings.Config.GetConfig("paxos.client")), setup.Clock);
         Registers = new ReplicatedRegisters(new RemoteRegisters(Calls))
@@ -58,10 +58,10 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
     public IRegister<T> Register<T>(string key, ICodec<T>? codec = null) => Registers.Register(key, codec);
 
     public Task<string> DecideAsync(string name, string value, CancellationToken ct = default) =>
-        Observed(new Decision.Decide(name, value), Calls.DecideAsync(name, value, ct));
+        Observed(name, value, Calls.DecideAsync(name, value, ct));
 
     public Task<string?> ReadDecisionAsync(string name, CancellationToken ct = default) =>
-        Observed(new Decision.Read(name), Calls.ReadDecisionAsync(name, ct));
+        Observed(name, proposed: null, Calls.ReadDecisionAsync(name, ct));
 
     public Task<DecisionPage> ListDecisionsAsync(string prefix = "", string? after = null, int limit = 100, CancellationToken ct = default) =>
         Calls.ListDecisionsAsync(new NameRange(prefix, after ?? "", limit), ct);
@@ -86,9 +86,11 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
         return known.Connect(machine) as IStateMachineClient<TCommand, TResult> ?? throw known.WrongTypes<TCommand, TResult>();
     }
 
-    private Task<T> Observed<T>(Decision.Request request, Task<T> outcome) =>
-        Calls.Sessions.Platform.Observer?.OnCallAsync(new(request, request is Decision.Decide, Calls.Sessions.OperationTimeout), outcome)
-        ?? outcome;
+    private Task<T> Observed<T>(string name, string? proposed, Task<T> outcome) => Calls.Sessions.Platform.Observer?.OnCallAsync(
+        proposed is null
+            ? new(new Decision.Read(name), IsWrite: false, Calls.Sessions.OperationTimeout)
+            : new(new Decision.Decide(name, proposed), IsWrite: true, Calls.Sessions.OperationTimeout),
+        outcome) ?? outcome;
 }
 
 /// <summary>Creates the extension once for each actor system.</summary>

@@ -60,7 +60,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var defaults = DefaultConfig();
         SettingWarnings.Log(system, SettingWarnings.Of(system.Settings.Config, defaults));
         ListenGuard.ThrowIfRefused(system);
-        system.Settings.InjectTopLevelFallback(defaults);
+        DefaultsOnce.Inject(system, defaults);
         Settings = NodeSetup.ReadSettings(system);
         SettingWarnings.Log(system, Settings.Warnings);
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
@@ -124,6 +124,9 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
 
     /// <summary>True if the data directory had no journal at the start.</summary>
     internal bool IsNew { get; }
+
+    /// <summary>True once another actor system may open the data directory.</summary>
+    internal bool HasClosedDirectory => directory.IsClosed;
 
     internal ILoggingAdapter Logger { get; }
 

@@ -183,7 +183,13 @@ internal sealed class DataDirectory : IDisposable
         HasSeenCluster = true;
     }
 
-    public void Dispose() => held?.Dispose();
+    public bool IsClosed { get; private set; }
+
+    public void Dispose()
+    {
+        held?.Dispose();
+        IsClosed = true;
+    }
 
     private bool IsIdentityIntact()
     {
