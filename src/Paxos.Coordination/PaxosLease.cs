@@ -27,6 +27,7 @@ public sealed class PaxosLease : Lease
     private readonly string name;
     private readonly LeaseTimes times;
     private readonly Lazy<LeaseKeeper> keeper;
+    private readonly RemovalWatch? removal;
     private readonly Lock gate = new();
     private Task last = Task.CompletedTask;
 
@@ -45,7 +46,10 @@ public sealed class PaxosLease : Lease
         times = new LeaseTimes(settings.TimeoutSettings.HeartbeatTimeout, settings.TimeoutSettings.HeartbeatInterval);
         keeper = new Lazy<LeaseKeeper>(() => LeaseKeeper.Of(Paxos()), LazyThreadSafetyMode.PublicationOnly);
         if (settings.LeaseName.EndsWith("-akka-sbr", StringComparison.Ordinal))
+        {
             CheckTimes();
+            removal = system.Settings.HasCluster ? new RemovalWatch(system) : null;
+        }
         // The split brain resolver asks for its lease only after a failure. If Paxos started only then, no majority would form in time, and
         // all nodes would end. So the lease starts Paxos if the app has not done so within this time.
         system.Scheduler.Advanced.ScheduleOnce(settings.TimeoutSettings.OperationTimeout, () => Task.Run(StartPaxos));
@@ -79,7 +83,7 @@ public sealed class PaxosLease : Lease
     /// <param name="leaseLostCallback">
     /// Called once if the lease is lost, with the reason. It is not called after <see cref="Release"/>. The next call replaces it.
     /// </param>
-    /// <returns>False: another owner holds the lease.</returns>
+    /// <returns>False: another owner holds the lease, or it is the resolver's lease, and Akka.Cluster has removed this node.</returns>
     /// <exception cref="LeaseTimeoutException">The cluster did not answer within <c>lease-operation-timeout</c>.</exception>
     /// <exception cref="LeaseException">The settings are wrong, or the cluster keeps no leases.</exception>
     public override Task<bool> Acquire(Action<Exception?>? leaseLostCallback)
@@ -110,6 +114,11 @@ public sealed class PaxosLease : Lease
 
     private async Task<bool> AcquireAsync(Action<Exception?>? lost, CancellationToken ct)
     {
+        if (removal?.RemovedBy() is { } member)
+        {
+            log.Warning("Lease {0}: this node does not ask for it, because {1} has removed this node.", Settings.LeaseName, member);
+            return false;
+        }
         if (held is not { Ended.IsCompleted: false } lease || !await keeper.Value.RenewAsync(lease, ct).ConfigureAwait(false))
         {
             held?.End(null);
