@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using Paxos.TestKit.Clusters;
+using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Hosting;
 
@@ -15,11 +16,18 @@ public static class HostedCluster
     /// <param name="settings">HOCON that overrides the settings of the app and of the kit.</param>
     /// <returns>The cluster, with all its faults and waits. The other methods of this class extend it.</returns>
     /// <exception cref="InvalidOperationException">The caller does not run in virtual time, or the app does not call AddAkka.</exception>
-    /// <exception cref="NotSupportedException">The app uses Akka.Cluster.</exception>
+    /// <exception cref="NotSupportedException">The app uses Akka.Cluster, but the project lacks Paxos.TestKit.Cluster.</exception>
     public static async Task<SimulatedCluster> StartAsync(int nodes, Action<IHostApplicationBuilder> configure, string settings = "")
     {
         var cluster = SimulatedCluster.Create(nodes, settings);
-        cluster.NewApp = () => new VirtualHost(configure);
+        var isFirst = true;
+        cluster.NewApp = () => new VirtualHost(configure, onConfigured: app =>
+        {
+            // All processes must use the same kind of remoting, so the first one chooses it.
+            if (isFirst && IClusterSupport.Instance is { } support && AppSettings.WantsRemoting(app))
+                cluster.UseRemoting(support);
+            isFirst = false;
+        });
         foreach (var node in cluster.Names)
             cluster.Start(node);
         await cluster.ReadyAsync().ConfigureAwait(false);
@@ -34,6 +42,8 @@ public static class HostedCluster
         cluster.Add(name, hasDisk: false).NewApp = () => new VirtualHost(configure);
         cluster.StartApp(name);
         await cluster.UntilAsync(() => cluster.Running(name).App!.HasStarted, $"the services of {name} have started").ConfigureAwait(false);
+        if (cluster.Remoting?.Takeover > TimeSpan.Zero)
+            await cluster.UntilAsync(() => cluster.Remoting.AreUp([cluster.System(name)]), $"{name} is up").ConfigureAwait(false);
         return cluster.ServicesOf(name);
     }
 

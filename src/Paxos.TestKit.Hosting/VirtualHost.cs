@@ -12,7 +12,9 @@ using Paxos.TestKit.Runtime;
 namespace Paxos.TestKit.Hosting;
 
 /// <summary>Runs the generic host of .NET in a simulated process. After a crash, no service is stopped or disposed.</summary>
-internal sealed class VirtualHost(Action<IHostApplicationBuilder> configure) : IVirtualApp, IHostLifetime
+/// <param name="onConfigured">Gets the app's own setup of Akka.NET, before the kit adapts it.</param>
+internal sealed class VirtualHost(Action<IHostApplicationBuilder> configure, Action<AkkaConfigurationBuilder>? onConfigured = null)
+    : IVirtualApp, IHostLifetime
 {
     private readonly TaskCompletionSource stopping = new();
     private readonly TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -33,11 +35,15 @@ internal sealed class VirtualHost(Action<IHostApplicationBuilder> configure) : I
         builder.Services.AddSingleton<IHostLifetime>(this).AddSingleton(owner.Process.AppClock);
         var create = builder.Services.LastOrDefault(it => it.ServiceType == typeof(AkkaConfigurationBuilder))?.ImplementationFactory
             ?? throw new InvalidOperationException("The app has no actor system. Call AddAkka where it registers its services.");
-        builder.Services.AddSingleton(
-            services => AppSettings.Adapt((AkkaConfigurationBuilder)create(services), owner, settings, transport));
+        builder.Services.AddSingleton(services =>
+        {
+            var akka = (AkkaConfigurationBuilder)create(services);
+            onConfigured?.Invoke(akka);
+            return AppSettings.Adapt(akka, owner, settings, transport);
+        });
         host = builder.Build();
         var system = Services.GetRequiredService<ActorSystem>();
-        _ = owner.Process.RunAppAsync(() => RunAsync(owner.Process));
+        _ = owner.Process.RunAppAsync(() => RunAsync(owner));
         return system;
     }
 
@@ -52,7 +58,7 @@ internal sealed class VirtualHost(Action<IHostApplicationBuilder> configure) : I
 
     Task IHostLifetime.StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private async Task RunAsync(VirtualProcess process)
+    private async Task RunAsync(VirtualSystem owner)
     {
         var lifetime = Services.GetRequiredService<IHostApplicationLifetime>();
         lifetime.ApplicationStopping.Register(() => stopping.TrySetResult());
@@ -65,16 +71,24 @@ internal sealed class VirtualHost(Action<IHostApplicationBuilder> configure) : I
                 HasStarted = true;
             }
             await stopping.Task;
-            if (!isStopWanted)
+            if (!isStopWanted && !WasRemoved())
                 ExceptionDispatchInfo.Throw(FailureOfService() ?? new InvalidOperationException("It has stopped its host or its system."));
             await host.StopAsync();
             await ((IAsyncDisposable)host).DisposeAsync();
         }
+        // The services of a removed node may lose their actor system while they start or stop.
+        catch (Exception) when (WasRemoved())
+        {
+        }
         catch (Exception e)
         {
-            process.Loop.Fail(new SpecFailedException($"The app on {process.Name} has exited. {e.GetType().Name}: {e.Message}", e));
+            owner.Process.Loop.Fail(new SpecFailedException($"The app on {owner.Name} has exited. {e.GetType().Name}: {e.Message}", e));
         }
         stopped.SetResult();
+        if (WasRemoved())
+            owner.Exit!();
+
+        bool WasRemoved() => owner.Network.Remoting?.WasRemoved(owner.System) == true;
     }
 
     private Exception? FailureOfService() => Services.GetServices<IHostedService>()

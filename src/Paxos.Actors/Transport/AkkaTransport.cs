@@ -31,6 +31,7 @@ internal sealed class AkkaTransport : ITransport
     private readonly ConcurrentDictionary<Address, Bundler> bundlers = [];
     private readonly ExtendedActorSystem system;
     private readonly Platform platform;
+    private readonly EnvelopeFilter? filter;
     private readonly PeerLinks links;
     private readonly long silentAfterMs;
     private readonly long maxQueuedBytes;
@@ -44,6 +45,7 @@ internal sealed class AkkaTransport : ITransport
     {
         this.system = system;
         platform = Platform.Of(system);
+        filter = system.Settings.Setup.Get<EnvelopeFilter>().Value;
         var read = new SettingReader(system.Settings.Config.GetConfig("paxos"), "paxos");
         links = new PeerLinks(system, EndpointName, platform.Connections, new LinkTest(TestAsync, TestInterval(read)));
         // The endpoint does not exist yet, so it gets no message that was not checked.
@@ -90,6 +92,14 @@ internal sealed class AkkaTransport : ITransport
     public string? ProblemAt(string address) => AddressIn(system, address) is { } parsed ? links.To(parsed).Problem : "not an address";
 
     public void Send(NodeEnvelope envelope)
+    {
+        if (filter is null)
+            SendNow(envelope);
+        else
+            filter.Send(envelope, SendNow);
+    }
+
+    private void SendNow(NodeEnvelope envelope)
     {
         if (envelope.To.Id == self)
             endpoint.Tell(envelope, ActorRefs.NoSender);

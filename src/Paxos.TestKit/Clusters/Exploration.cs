@@ -5,7 +5,7 @@ public enum LoadOutcome
 {
     Succeeded,
 
-    /// <summary>The operation threw an exception of Paxos which says that its last call was not applied.</summary>
+    /// <summary>Paxos has refused a call of the operation, and has applied none of the writes that it awaited before.</summary>
     Failed,
 
     /// <summary>The operation timed out, was canceled, or died with its process. It may take effect, before or after that.</summary>
@@ -14,7 +14,7 @@ public enum LoadOutcome
 
 /// <summary>One call of the operation that a spec has given as its load.</summary>
 /// <param name="Node">The node or app on which the call ran.</param>
-/// <param name="Number">Counts the calls of all nodes, from 1.</param>
+/// <param name="Number">Counts the calls of all nodes and explorations in a run, from 1.</param>
 /// <param name="Error">Null: the call has succeeded, has died with its process, or has not ended.</param>
 public sealed record LoadCall(string Node, int Number, LoadOutcome Outcome, Exception? Error);
 

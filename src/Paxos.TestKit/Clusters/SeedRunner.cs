@@ -98,11 +98,11 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
 
     private string Describe(SpecRun shorter, SpecRun full)
     {
-        var filter = test is null ? "" : $" --filter {test.DeclaringType!.Name}.{test.Name}";
+        var filter = test is null ? "" : $" --filter {(test.DeclaringType is { IsAbstract: false } type ? type.Name : "")}.{test.Name}";
         var message = shorter.Result.Failure!.Message;
         return $"The same failure needs {shorter.Faults.Count} of the {full.Faults.Count} random faults. "
             + "The rest of this report shows that shorter run. To repeat it:\n"
-            + $"  {SeedVariable}={shorter.Result.Seed} {FaultsVariable}={RandomFault.Format(shorter.Given!)} dotnet test{filter}\n"
+            + $"  {SeedVariable}={shorter.Result.Seed} {FaultsVariable}={RandomFault.Format(shorter.Faults)} dotnet test{filter}\n"
             + (message == full.Result.Failure!.Message ? "" : $"Its message: {message}\n")
             + $"\n{shorter.Result.Report}";
     }

@@ -24,9 +24,13 @@ public sealed class SimulatedCluster : IAsyncDisposable
 {
     private const string Joins = "paxos.bootstrap = off\npaxos.join = on";
 
+    // With its defaults, Akka.Cluster needs almost a minute for each decision about a lost node.
+    private static readonly TimeSpan MembershipPatience = TimeSpan.FromMinutes(3);
+
     private readonly VirtualRun run = VirtualTime.Run;
     private readonly VirtualCluster cluster;
     private readonly ClusterWaits waits;
+    private readonly RemovedProcesses removed;
     private readonly string defaults;
     private readonly string settings;
     private readonly PaxosSetup setup;
@@ -38,8 +42,9 @@ public sealed class SimulatedCluster : IAsyncDisposable
     private SimulatedCluster(int count, string settings, PaxosSetup setup, TimeSpan patience)
     {
         (this.settings, this.setup) = (settings, setup);
-        Facts = new ClusterFacts(Spec);
-        cluster = new VirtualCluster(run) { NewObserver = Facts.OnStart };
+        Facts = new ClusterFacts(Spec) { Takeover = () => Remoting?.Takeover ?? TimeSpan.Zero };
+        removed = new RemovedProcesses(run.Loop, name => StartAgain(name));
+        cluster = new VirtualCluster(run) { NewObserver = Facts.OnStart, OnRemoved = removed.OnRemoved };
         for (var i = 0; i < count; i++)
             cluster.Add($"{(char)('a' + i)}", hasDisk: true);
         defaults = $"""
@@ -69,6 +74,10 @@ public sealed class SimulatedCluster : IAsyncDisposable
     internal ClusterFacts Facts { get; }
 
     internal IReadOnlyDictionary<string, Machine> Machines => cluster.Machines;
+
+    internal IRealRemoting? Remoting => cluster.Network.Remoting;
+
+    internal void UseRemoting(IClusterSupport support) => cluster.UseRemoting(support);
 
     /// <summary>Makes the user's app for each start of a node.</summary>
     internal Func<IVirtualApp>? NewApp { get; set; }
@@ -243,7 +252,12 @@ public sealed class SimulatedCluster : IAsyncDisposable
         await (machine.Running is null ? machine.Ended : StopAsync(name)).ConfigureAwait(false);
         install(machine);
         run.Events.Note(name, "gets another release");
-        if (machine.Disk is null)
+        StartAgain(name, more);
+    }
+
+    internal void StartAgain(string name, string more = "")
+    {
+        if (Known(name).Disk is null)
             StartApp(name, more);
         else
             Start(name, more);
@@ -314,7 +328,18 @@ public sealed class SimulatedCluster : IAsyncDisposable
     /// <inheritdoc cref="PaxosCluster.ReadyAsync"/>
     public Task ReadyAsync(string? except = null, TimeSpan? within = null)
     {
-        return WaitAsync(Those(except));
+        return Remoting is { } remoting ? WithMembersAsync(remoting) : WaitAsync(Those(except));
+
+        async Task WithMembersAsync(IRealRemoting remoting)
+        {
+            _ = Those(except);
+            await UntilAsync(
+                () => removed.AreBack(except) && remoting.AreUp(
+                    Machines.Values.Where(it => it.Name != except && it.Running is not null).Select(it => it.Running!.System)),
+                "the nodes of Akka.Cluster see each other as up",
+                within ?? MembershipPatience).ConfigureAwait(false);
+            await WaitAsync(Those(except)).ConfigureAwait(false);
+        }
 
         async Task WaitAsync(string[] those)
         {
@@ -348,6 +373,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         Facts.End();
+        removed.End();
         return new(cluster.EndAsync());
     }
 

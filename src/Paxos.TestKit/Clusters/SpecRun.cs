@@ -9,6 +9,7 @@ namespace Paxos.TestKit.Clusters;
 internal sealed class SpecRun
 {
     private static readonly AsyncLocal<SpecRun?> Ambient = new();
+    private static readonly TimeSpan LongestCallOfFake = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<CoveredEvent, int> counts = [];
     private string? lastProposed;
@@ -28,6 +29,9 @@ internal sealed class SpecRun
 
     public bool HasExplored { get; set; }
 
+    /// <summary>The number of the load's last call.</summary>
+    public int LastCall { get; set; }
+
     public HashSet<string> Warnings { get; } = [];
 
     public HashSet<CoveredEvent> Required { get; } = [];
@@ -42,13 +46,20 @@ internal sealed class SpecRun
     public async Task RunAsync(RunOptions options, Func<Task> spec)
     {
         Ambient.Value = this;
-        var observed = options with { Observer = options.Observer + OnEvent, Chart = failure => Story.Render(failure.Message) };
+        var observed = options with
+        {
+            Observer = options.Observer + OnEvent,
+            OnAppTimer = OnTimer,
+            Chart = failure => Story.Render(failure.Message),
+        };
         Result = await VirtualRun.RunAsync(observed, RunToEndAsync).ConfigureAwait(false);
 
         async Task RunToEndAsync()
         {
             await spec();
             hasEnded = true;
+            if (Given?.Count > Faults.Count)
+                Warnings.Add($"Only {Faults.Count} of the {Given.Count} faults in PAXOS_FAULTS have happened. Are they from this spec?");
         }
     }
 
@@ -66,6 +77,13 @@ internal sealed class SpecRun
     {
         Tracer?.Invoke(call);
         return Story.Add(call, isNotable ? LineKind.Notable : LineKind.Routine);
+    }
+
+    // The kit cannot see the app's calls for its fakes, but most of them wait for a short time.
+    private void OnTimer(VirtualProcess process, TimeSpan due)
+    {
+        if (process != process.Loop.Outside && !process.IsDead && due > TimeSpan.Zero && due <= LongestCallOfFake)
+            Offer(new AppEvent(process.Name, Moment.Waiting, "waits"));
     }
 
     private void OnEvent(RunEvent next)

@@ -54,7 +54,13 @@ public static class VirtualTime
 
     /// <summary>Lets virtual time pass.</summary>
     /// <inheritdoc cref="Clock" path="/exception"/>
-    public static Task DelayAsync(TimeSpan delay, CancellationToken ct = default) => Task.Delay(delay, Clock, ct);
+    public static Task DelayAsync(TimeSpan delay, CancellationToken ct = default)
+    {
+        // A fake may wait on behalf of a node.
+        if (Step.Current?.Process is { } caller && caller != Run.Loop.Outside)
+            Run.Loop.OnAppTimer?.Invoke(caller, delay);
+        return Task.Delay(delay, Clock, ct);
+    }
 
     /// <summary>Returns how often this event has happened in this run so far.</summary>
     /// <inheritdoc cref="Clock" path="/exception"/>

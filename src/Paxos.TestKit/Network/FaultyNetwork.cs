@@ -30,6 +30,7 @@ namespace Paxos.TestKit.Network;
 /// </code></example>
 public sealed class FaultyNetwork
 {
+    private const string Isolated = "is cut off from all others";
     private const string Healed = "is connected again";
 
     private readonly Lock gate = new();
@@ -153,7 +154,7 @@ public sealed class FaultyNetwork
     internal static TimeSpan AssertionTimeout => TimeSpan.FromSeconds(10);
 
     /// <summary>Cuts this node off from all others until <see cref="Heal()"/>.</summary>
-    public void Isolate(string node) => Change([node], "is cut off from all others", () => cuts.Isolate(Id(node)));
+    public void Isolate(string node) => Change([node], Isolated, () => cuts.Isolate(Id(node)));
 
     /// <summary>Cuts these two nodes off from each other until <see cref="Heal()"/>.</summary>
     public void Cut(string one, string other) => Partition([one], [other]);
@@ -178,12 +179,13 @@ public sealed class FaultyNetwork
     /// <summary>Ends the cuts of this node.</summary>
     public void Heal(string node) => Change([node], Healed, () => cuts.Clear(Id(node)));
 
-    internal void CutOneWay(string node, IEnumerable<string> others, bool isInbound) =>
-        Change([node], isInbound ? "still sends, but receives nothing" : "still receives, but reaches nobody", () =>
-        {
-            foreach (var other in others)
-                cuts.Add(Id(isInbound ? other : node), Id(isInbound ? node : other));
-        });
+    /// <summary>Returns the action that ends this cut, and no other one.</summary>
+    internal Action CutOff(string node, bool inbound, bool outbound)
+    {
+        var note = !outbound ? "still sends, but receives nothing" : !inbound ? "still receives, but reaches nobody" : Isolated;
+        Change([node], note, () => cuts.Set(Id(node), inbound, outbound));
+        return () => Change([node], Healed, () => cuts.Set(Id(node), inbound: false, outbound: false));
+    }
 
     // A crashed node sends and receives nothing from now on, even if its actors are still running.
     internal void Kill(ITransport transport)

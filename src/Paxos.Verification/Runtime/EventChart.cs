@@ -53,8 +53,7 @@ internal static class EventChart
 
     private static string TextOf(RunEvent each) => each.What switch
     {
-        string note when each.To is null =>
-            string.Concat(note.Take(MaxNote).Select(character => char.IsControl(character) ? ' ' : character)) + (note.Length > MaxNote ? "…" : ""),
+        string note when each.To is null => ChartWords.Cut(note.ReplaceLineEndings(" "), MaxNote),
         NodeEnvelope { Name.Length: > 0 } envelope => $"{ChartWords.Say(envelope.Message)} for '{ChartWords.Cut(envelope.Name)}'",
         NodeEnvelope envelope => ChartWords.Say(envelope.Message) + (envelope.Group == GroupId.Default ? "" : $" in {envelope.Group}"),
         Calls calls => $"Calls({string.Join(", ", calls.Content.Items.Take(3).Select(call => call.CallCase))})",

@@ -36,6 +36,9 @@ internal sealed class VirtualCluster : IRunPart
     /// <summary>Makes the observer for each start of a node or an app.</summary>
     public Func<VirtualProcess, IAppObserver>? NewObserver { get; init; }
 
+    /// <summary>Called when a process has exited by itself, because Akka.Cluster has removed it.</summary>
+    public Action<Machine>? OnRemoved { get; init; }
+
     /// <summary>By name, in order.</summary>
     public IReadOnlyDictionary<string, Machine> Machines => machines;
 
@@ -43,6 +46,9 @@ internal sealed class VirtualCluster : IRunPart
 
     /// <summary>Returns the path for a file that is on no simulated disk, and is deleted with the cluster.</summary>
     public string PathOf(string file) => Path.Combine(directory, file);
+
+    /// <summary>Lets all processes use the real Akka.Remote. Call it before the first one has started.</summary>
+    public void UseRemoting(IClusterSupport support) => Network.Remoting = support.NewRemoting(run, Network);
 
     public Machine Add(string name, bool hasDisk) => machines[name] = new Machine(name, hasDisk ? NewDisk() : null);
 
@@ -114,8 +120,9 @@ internal sealed class VirtualCluster : IRunPart
     /// <summary>Ends all processes, and deletes their files.</summary>
     public Task EndAsync() => ending ??= EndAllAsync();
 
-    private static string StateOf(Machine machine) => (machine.Running?.Process.IsPaused == true ? "paused; " : "")
-        + (machine.Node is { } node ? StatusLine.Of(node.Status) : machine.Running is null ? "down" : "up");
+    private string StateOf(Machine machine) => (machine.Running?.Process.IsPaused == true ? "paused; " : "")
+        + (machine.Node is { } node ? StatusLine.Of(node.Status) : machine.Running is null ? "down" : "up")
+        + (machine.Running?.System is { } system ? Network.Remoting?.Describe(system) : "");
 
     private VirtualSystem NewSystem(Machine machine, Func<VirtualProcess, IAppObserver>? newObserver)
     {
@@ -130,6 +137,7 @@ internal sealed class VirtualCluster : IRunPart
     private T Start<T>(Machine machine, string name, Config settings, PaxosSetup setup, Func<ActorSystem, T> extension)
     {
         var system = machine.Running = NewSystem(machine, NewObserver);
+        system.Exit = () => OnExit(machine, system);
         run.Events.Note(machine.Name, "starts");
         try
         {
@@ -148,6 +156,14 @@ internal sealed class VirtualCluster : IRunPart
         }
     }
 
+    private void OnExit(Machine machine, VirtualSystem system)
+    {
+        if (machine.Running != system)
+            return;
+        machine.Ended = KillAsync(machine, "exits, because Akka.Cluster has removed it", isNoticed: true);
+        OnRemoved?.Invoke(machine);
+    }
+
     private VirtualSystem Take(Machine machine, string what)
     {
         var taken = machine.Running!;
@@ -164,6 +180,7 @@ internal sealed class VirtualCluster : IRunPart
         Network.Leave(dying, isNoticed);
         dying.Disk?.IsDetached = true;
         await dying.System.Terminate().ConfigureAwait(false);
+        await ClosedAsync(dying).ConfigureAwait(false);
         dying.Disk?.IsDetached = false;
     }
 
@@ -174,9 +191,15 @@ internal sealed class VirtualCluster : IRunPart
             await app.StopAsync().ConfigureAwait(false);
         await CoordinatedShutdown.Get(stopping.System).Run(CoordinatedShutdown.ActorSystemTerminateReason.Instance).ConfigureAwait(false);
         await stopping.System.WhenTerminated.ConfigureAwait(false);
+        await ClosedAsync(stopping).ConfigureAwait(false);
         stopping.Process.Kill();
         Network.Leave(stopping, isNoticed: true);
     }
+
+    // Akka.NET reports the end of a system after its newest callback. If that is not the node's, the directory is still open.
+    private Task ClosedAsync(VirtualSystem ended) => ended.System.TryGetExtension<PaxosExtension>(out var node) && !node.HasClosedDirectory
+        ? Task.Delay(TimeSpan.FromMilliseconds(1), run.Loop.Outside.Clock)
+        : Task.CompletedTask;
 
     private void OnLogged(Machine machine, LogEvent entry)
     {

@@ -21,6 +21,9 @@ internal sealed record RunOptions(int Seed, TimeSpan TimeLimit)
     /// <summary>Returns the chart for a failure. Null: the report shows the last messages.</summary>
     public Func<Exception, string>? Chart { get; init; }
 
+    /// <inheritdoc cref="VirtualLoop.OnAppTimer"/>
+    public Action<VirtualProcess, TimeSpan>? OnAppTimer { get; init; }
+
     /// <summary>Gets the steps of the run.</summary>
     public StepLog? Log { get; init; }
 
@@ -49,7 +52,6 @@ internal sealed class VirtualRun
     private static readonly TimeSpan CleanupLimit = TimeSpan.FromMinutes(10);
 
     private readonly RunOptions options;
-    private readonly string? whyNotRepeatable;
     private readonly List<IRunPart> parts = [];
 
     private VirtualRun(RunOptions options)
@@ -57,11 +59,12 @@ internal sealed class VirtualRun
         this.options = options;
         var problem = "the fallback was requested";
         var pool = options.TakesPoolQueue ? PoolQueue.TryTake(out problem) : null;
-        whyNotRepeatable = problem ?? ActorNames.Problem;
+        WhyNotRepeatable = problem ?? ActorNames.Problem;
         Ambient.Value = this;
-        Loop = new VirtualLoop(options.Seed, pool) { Log = options.Log };
+        Loop = new VirtualLoop(options.Seed, pool) { Log = options.Log, OnAppTimer = options.OnAppTimer };
         Loop.SystemTimers = pool is not null && TimerInbox.Instance is { } inbox ? new SystemTimers(Loop, inbox) : null;
         ThreadRandom.Seed(options.Seed);
+        IClusterSupport.Instance?.Enter(Loop);
         Events = new RecentEvents(Loop) { Observer = options.Observer };
     }
 
@@ -69,6 +72,9 @@ internal sealed class VirtualRun
     public static VirtualRun? Current => Ambient.Value;
 
     public int Seed => options.Seed;
+
+    /// <summary>Null: the seed repeats the run.</summary>
+    public string? WhyNotRepeatable { get; set; }
 
     public VirtualLoop Loop { get; }
 
@@ -147,7 +153,7 @@ internal sealed class VirtualRun
     }
 
     private RunResult Result(Exception? failure, string report) =>
-        new(Seed, Loop.Trace.Value, Loop.Steps, Loop.Now, failure, report, whyNotRepeatable);
+        new(Seed, Loop.Trace.Value, Loop.Steps, Loop.Now, failure, report, WhyNotRepeatable);
 
     private string Report(Exception failure) =>
         string.Concat(parts.Select(part => $"{part.Describe()}\n")) + (options.Chart?.Invoke(failure) ?? LastMessages());

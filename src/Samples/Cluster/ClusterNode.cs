@@ -36,7 +36,7 @@ internal static class ClusterNode
             Process.GetCurrentProcess().Kill();
         });
         var builder = Host.CreateApplicationBuilder();
-        builder.Services.AddPaxos().AddAkka("app", akka => Configure(akka, node, directory, ports, seeds));
+        builder.Services.AddPaxos().AddAkka("app", akka => Configure(akka, node, directory, ports, seeds, new FencedStore(directory)));
         using var host = builder.Build();
         await host.StartAsync();
         var system = host.Services.GetRequiredService<ActorSystem>();
@@ -72,7 +72,7 @@ internal static class ClusterNode
             string.Concat(members.Select(member => ports.NodeAt(member.Address.Port!.Value)).Order());
     }
 
-    private static void Configure(AkkaConfigurationBuilder akka, char node, string directory, Ports ports, string seeds)
+    public static void Configure(AkkaConfigurationBuilder akka, char node, string directory, Ports ports, string seeds, IFencedStore store)
     {
         if (Ports.Voters.Contains(node))
         {
@@ -92,15 +92,9 @@ internal static class ClusterNode
                 options.Contacts = [.. Ports.Voters.Select(voter => $"127.0.0.1:{ports.Public(voter)}")];
             });
         }
-        // The times are shorter than the defaults, so that you see a result sooner. HeartbeatTimeout must be shorter than stable-after.
-        akka.WithPaxosLease(lease =>
-        {
-            lease.HeartbeatTimeout = TimeSpan.FromSeconds(4);
-            lease.HeartbeatInterval = TimeSpan.FromSeconds(1);
-            lease.LeaseOperationTimeout = TimeSpan.FromSeconds(3);
-        });
+        QuickTakeover.Configure(akka);
 
-        var (store, writer) = (new FencedStore(directory), $"{node} {Environment.ProcessId}");
+        var writer = $"{node} {Environment.ProcessId}";
         var (lease, retry) = (new PaxosLeaseOption(), TimeSpan.FromSeconds(1));
         akka.WithClustering(new ClusterOptions
         {
@@ -122,14 +116,6 @@ internal static class ClusterNode
               hostname = "127.0.0.1"
               port = {{ports.Own(node)}}
               public-port = {{ports.Public(node)}}
-            }
-            akka.cluster.split-brain-resolver {
-              stable-after = 5s
-              # If a decision takes longer than this and stable-after together, all nodes end. If a second node crashes before the decision,
-              # stable-after begins anew. So the default, three quarters of stable-after, is too short for two crashes in a row.
-              down-all-when-unstable = 20s
-              # While one node keeps the lease after a decision, no other node can decide, not even on the same side.
-              lease-majority.release-after = 5s
             }
             """, HoconAddMode.Prepend);
     }

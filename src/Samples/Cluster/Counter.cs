@@ -8,11 +8,11 @@ internal sealed class Counter : UntypedActor, IWithTimers
 {
     public const string Name = "counter";
 
-    private readonly FencedStore store;
+    private readonly IFencedStore store;
     private readonly string writer;
     private readonly PaxosLease lease = PaxosLease.OfSingleton(Context);
 
-    public Counter(FencedStore store, string writer) => (this.store, this.writer) = (store, writer);
+    public Counter(IFencedStore store, string writer) => (this.store, this.writer) = (store, writer);
 
     public ITimerScheduler Timers { get; set; } = null!;
 

@@ -8,12 +8,12 @@ internal sealed class Customer : UntypedActor
 {
     public const string TypeName = "customers";
 
-    private readonly FencedStore store;
+    private readonly IFencedStore store;
     private readonly string writer;
     private readonly string shard = Context.Parent.Path.Name;
     private readonly PaxosLease lease;
 
-    public Customer(FencedStore store, string writer)
+    public Customer(IFencedStore store, string writer)
     {
         (this.store, this.writer) = (store, writer);
         lease = PaxosLease.OfShard(Context.System, TypeName, shard);

@@ -2,11 +2,19 @@ using Microsoft.Data.Sqlite;
 
 namespace Paxos.Samples.Cluster;
 
+/// <summary>The part of <see cref="FencedStore"/> that the actors use. A spec replaces it.</summary>
+internal interface IFencedStore
+{
+    /// <param name="writer">The process that writes.</param>
+    /// <returns>False: the write was refused.</returns>
+    bool Write(string name, ulong token, string writer);
+}
+
 /// <summary>
 /// A database that all nodes can reach, even if they cannot reach each other. It refuses a write if it has already seen a higher fencing
 /// token for the same name. So a node that has lost its lease, and does not know it yet, does no harm.
 /// </summary>
-internal sealed class FencedStore(string directory)
+internal sealed class FencedStore(string directory) : IFencedStore
 {
     // On Windows, a pooled connection would keep the directory from being deleted.
     private readonly string place =
@@ -19,8 +27,6 @@ internal sealed class FencedStore(string directory)
         CREATE INDEX tokens ON writes (name, token);
         """);
 
-    /// <param name="writer">The process that writes.</param>
-    /// <returns>False: the write was refused.</returns>
     public bool Write(string name, ulong token, string writer) => Run(
         """
         INSERT INTO writes (name, token, writer, accepted)

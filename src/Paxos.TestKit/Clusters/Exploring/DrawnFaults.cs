@@ -7,7 +7,7 @@ namespace Paxos.TestKit.Clusters;
 internal sealed class DrawnFaults : IFaultSource
 {
     private const double ChanceOfKind = 0.7;
-    private const int WeightAtLock = 48;
+    private const double ChanceOfLock = 0.7;
     private const int MaxSkips = 4;
 
     private static readonly TimeSpan Recent = TimeSpan.FromSeconds(2);
@@ -25,6 +25,18 @@ internal sealed class DrawnFaults : IFaultSource
         [(Moment.Read, FaultKinds.Pause)] = 8,
         [(Moment.Logged, FaultKinds.Pause)] = 4,
         [(Moment.Logged, FaultKinds.Crash)] = 4,
+        [(Moment.Waiting, FaultKinds.Crash)] = 4,
+    };
+
+    // The moments of a lock's holder. Its mistake is a write after a check, or after a read that the check has guarded.
+    private static readonly Dictionary<Moment, int> AtLock = new()
+    {
+        [Moment.Waiting] = 12,
+        [Moment.LockChecked] = 5,
+        [Moment.Logged] = 5,
+        [Moment.Read] = 3,
+        [Moment.LockGranted] = 1,
+        [Moment.AnyTime] = 1,
     };
 
     private readonly FaultTargets targets;
@@ -89,26 +101,25 @@ internal sealed class DrawnFaults : IFaultSource
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
-    // A fault that outlasts a lock takes most of a usual exploration, so it is likely as long as it fits.
+    // A pause that outlasts a lock takes most of a usual exploration, so it is likely as long as it fits.
     private Aim DrawAim(bool atLocks)
     {
-        var hasLocks = atLocks && LocksThatFit().Count > 0;
-        // An app may rely on its lock without checking it.
-        var atLock = facts.HasCheckedLock ? Moment.LockChecked : Moment.AnyTime;
+        var holders = LocksThatFit().ConvertAll(held => held.Holder.Name);
+        var isAtLock = atLocks && holders.Count > 0 && kinds.Contains(FaultKinds.Pause) && random.Chance(ChanceOfLock);
+        List<AppEvent> seen = [.. recent.Select(each => each.Event).Where(each => !isAtLock || holders.Contains(each.Process))];
         var choices =
             from moment in Enum.GetValues<Moment>()
-            where moment == Moment.AnyTime || recent.Any(each => each.Event.Moment == moment) || (hasLocks && moment == atLock)
-            from kind in kinds
-            let isAtLock = hasLocks && kind is FaultKinds.Pause && (moment == atLock || moment == Moment.LockGranted)
-            let weight = isAtLock ? WeightAtLock : Favorites.GetValueOrDefault((moment, kind), 1)
-            from _ in Enumerable.Range(0, weight)
+            where moment == Moment.AnyTime || seen.Exists(each => each.Moment == moment)
+                || (isAtLock && moment == Moment.LockChecked && facts.HasCheckedLock)
+            from kind in isAtLock ? [FaultKinds.Pause] : kinds
+            from _ in Enumerable.Range(0, isAtLock ? AtLock.GetValueOrDefault(moment) : Favorites.GetValueOrDefault((moment, kind), 1))
             select (Kind: kind, Moment: moment);
         var chosen = random.Pick(choices.ToList());
         // A rare kind of call gets as many faults as a frequent one.
-        var verbs = recent.Where(each => each.Event.Moment == chosen.Moment).CountBy(each => each.Event.Verb).ToList();
+        var verbs = seen.Where(each => each.Moment == chosen.Moment).CountBy(each => each.Verb).ToList();
         var (verb, count) = verbs.Count == 0 ? default : random.Pick(verbs);
         // Without skips, the fault would always hit the first of several calls that follow each other.
-        return new Aim(chosen.Kind, chosen.Moment, verb, GiveUpAt: Now + Min(Recent * 1.5, Remaining / 4))
+        return new Aim(chosen.Kind, chosen.Moment, verb, isAtLock, GiveUpAt: Now + Min(Recent * 1.5, Remaining / 4))
         {
             Skips = random.Next(Math.Min(count, MaxSkips)),
         };
@@ -119,7 +130,8 @@ internal sealed class DrawnFaults : IFaultSource
     {
         var isDue = seen is null
             ? aim.Moment == Moment.AnyTime || Now >= aim.GiveUpAt
-            : seen.Moment == aim.Moment && (aim.Verb is null || aim.Verb == seen.Verb) && aim.Skips-- <= 0;
+            : seen.Moment == aim.Moment && (aim.Verb is null || aim.Verb == seen.Verb)
+                && (!aim.IsAtLock || facts.Locks.Exists(held => held.Holder.Name == seen.Process)) && aim.Skips-- <= 0;
         if (!isDue)
             return null;
         if (seen is not null && targets.CanGet(seen.Process, aim.Kind))
@@ -127,7 +139,7 @@ internal sealed class DrawnFaults : IFaultSource
         if (seen is not null && (!targets.IsApp(seen.Process) || targets.Busy.Contains(seen.Process)))
             return null;
         List<string> holders = [.. LocksThatFit().Select(held => held.Holder.Name).Where(name => targets.CanGet(name, aim.Kind))];
-        var candidates = holders.Count > 0 && random.Chance(0.8) ? holders : targets.NodesFor(aim.Kind);
+        var candidates = holders.Count > 0 && (aim.IsAtLock || random.Chance(0.5)) ? holders : targets.NodesFor(aim.Kind);
         return candidates.Count == 0 ? null : random.Pick(candidates);
     }
 
@@ -136,7 +148,7 @@ internal sealed class DrawnFaults : IFaultSource
     {
         var stalls = aim.Kind is FaultKinds.Pause or FaultKinds.Partition;
         List<TimeSpan> locks = [.. LocksThatFit().Where(held => held.Holder.Name == target).Select(held => held.Timeout)];
-        var isAtLock = atLocks && locks.Count > 0 && random.Chance(aim.Kind == FaultKinds.Pause ? 0.85 : 0.15);
+        var isAtLock = locks.Count > 0 && (aim.IsAtLock || (atLocks && random.Chance(0.15)));
         var others = facts.Lifetimes.Count > 0 && random.Chance(0.5) ? facts.Lifetimes : facts.CallTimeouts;
         var timeouts = isAtLock ? locks : [.. others.Where(timeout => Outlasting(timeout) <= Remaining)];
         if (timeouts.Count == 0 || !(isAtLock || random.Chance(stalls ? 0.8 : 0.2)))
@@ -151,7 +163,7 @@ internal sealed class DrawnFaults : IFaultSource
     private List<HeldLease> LocksThatFit() => facts.Locks.FindAll(held => !held.Holder.IsDead && Outlasting(held.Timeout) <= Remaining);
 
     /// <summary>The next fault of a series, which waits for its moment.</summary>
-    private sealed record Aim(FaultKinds Kind, Moment Moment, string? Verb, TimeSpan GiveUpAt)
+    private sealed record Aim(FaultKinds Kind, Moment Moment, string? Verb, bool IsAtLock, TimeSpan GiveUpAt)
     {
         /// <summary>How many matching events still pass.</summary>
         public int Skips { get; set; }

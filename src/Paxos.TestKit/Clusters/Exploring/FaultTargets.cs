@@ -7,13 +7,15 @@ internal sealed class FaultTargets(SimulatedCluster cluster, SeededRandom random
 {
     private const int MaxAtOnce = 2;
 
-    // The spec may keep the client or the services of an app, so an app never restarts.
-    private const FaultKinds ForApps = FaultKinds.Pause | FaultKinds.Partition;
-
     private static readonly TimeSpan SlowWrite = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The processes that have a fault.</summary>
     public HashSet<string> Busy { get; } = [];
+
+    // The spec may keep the client or the services of an app, so an app does not restart. In Akka.Cluster, it must expect that anyway.
+    private FaultKinds ForApps => FaultKinds.Pause | FaultKinds.Partition | (IsAkkaCluster ? FaultKinds.Crash | FaultKinds.Stop : 0);
+
+    private bool IsAkkaCluster => cluster.Remoting?.Takeover > TimeSpan.Zero;
 
     public bool CanGet(string name, FaultKinds kind) =>
         Busy.Count < MaxAtOnce && !Busy.Contains(name)
@@ -22,20 +24,24 @@ internal sealed class FaultTargets(SimulatedCluster cluster, SeededRandom random
 
     public bool IsApp(string name) => cluster.Machines.GetValueOrDefault(name) is { Disk: null };
 
-    public List<string> NodesFor(FaultKinds kind) => [.. cluster.Up.Where(node => CanGet(node, kind))];
+    public List<string> NodesFor(FaultKinds kind) =>
+        [.. (IsAkkaCluster ? cluster.Machines.Keys : cluster.Up).Where(node => CanGet(node, kind))];
 
     /// <summary>Begins the fault, and returns the action that ends it.</summary>
     public async Task<Action> BeginAsync(RandomFault fault)
     {
-        var name = fault.Target;
+        // The spec itself may end or start a process at any time.
+        var (name, machine) = (fault.Target, cluster.Machines[fault.Target]);
+        if (machine.Running is null)
+            return () => { };
         switch (fault.Kind)
         {
             case FaultKinds.Pause:
+                var paused = machine.Running;
                 cluster.Pause(name);
-                return () => cluster.Resume(name);
+                return () => Do(machine.Running == paused, () => cluster.Resume(name));
             case FaultKinds.Partition:
-                CutOff(name, fault.Cut);
-                return () => cluster.Network.Heal(name);
+                return cluster.Network.CutOff(name, inbound: fault.Cut != Cut.Outbound, outbound: fault.Cut != Cut.Inbound);
             case FaultKinds.MessageLoss:
                 var loss = cluster.Network.Lose(it => ($"{it.From.Id}" == name) != ($"{it.To.Id}" == name) && random.Chance(1 / 3.0));
                 return loss.Stop + Note(name, "loses no more messages");
@@ -46,17 +52,15 @@ internal sealed class FaultTargets(SimulatedCluster cluster, SeededRandom random
                 await (fault.Kind == FaultKinds.Crash ? cluster.CrashAsync(name)
                     : fault.Kind == FaultKinds.Stop ? cluster.StopAsync(name)
                     : cluster.LosePowerAsync(name));
-                return () => cluster.Start(name);
+                return () => Do(machine.Running is null && machine.Ended.IsCompleted, () => cluster.StartAgain(name));
         }
     }
 
     private static Action Note(string name, string text) => () => VirtualTime.Run.Events.Note(name, text);
 
-    private void CutOff(string name, Cut cut)
+    private static void Do(bool isNeeded, Action action)
     {
-        if (cut == Cut.Both)
-            cluster.Network.Isolate(name);
-        else
-            cluster.Network.CutOneWay(name, cluster.Machines.Keys.Where(other => other != name), isInbound: cut == Cut.Inbound);
+        if (isNeeded)
+            action();
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.TestKit.Runtime;
@@ -23,7 +24,7 @@ internal sealed class Load(SimulatedCluster cluster, Func<string, int, Task> ope
         var end = VirtualTime.Elapsed + duration;
         await Task.WhenAll(callers.Select(machine => CallAlwaysAsync(machine, end)));
         if (!calls.Exists(call => call.Outcome == LoadOutcome.Succeeded))
-            cluster.Spec.Warnings.Add("No call of the load has succeeded.");
+            cluster.Spec.Warnings.Add("In some runs, no call of the load has succeeded.");
         return calls;
     }
 
@@ -54,9 +55,15 @@ internal sealed class Load(SimulatedCluster cluster, Func<string, int, Task> ope
 
     private async Task CallAsync(Machine machine, VirtualSystem system, TimeSpan deadline)
     {
-        var call = new LoadCall(machine.Name, calls.Count + 1, LoadOutcome.Unknown, Error: null);
+        var call = new LoadCall(machine.Name, ++cluster.Spec.LastCall, LoadOutcome.Unknown, Error: null);
+        var index = calls.Count;
         calls.Add(call);
-        var task = system.Process.RunAppAsync(() => machine.Running == system ? operation(call.Node, call.Number) : NotBegun());
+        var hasWritten = new StrongBox<bool>();
+        var task = system.Process.RunAppAsync(() =>
+        {
+            cluster.Facts.HasWritten.Value = hasWritten;
+            return machine.Running == system ? operation(call.Node, call.Number) : NotBegun();
+        });
         while (!task.IsCompleted && !system.Process.IsDead && VirtualTime.Elapsed < deadline)
             await Task.WhenAny(task, VirtualTime.DelayAsync(Poll));
         try
@@ -65,6 +72,10 @@ internal sealed class Load(SimulatedCluster cluster, Func<string, int, Task> ope
             {
                 await task;
                 call = call with { Outcome = LoadOutcome.Succeeded };
+            }
+            else if (!system.Process.IsDead)
+            {
+                cluster.Spec.Warnings.Add($"Some calls of the load had not ended {Patience.TotalSeconds} s after the faults.");
             }
         }
         catch (Exception e)
@@ -76,9 +87,12 @@ internal sealed class Load(SimulatedCluster cluster, Func<string, int, Task> ope
                 system.Process.Loop.Fail(e);
                 return;
             }
-            call = call with { Outcome = OutcomeOf(e) ?? LoadOutcome.Unknown, Error = e };
+            if (e.GetBaseException() is (CommandFailedException or KeyConflictException) and var suspect)
+                cluster.Spec.Warnings.Add($"Some calls of the load have thrown {suspect.GetType().Name}.");
+            var hasFailed = OutcomeOf(e) == LoadOutcome.Failed && !hasWritten.Value;
+            call = call with { Outcome = hasFailed ? LoadOutcome.Failed : LoadOutcome.Unknown, Error = e };
         }
-        calls[call.Number - 1] = call;
+        calls[index] = call;
         if (call.Outcome != LoadOutcome.Succeeded)
         {
             var cause = call.Error is null ? "" : $": {CallWords.Failure(call.Error)}";

@@ -35,6 +35,7 @@ internal sealed record RandomFault(FaultKinds Kind, string Target, TimeSpan At, 
         Moment.LockGranted => $", after {Source} got a lock",
         Moment.LockChecked => $", after {Source} checked a lock",
         Moment.Logged => $", after a log line of {Source}",
+        Moment.Waiting => $", while the app on {Source} waited for a timer",
         _ => "",
     };
 

@@ -5,6 +5,8 @@ namespace Paxos.TestKit.Clusters;
 /// <summary>Runs one exploration. It offers each moment to the source of the faults, and ends each fault within the duration.</summary>
 internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed) : IRunPart
 {
+    private const int DecisionsToSettle = 5;
+
     // A prime number, so that the ticks do not keep step with the heartbeats.
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(17);
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
@@ -33,6 +35,11 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
         VirtualTime.Run.Add(this);
         run.HasExplored = true;
         cluster.Facts.CallTimeouts.UnionWith(cluster.Up.Select(node => cluster[node].Settings.OperationTimeout));
+        if (cluster.Facts.Takeover() is { Ticks: > 0 } takeover)
+        {
+            cluster.Facts.Lifetimes.Add(takeover);
+            cluster.Facts.LockTimeouts.Add(takeover);
+        }
         var (end, random) = (loop.Now + duration, loop.Random.Fork());
         IFaultSource source = run.Given is { } given
             ? new GivenFaults(given.Where(fault => fault.At >= loop.Now && allowed.HasFlag(fault.Kind)), targets)
@@ -47,14 +54,14 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
         await Task.WhenAll(running);
         WarnIfTooShort(duration);
         cluster.Network.Heal();
-        await cluster.ReadyAsync();
+        await (cluster.Facts.Takeover() > TimeSpan.Zero ? RestartStraysAsync() : cluster.ReadyAsync());
         return happened.ConvertAll(fault => fault.Line);
 
         void Offer(AppEvent? seen)
         {
             // The delay of a fault's end is rounded to milliseconds.
             var left = TimeSpan.FromMilliseconds((long)(end - loop.Now - InFlight).TotalMilliseconds);
-            if (left > TimeSpan.Zero && source.Take(seen) is { } fault)
+            if (left > TimeSpan.Zero && !loop.IsInsideWait && source.Take(seen) is { } fault)
                 Begin(fault with { At = loop.Now, Length = Shortest(fault.Length, left) });
         }
     }
@@ -99,11 +106,26 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
         targets.Busy.Remove(fault.Target);
     }
 
+    // Faults in quick succession can leave nodes outside Akka.Cluster, and no app can prevent that. An operator would restart them.
+    private async Task RestartStraysAsync()
+    {
+        var settled = cluster.ReadyAsync(within: DecisionsToSettle * cluster.Facts.Takeover());
+        await settled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        if (settled.IsCompletedSuccessfully)
+            return;
+        List<string> strays = [.. cluster.Remoting!.Strays().Where(name => cluster.Machines[name].Running is not null)];
+        if (strays.Count > 0)
+            run.Warnings.Add("In some runs, Akka.Cluster has left nodes outside for good. The kit has restarted them.");
+        await Task.WhenAll(strays.Select(cluster.CrashAsync));
+        strays.ForEach(name => cluster.StartAgain(name));
+        await cluster.ReadyAsync();
+    }
+
     // A fault begins some time after the exploration.
     private void WarnIfTooShort(TimeSpan duration)
     {
         var (call, locks) = (cluster.Facts.CallTimeouts.Min, cluster.Facts.LockTimeouts);
-        var (timeout, what) = duration < Needed(call) || locks.Count == 0 ? (call, "a call to time out") : (locks.Min, "a lock to expire");
+        var (timeout, what) = duration < Needed(call) || locks.Count == 0 ? (call, "a call to time out") : (locks.Max, "a lock to expire");
         if (duration < Needed(timeout))
         {
             run.Warnings.Add(FormattableString.Invariant(

@@ -25,8 +25,8 @@ internal sealed class Shrinker(SpecRun failed, int maxRuns, Func<IReadOnlyList<R
             size = await TryPartsAsync(size).ConfigureAwait(false) ? Math.Min(size, (faults.Count + 1) / 2) : size / 2;
         for (var index = 0; index < faults.Count; index++)
         {
-            for (var halvings = 0; halvings < MaxHalvings && await TryAsync(Halved(index)).ConfigureAwait(false);)
-                halvings++;
+            for (var left = MaxHalvings; left > 0 && index < faults.Count && await TryAsync(Halved(index)).ConfigureAwait(false);)
+                left--;
         }
         return best;
     }
@@ -72,7 +72,7 @@ internal sealed class Shrinker(SpecRun failed, int maxRuns, Func<IReadOnlyList<R
         steps += run.Result.WasBlocked ? MaxSteps : run.Result.Steps;
         if (run.Result.Failure is not { } failure || !AreSame(failed.Result.Failure!, failure))
             return false;
-        (best, faults) = (run, candidate);
+        (best, faults) = (run, run.Faults);
         return true;
     }
 }

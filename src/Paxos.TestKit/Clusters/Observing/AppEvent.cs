@@ -14,6 +14,7 @@ internal enum Moment
     LockGranted,
     LockChecked,
     Logged,
+    Waiting,
 }
 
 /// <param name="Text">What the app did, without the outcome.</param>

@@ -3,6 +3,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
+using Paxos.TestKit.Charts;
 
 namespace Paxos.TestKit.Clusters;
 
@@ -60,8 +61,7 @@ internal static class CallWords
     {
         try
         {
-            var text = value?.ToString() ?? "null";
-            return text.Length > MaxValue ? $"{text[..MaxValue]}…" : text;
+            return ChartWords.Cut(value?.ToString() ?? "null", MaxValue);
         }
         // The app's ToString must not fail the app's call.
         catch (Exception e) when (e is not OutOfMemoryException)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Paxos.Actors.Platforms;
 using Paxos.Protocol.Registers;
 using Paxos.TestKit.Runtime;
@@ -23,6 +24,12 @@ internal sealed class ClusterFacts(SpecRun run)
 
     /// <summary>Before that, the nodes only spread the leaderships of a new cluster.</summary>
     public bool HasBeenReady { get; set; }
+
+    /// <summary>Flows with a call of the load. True once one of its writes may have taken effect.</summary>
+    public AsyncLocal<StrongBox<bool>?> HasWritten { get; } = new();
+
+    /// <summary>Returns <see cref="IRealRemoting.Takeover"/>.</summary>
+    public Func<TimeSpan> Takeover { get; init; } = () => TimeSpan.Zero;
 
     public bool HasCheckedLock { get; set; }
 

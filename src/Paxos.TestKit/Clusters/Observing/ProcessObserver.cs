@@ -11,6 +11,8 @@ namespace Paxos.TestKit.Clusters;
 /// <summary>Writes the calls and locks of one process into the story of the run, and offers them as moments for faults.</summary>
 internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts, SpecRun run) : IAppObserver
 {
+    private const string AkkaLease = "lease/";
+
     // A quicker call gets one line instead of two.
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(50);
 
@@ -25,6 +27,9 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
 
     public void OnLock(LockEvent what, string name, ulong token, TimeSpan timeout)
     {
+        // Nobody asks for the lease of a singleton or a shard before Akka.Cluster has removed its holder.
+        if (name.StartsWith(AkkaLease, StringComparison.Ordinal) && facts.Takeover() > timeout)
+            timeout = facts.Takeover();
         facts.LockTimeouts.Add(timeout);
         facts.HasCheckedLock |= what == LockEvent.FoundHeld;
         if (what == LockEvent.Granted)
@@ -63,6 +68,7 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
         try
         {
             var answer = await outcome.ConfigureAwait(false);
+            facts.HasWritten.Value?.Value |= call.IsWrite;
             var isUnknown = answer is Decision.Failed { Failure: Decision.Failure.OutcomeUnknown };
             if (isUnknown)
                 facts.Count(CoveredEvent.UnknownOutcome);
@@ -74,6 +80,7 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
         }
         catch (Exception e)
         {
+            facts.HasWritten.Value?.Value |= call.IsWrite && e is OutcomeUnknownException or OperationCanceledException;
             if (e is OutcomeUnknownException)
                 facts.Count(CoveredEvent.UnknownOutcome);
             End(CallWords.Failure(e), isNotable: true);

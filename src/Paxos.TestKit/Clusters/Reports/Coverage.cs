@@ -11,17 +11,15 @@ internal sealed class Coverage
 
     private readonly Dictionary<CoveredEvent, int> counts = Names.ToDictionary(each => each.Event, _ => 0);
     private readonly SortedSet<CoveredEvent> required = [];
+    private readonly SortedSet<string> warnings = new(StringComparer.Ordinal);
     private int seeds, faults;
-
-    // Only what holds for every seed is worth a warning.
-    private HashSet<string>? warnings;
 
     public bool HasExplored { get; private set; }
 
     /// <summary>The required events that no run had.</summary>
     public IReadOnlyList<CoveredEvent> Missing => [.. required.Where(what => counts[what] == 0)];
 
-    public IEnumerable<string> Lines => (warnings ?? []).Select(warning => $"Warning: {warning}").Prepend(
+    public IEnumerable<string> Lines => warnings.Select(warning => $"Warning: {warning}").Prepend(
         $"Seeds passed: {seeds}. Random faults: {faults}{string.Concat(Names.Select(it => $", {it.Name}: {counts[it.Event]}"))}.");
 
     public void Add(SpecRun run)
@@ -30,6 +28,6 @@ internal sealed class Coverage
         foreach (var (what, _) in Names)
             counts[what] += run.CountOf(what);
         required.UnionWith(run.Required);
-        (warnings ??= run.Warnings).IntersectWith(run.Warnings);
+        warnings.UnionWith(run.Warnings);
     }
 }

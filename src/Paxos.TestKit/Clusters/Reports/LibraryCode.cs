@@ -23,7 +23,7 @@ internal static class LibraryCode
             return entry.LogSource.StartsWith("Microsoft.", StringComparison.Ordinal) || IsLibraryType(entry.LogSource);
         // Such a logger is the system's own, or has only a name.
         var isAnonymous = entry.LogClass == typeof(DummyClassForStringSources) || entry.LogClass.IsAssignableTo(typeof(ActorSystem));
-        return !isAnonymous && Contains(entry.LogClass.Assembly);
+        return isAnonymous ? entry.LogSource.Split(' ', '(')[0] is "Cluster" or "remoting" : Contains(entry.LogClass.Assembly);
     }
 
     private static bool IsLibraryType(string name) => Owns(name) && !name.Contains(".Tests.", StringComparison.Ordinal);

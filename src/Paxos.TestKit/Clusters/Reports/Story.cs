@@ -40,7 +40,7 @@ internal sealed partial class Story
     private const int MaxLogged = 20;
     private const int MaxLibraryLines = 4;
     private const int FaultsWithContext = 6;
-    private const int NotablesWithContext = 4;
+    private const int NotablesWithContext = 5;
     private const int MaxMentions = 20;
     private const int Last = 5;
 
@@ -90,12 +90,20 @@ internal sealed partial class Story
         var faults = Find(line => line.Kind == LineKind.Fault && line.Event.At > TimeSpan.Zero);
         var mentions = Names().Matches(failure.Split('\n')[0])
             .Select(name => Find(line => line.Kind != LineKind.Fault && Mentions($"{line.Event.What}", name)))
-            .FirstOrDefault(found => found.Count is > 0 and <= MaxMentions) ?? [];
+            .Where(found => found.Count > 0)
+            .MinBy(found => found.Count > MaxMentions) ?? [];
+        if (mentions.Count > MaxMentions)
+        {
+            var notable = mentions.Index().Where(each => all[each.Item].Kind == LineKind.Notable).Select(each => each.Index);
+            var samples = notable.DistinctBy(at => WordingOf(all[mentions[at]])).Take(NotablesWithContext);
+            mentions = [.. samples.SelectMany(at => mentions.Skip(at - Last).Take(2 * Last)), .. mentions.TakeLast(Last)];
+        }
         // The lines about the thing that has gone wrong say more than the context of other events.
         var context = mentions.Count > 1 ? 1 : 3;
         return
         [
-            .. mentions.GroupBy(index => all[index].Event.What).SelectMany(same => (int[])[same.First(), same.Last()]),
+            .. mentions.GroupBy(index => (all[index].Event.From, all[index].Event.What))
+                .SelectMany(same => (int[])[same.First(), same.Last()]),
             .. faults.TakeLast(MaxFaults),
             .. faults.TakeLast(FaultsWithContext).SelectMany(Around),
             .. Samples(LineKind.Notable, NotablesWithContext).SelectMany(Around),

@@ -35,14 +35,15 @@ internal static class ChartWords
     });
 
     /// <summary>Returns the text as one line that is not too long.</summary>
-    public static string Cut(string text)
+    public static string Cut(string text, int maxLength = MaxLength)
     {
         var line = new StringBuilder();
         foreach (var rune in text.EnumerateRunes())
         {
-            if (line.Length >= MaxLength)
+            if (line.Length >= maxLength)
                 return line.Append('…').ToString();
-            line.Append(Rune.IsControl(rune) || rune.Value is 0xFFFE or 0xFFFF ? new Rune('·') : rune);
+            // U+2028 to U+202E break the line, or reverse its direction.
+            line.Append(Rune.IsControl(rune) || rune.Value is 0xFFFE or 0xFFFF or (>= 0x2028 and <= 0x202E) ? new Rune('·') : rune);
         }
         return line.ToString();
     }

@@ -34,11 +34,15 @@ internal sealed class VirtualNetwork(VirtualRun run)
     private readonly SeededRandom random = run.Loop.Random.Fork();
     private readonly Dictionary<string, VirtualSystem> listening = [];
     private readonly Dictionary<(string From, string To), TimeSpan> lastArrival = [];
+    private readonly Dictionary<string, Action<NodeEnvelope>> senders = [];
 
     // The connections of Akka.Remote, in both directions.
     private readonly HashSet<(VirtualSystem From, VirtualSystem To)> associations = [];
 
     public INetworkFaults Faults { get; set; } = null!;
+
+    /// <summary>Null: <see cref="VirtualRefProvider"/> stands in for Akka.Remote.</summary>
+    public IRealRemoting? Remoting { get; set; }
 
     public VirtualAssociations Associations => field ??= new VirtualAssociations(listening, (from, to) => Faults.IsCut(from, to));
 
@@ -49,6 +53,16 @@ internal sealed class VirtualNetwork(VirtualRun run)
         return new Transport(this, system);
     }
 
+    /// <summary>Returns the faults for a node that sends its envelopes with the real Akka.Remote.</summary>
+    public EnvelopeFilter FilterFor(VirtualSystem system) => new((envelope, send) =>
+    {
+        if (system.Process.IsDead)
+            return;
+        senders[system.Name] = send;
+        if (!Faults.Route(envelope))
+            Record(system.Name, envelope.To.Id.ToString(), envelope, isLost: true);
+    });
+
     public void Note(string process, string text) => run.Events.Note(process, text);
 
     /// <summary>Takes a process off the network, and closes its connections.</summary>
@@ -56,6 +70,8 @@ internal sealed class VirtualNetwork(VirtualRun run)
     public void Leave(VirtualSystem system, bool isNoticed)
     {
         listening.Remove(system.Name);
+        senders.Remove(system.Name);
+        Remoting?.OnLeft(system, isNoticed);
         foreach (var (_, peer) in associations.Where(each => each.From == system && isNoticed && !Faults.IsCut(system.Name, each.To.Name)))
         {
             var ended = new DisassociatedEvent(peer.System.Provider.DefaultAddress, system.System.Provider.DefaultAddress, inbound: false);
@@ -69,6 +85,12 @@ internal sealed class VirtualNetwork(VirtualRun run)
     public void Carry(NodeEnvelope envelope)
     {
         var (from, to) = (envelope.From.Id.ToString(), envelope.To.Id.ToString());
+        if (Remoting is not null)
+        {
+            Record(from, to, envelope, isLost: !senders.ContainsKey(from));
+            senders.GetValueOrDefault(from)?.Invoke(envelope);
+            return;
+        }
         if (from == to)
         {
             Deliver(envelope);

@@ -62,7 +62,10 @@ internal static class VirtualSettings
         return isDispatcher && path.Length > 0 ? [path[1..]] : items.SelectMany(item => DispatchersIn(item.Value, $"{path}.\"{item.Key}\""));
     }
 
-    private static string OnLoop(string dispatcher) => $"{dispatcher}.type = Dispatcher\n{dispatcher}.executor = {NameOf<VirtualExecutor>()}";
+    public static string OnLoop(string dispatcher) =>
+        $"{dispatcher}.type = Dispatcher\n{dispatcher}.executor = {NameOf<VirtualExecutor>()}";
 
-    private static string NameOf<T>() => $"\"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}\"";
+    public static string NameOf(Type type) => $"\"{type.FullName}, {type.Assembly.GetName().Name}\"";
+
+    private static string NameOf<T>() => NameOf(typeof(T));
 }

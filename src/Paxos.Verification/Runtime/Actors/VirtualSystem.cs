@@ -68,9 +68,16 @@ internal sealed class VirtualSystem
     /// <summary>Null: the process has only an actor system.</summary>
     public IVirtualApp? App { get; private set; }
 
+    /// <summary>Set by the cluster. Ends the process after its app has exited by itself.</summary>
+    public Action? Exit { get; set; }
+
+    /// <summary>Returns the settings with all that puts the system into the simulation.</summary>
+    public Config Adapt(Config settings) =>
+        Network.Remoting?.OverridesFor(settings).WithFallback(VirtualSettings.Apply(settings)) ?? VirtualSettings.Apply(settings);
+
     public ActorSystem Start(string name, Config settings, Setup setup)
     {
-        var bootstrap = BootstrapSetup.Create().WithConfig(VirtualSettings.Apply(settings));
+        var bootstrap = BootstrapSetup.Create().WithConfig(Adapt(settings));
         return Create(() => ActorSystem.Create(name, ActorSystemSetup.Create(bootstrap, setup, Platform)));
     }
 
@@ -79,14 +86,20 @@ internal sealed class VirtualSystem
 
     private ExtendedActorSystem Create(Func<ActorSystem> create)
     {
+        var caller = Step.Current;
         StartingHere = this;
         try
         {
-            return System = (ExtendedActorSystem)create();
+            // With Paxos.TestKit.Cluster, the constructors must read the clock of their own process.
+            if (IClusterSupport.Instance is not null)
+                Step.Current = new Step(Process, create);
+            System = (ExtendedActorSystem)create();
+            Network.Remoting?.OnStarted(this);
+            return System;
         }
         finally
         {
-            StartingHere = null;
+            (StartingHere, Step.Current) = (null, caller);
         }
     }
 

@@ -47,7 +47,10 @@ internal sealed class SystemTimers : IDisposable
         {
             inbox.PassOn();
             foreach (var timer in Internals.TimersIn(queue).Where(timer => Internals.MarkOf(timer) >= 0))
+            {
                 Schedule(timer, starter, Internals.TimesOf(timer).DueMs);
+                loop.OnAppTimer?.Invoke(starter, TimeSpan.FromMilliseconds(Internals.TimesOf(timer).DueMs));
+            }
         }
         starter = null;
     }

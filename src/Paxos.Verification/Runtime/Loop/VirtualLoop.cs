@@ -1,3 +1,5 @@
+using Akka.Actor.Internal;
+
 namespace Paxos.TestKit.Runtime;
 
 /// <summary>
@@ -8,6 +10,9 @@ internal sealed class VirtualLoop
 {
     // Far more than a cluster needs to start thousands of groups.
     public const int MaxStepsAtOneTime = 5_000_000;
+
+    // A spec may end while a process is paused.
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(10);
 
     private readonly PoolQueue? pool;
     private readonly SeededRandom choices;
@@ -50,6 +55,12 @@ internal sealed class VirtualLoop
 
     /// <summary>Null: a timer without a clock fails the run.</summary>
     public SystemTimers? SystemTimers { get; set; }
+
+    /// <summary>True while a blocked step waits for its own process. It may be starting that process, so no fault may begin.</summary>
+    public bool IsInsideWait { get; private set; }
+
+    /// <summary>Hears when the app of a process starts a timer. Paxos uses another clock.</summary>
+    public Action<VirtualProcess, TimeSpan>? OnAppTimer { get; init; }
 
     public TimeSpan Now => new(Volatile.Read(ref now));
 
@@ -111,6 +122,39 @@ internal sealed class VirtualLoop
     public bool RunToEnd(Func<bool> condition, TimeSpan deadline, TimeSpan patience) =>
         RunUntil(condition, deadline) || (pool is null && SpinWait.SpinUntil(() => RunUntil(condition, deadline), patience));
 
+    /// <summary>Runs other steps while a step blocks, until the task has ended and the blocked process is not paused.</summary>
+    /// <remarks>
+    /// Most waits need only their own process, and no time. Otherwise the whole simulation goes on, inside the blocked step. That step's
+    /// actor cannot run meanwhile, because its mailbox is still scheduled. If a second step blocks, the first one resumes after it.
+    /// </remarks>
+    /// <param name="timeout">In virtual time.</param>
+    public void RunWhileBlocked(Task awaited, TimeSpan timeout)
+    {
+        var (blocked, waiter, wasInside) = (Running, Step.Current?.Process ?? Outside, IsInsideWait);
+        var (context, actor) = (SynchronizationContext.Current, InternalCurrentActorCellKeeper.Current);
+        SystemTimers?.Adopt();
+        AdmitTasks(waiter);
+        // The task hides the waiter's scheduler and execution context from the other steps.
+        new Task(RunOthers, TaskCreationOptions.HideScheduler).RunSynchronously(TaskScheduler.Default);
+        (Running, IsInsideWait, InternalCurrentActorCellKeeper.Current) = (blocked, wasInside, actor);
+        SynchronizationContext.SetSynchronizationContext(context);
+
+        void RunOthers()
+        {
+            (IsInsideWait, InternalCurrentActorCellKeeper.Current) = (true, null);
+            SynchronizationContext.SetSynchronizationContext(null);
+            ExecutionContext.Restore(outside);
+            while (!awaited.IsCompleted && TakeWhileBlocked(waiter) is { } step)
+                Run(step);
+            // The spec must not go on inside one of its own steps.
+            if (awaited.IsCompleted || blocked?.Process == Outside)
+                return;
+            IsInsideWait = wasInside;
+            RunUntil(() => awaited.IsCompleted, Now + timeout);
+            RunUntil(() => !waiter.IsPaused || Failure is not null, Now + MaxPause);
+        }
+    }
+
     /// <summary>Drops all work, so that the thread pool does not inherit it from this thread.</summary>
     public void Abandon()
     {
@@ -159,9 +203,30 @@ internal sealed class VirtualLoop
         Log?.Add(now, step, Trace.Value);
         ExecutionContext.Restore(outside);
         SynchronizationContext.SetSynchronizationContext(null);
-        // A task may belong to the spec although a node's step has started it, so a pause does not hold tasks back.
+        AdmitTasks(step.Process);
+    }
+
+    // A task may belong to the spec although a node's step has started it, so a pause does not hold tasks back.
+    private void AdmitTasks(VirtualProcess process)
+    {
         while (pool?.Pop() is { } item)
-            ready.Add(new Step(step.Process, item, WaitsDuringPause: false));
+            ready.Add(new Step(process, item, WaitsDuringPause: false));
+    }
+
+    // Tasks come first. They bring the answer to the waiter, before another actor can touch what the waiter is still constructing.
+    private Step? TakeWhileBlocked(VirtualProcess waiter)
+    {
+        AdmitPosted();
+        var index = ready.FindIndex(step => step.Work is Task && MayRun(step));
+        if (index < 0 && (index = ready.FindIndex(MayRun)) < 0)
+            return null;
+        var taken = ready[index];
+        ready.RemoveAt(index);
+        return taken;
+
+        // If the spec waits, it waits for a node, and none of its own continuations may run.
+        bool MayRun(Step step) => (waiter == Outside || step.Process == waiter)
+            && !(step.WaitsDuringPause && (step.Process == Outside || step.Process.IsPaused));
     }
 
     // Akka.NET stops children in the order of their names' hash codes, which differs between processes.

@@ -89,15 +89,19 @@ internal sealed class VirtualProcess
 
         public override DateTimeOffset GetUtcNow() => process.Clock.GetUtcNow();
 
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => process.Clock.CreateTimer(
-            _ =>
-            {
-                if (!process.IsDead)
-                    callback(state);
-            },
-            state: null,
-            dueTime,
-            period);
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            process.Loop.OnAppTimer?.Invoke(process, dueTime);
+            return process.Clock.CreateTimer(
+                _ =>
+                {
+                    if (!process.IsDead)
+                        callback(state);
+                },
+                state: null,
+                dueTime,
+                period);
+        }
     }
 
     private sealed class Context : SynchronizationContext

@@ -75,6 +75,34 @@ public sealed class ExploreSpec
     });
 
     [Fact]
+    public Task A_refusal_after_a_write_is_no_proof_that_nothing_was_applied() => VirtualTime.RunAsync(Quiet(seeds: 1), async () =>
+    {
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1);
+
+        var load = await cluster.ExploreAsync(FaultKinds.SlowDisk, Second, async (node, n) =>
+        {
+            await (n % 2 == 0 ? cluster[node].Register<int>("n").WriteAsync(n) : (Task)cluster[node].Register<int>("n").ReadAsync());
+            throw new NotAppliedException(NotAppliedReason.NoQuorum, "");
+        });
+
+        Assert.Equal([LoadOutcome.Failed, LoadOutcome.Unknown], load.Calls.Take(2).Select(call => call.Outcome));
+    });
+
+    [Theory]
+    [InlineData(FaultKinds.Pause)]
+    [InlineData(FaultKinds.Crash)]
+    public Task The_spec_may_restart_a_node_during_its_fault(FaultKinds kind) => VirtualTime.RunAsync(Quiet(seeds: 1), async () =>
+    {
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1);
+        var faults = cluster.ExploreAsync(kind, 10 * Second);
+        await cluster.UntilAsync(() => cluster.Machines["a"].Running?.Process.IsPaused != false, "a has its fault");
+
+        await (kind == FaultKinds.Pause ? cluster.CrashAsync("a") : cluster.RestartAsync("a"));
+
+        Assert.NotEmpty(await faults);
+    });
+
+    [Fact]
     public async Task Any_other_exception_of_the_load_fails_the_run()
     {
         var failed = await FailureOfAsync(Quiet(seeds: 1), async () =>

@@ -1,0 +1,40 @@
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.AkkaCluster;
+
+/// <summary>Connects this package to the test kit.</summary>
+internal sealed class ClusterSupport : IClusterSupport
+{
+    public void Enter(VirtualLoop loop) => Simulation.Current = new OnLoop(loop);
+
+    public IRealRemoting NewRemoting(VirtualRun run, VirtualNetwork network)
+    {
+        if (!typeof(ActorSystem).Assembly.IsDefined(typeof(IgnoresAccessChecksToAttribute), inherit: false))
+        {
+            throw new NotSupportedException(
+                $"The build step of Paxos.TestKit.Cluster has not rewritten {typeof(ActorSystem).Assembly.Location}. Reference the package "
+                + "with its build assets, and run the tests from the output of 'dotnet build', not of 'dotnet publish'.");
+        }
+        if (run.Loop.SystemTimers is null)
+        {
+            throw new NotSupportedException(
+                $"Akka.Remote cannot run in virtual time with this version of .NET ({run.WhyNotRepeatable ?? "its timers differ"}). "
+                + "Update Paxos.TestKit.");
+        }
+        run.WhyNotRepeatable ??= HashSeeds.Problem;
+        return new RealRemoting(run, network);
+    }
+
+    private sealed class OnLoop(VirtualLoop loop) : Simulation
+    {
+        public override TimeProvider Clock => Process.Clock;
+
+        private VirtualProcess Process => (Step.Current ?? loop.Running)?.Process ?? loop.Outside;
+
+        public override void Post(Action action) => loop.Post(new Step(Process, action));
+
+        public override void RunWhileBlocked(Task awaited, TimeSpan timeout) => loop.RunWhileBlocked(awaited, timeout);
+    }
+}

@@ -1,0 +1,46 @@
+using Akka.Configuration;
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.AkkaCluster;
+
+/// <summary>Replaces those settings of Akka.Remote, Akka.Cluster and Akka.Persistence that tie an app to real machines.</summary>
+internal static class ClusterOverrides
+{
+    private static readonly string[] Dispatchers =
+    [
+        "akka.remote.default-remote-dispatcher",
+        "akka.remote.backoff-remote-dispatcher",
+        "akka.cluster.distributed-data.durable.pinned-store",
+    ];
+
+    public static Config For(Config settings)
+    {
+        var isCluster = settings.GetString("akka.actor.provider") == "cluster";
+        return ConfigurationFactory.ParseString($"""
+            akka.actor.provider = {(isCluster ? "cluster" : "remote")}
+            akka.remote.enabled-transports = ["akka.remote.virtual"]
+            akka.remote.virtual.transport-class = {VirtualSettings.NameOf(typeof(VirtualTransport))}
+            akka.remote.virtual.applied-adapters = []
+            akka.remote.dot-netty.tcp.hostname = "127.0.0.1"
+            akka.remote.dot-netty.tcp.enable-ssl = off
+            paxos.insecure = [nodes]
+            akka.cluster.seed-nodes = []
+            akka.cluster.distributed-data.durable.store-actor-class = {VirtualSettings.NameOf(typeof(DurableKeys))}
+            akka.cluster.sharding.distributed-data.durable.store-actor-class = {VirtualSettings.NameOf(typeof(DurableKeys))}
+            akka.coordinated-shutdown.exit-clr = off
+            {string.Join('\n', Dispatchers.Select(VirtualSettings.OnLoop))}
+            {Plugins(settings, "akka.persistence.journal", typeof(SharedJournal), "inmem")}
+            {Plugins(settings, "akka.persistence.snapshot-store", typeof(SharedSnapshots), "inmem", "local")}
+            """);
+    }
+
+    // Each plugin keeps its section, so that its event adapters and the ids that the app's actors name still work.
+    private static string Plugins(Config settings, string path, Type replacement, params string[] builtIn)
+    {
+        var own = settings.GetValue(path)?.GetObject()?.Items.Where(item => item.Value.GetObject()?.Items.ContainsKey("class") == true);
+        return string.Join('\n', builtIn.Union(own?.Select(item => item.Key) ?? []).Select(plugin => $"""
+            {path}."{plugin}".class = {VirtualSettings.NameOf(replacement)}
+            {path}."{plugin}".circuit-breaker.call-timeout = infinite
+            """));
+    }
+}

@@ -1,0 +1,102 @@
+using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using Mono.Cecil;
+using Mono.Cecil.Cil;
+
+namespace Paxos.TestKit.AkkaCluster;
+
+/// <summary>Replaces assemblies in the output folder of a test project by rewritten ones.</summary>
+/// <remarks>
+/// Invariant: no existing file is opened for writing, because it may be a hard link into NuGet's cache or the app's output. Each build
+/// copies the originals again, so the results are kept in a cache.
+/// </remarks>
+internal sealed class OutputFolder : IDisposable
+{
+    // These use the simulation's clocks already.
+    private static readonly string[] OfPaxos =
+    [
+        "Paxos.Actors", "Paxos.AspNetCore", "Paxos.Coordination", "Paxos.Hosting", "Paxos.Protocol", "Paxos.Remoting", "Paxos.TestKit",
+        "Paxos.TestKit.Cluster", "Paxos.TestKit.Hosting", "Paxos.TestKit.Xunit2", "Paxos.TestKit.Xunit3", "Paxos.Verification",
+        "Paxos.ZooKeeper",
+    ];
+
+    private static readonly string OwnFile = typeof(OutputFolder).Assembly.Location;
+
+    private readonly string folder;
+    private readonly string cache;
+    private readonly DefaultAssemblyResolver resolver = new();
+    private readonly ModuleDefinition shims = ModuleDefinition.ReadModule(OwnFile, new ReaderParameters { InMemory = true });
+    private readonly CallRewriter rewriter;
+
+    public OutputFolder(string folder, string cache)
+    {
+        (this.folder, this.cache, rewriter) = (folder, cache, new CallRewriter(shims));
+        // Cecil needs the enums of constants and attributes, which may be those of a shared framework.
+        var frameworks = ((string?)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES") ?? "").Split(Path.PathSeparator);
+        foreach (var directory in frameworks.Select(Path.GetDirectoryName).Prepend(folder).Distinct())
+            resolver.AddSearchDirectory(directory);
+    }
+
+    /// <summary>Rewrites Akka.NET and the named assemblies.</summary>
+    public void Rewrite(IReadOnlyCollection<string> app)
+    {
+        foreach (var file in Directory.GetFiles(folder, "*.dll"))
+        {
+            var name = Path.GetFileNameWithoutExtension(file);
+            var isAkka = name == "Akka" || name.StartsWith("Akka.", StringComparison.Ordinal);
+            if (app.Contains(name) ? !OfPaxos.Contains(name) : isAkka)
+                Rewrite(file, hasWaits: isAkka && !app.Contains(name));
+        }
+        foreach (var manifest in Directory.GetFiles(folder, "*.deps.json"))
+            AddShimsTo(manifest);
+    }
+
+    public void Dispose()
+    {
+        shims.Dispose();
+        resolver.Dispose();
+    }
+
+    private static void Replace(string file, byte[] content)
+    {
+        File.Delete($"{file}.new");
+        File.WriteAllBytes($"{file}.new", content);
+        File.Move($"{file}.new", file, overwrite: true);
+    }
+
+    // A test may start the copy of its app as a process, and .NET loads only the assemblies that the app's manifest lists.
+    private static void AddShimsTo(string file)
+    {
+        var (name, text) = (Path.GetFileName(OwnFile), File.ReadAllText(file));
+        if (text.Contains(name, StringComparison.Ordinal) || JsonNode.Parse(text) is not JsonObject manifest)
+            return;
+        var library = $"{Path.GetFileNameWithoutExtension(name)}/0.0.0";
+        foreach (var (_, target) in manifest["targets"]?.AsObject() ?? [])
+            target![library] = new JsonObject { ["runtime"] = new JsonObject { [name] = new JsonObject() } };
+        manifest["libraries"]?[library] = new JsonObject { ["type"] = "project", ["serviceable"] = false, ["sha512"] = "" };
+        Replace(file, System.Text.Encoding.UTF8.GetBytes(manifest.ToJsonString()));
+    }
+
+    private void Rewrite(string file, bool hasWaits)
+    {
+        var original = File.ReadAllBytes(file);
+        var ofFile = Path.Combine(cache, Path.GetFileName(file));
+        var result = Path.Combine(ofFile, Convert.ToHexStringLower(SHA256.HashData([.. original, .. shims.Mvid.ToByteArray()]), 0, 8));
+        if (!Directory.Exists(result))
+        {
+            var symbols = new DefaultSymbolReaderProvider(throwIfNoSymbol: false);
+            using var module = ModuleDefinition.ReadModule(
+                file, new ReaderParameters { InMemory = true, AssemblyResolver = resolver, SymbolReaderProvider = symbols });
+            if (rewriter.HasRewritten(module))
+                return;
+            if (Directory.Exists(ofFile))
+                Directory.Delete(ofFile, recursive: true);
+            var unfinished = Directory.CreateDirectory($"{result}.new").FullName;
+            if (rewriter.Rewrite(module, hasWaits))
+                module.Write(Path.Combine(unfinished, Path.GetFileName(file)), new WriterParameters { WriteSymbols = module.HasSymbols });
+            Directory.Move(unfinished, result);
+        }
+        foreach (var written in Directory.GetFiles(result))
+            Replace(Path.Combine(folder, Path.GetFileName(written)), File.ReadAllBytes(written));
+    }
+}
