@@ -45,7 +45,8 @@ public sealed class PaxosLease : Lease
         name = LeaseNames.Of(LeaseNames.Lease, settings.LeaseName);
         times = new LeaseTimes(settings.TimeoutSettings.HeartbeatTimeout, settings.TimeoutSettings.HeartbeatInterval);
         keeper = new Lazy<LeaseKeeper>(() => LeaseKeeper.Of(Paxos()), LazyThreadSafetyMode.PublicationOnly);
-        if (settings.LeaseName.EndsWith("-akka-sbr", StringComparison.Ordinal))
+        if (settings.LeaseName.EndsWith("-akka-sbr", StringComparison.Ordinal)
+            || settings.LeaseName == system.Settings.Config.GetString("akka.cluster.split-brain-resolver.lease-majority.lease-name"))
         {
             CheckTimes();
             removal = system.Settings.HasCluster ? new RemovalWatch(system) : null;
@@ -116,7 +117,7 @@ public sealed class PaxosLease : Lease
     {
         if (removal?.RemovedBy() is { } member)
         {
-            log.Warning("Lease {0}: this node does not ask for it, because {1} has removed this node.", Settings.LeaseName, member);
+            log.Warning("Lease {0}: this node does not ask for it, because {1} has quarantined this node.", Settings.LeaseName, member);
             return false;
         }
         if (held is not { Ended.IsCompleted: false } lease || !await keeper.Value.RenewAsync(lease, ct).ConfigureAwait(false))

@@ -21,15 +21,16 @@ internal sealed class RemovalWatch
         system.SystemActorOf(Props.Create(() => new Listener(quarantinedBy)).WithDeploy(Deploy.Local));
     }
 
-    /// <summary>Returns a member that has removed this node, or null.</summary>
+    /// <summary>Returns a member that has quarantined this node, if the node must take itself for removed. Otherwise null.</summary>
     public Address? RemovedBy()
     {
         if (quarantinedBy.IsEmpty)
             return null;
         var view = Cluster.Get(system).State;
-        // A quarantine can have other causes, such as a full buffer. It must not make a majority give up.
-        var hasMajority = 2 * view.Members.Except(view.Unreachable).Count > view.Members.Count;
-        return hasMajority ? null : view.Members.FirstOrDefault(member => quarantinedBy.ContainsKey(member.UniqueAddress))?.Address;
+        // A quarantine can have other causes, such as a full buffer. Without the lease, the resolver downs this node's whole side. So the
+        // lease is refused only if that side is this node alone, and the others can go on without it.
+        var isAlone = view.Members.Count > 2 && view.Members.Except(view.Unreachable).Count == 1;
+        return isAlone ? view.Members.FirstOrDefault(member => quarantinedBy.ContainsKey(member.UniqueAddress))?.Address : null;
     }
 
     private sealed class Listener(ConcurrentDictionary<UniqueAddress, bool> quarantinedBy) : UntypedActor

@@ -29,18 +29,22 @@ internal static class ClusterOverrides
             akka.cluster.sharding.distributed-data.durable.store-actor-class = {VirtualSettings.NameOf(typeof(DurableKeys))}
             akka.coordinated-shutdown.exit-clr = off
             {string.Join('\n', Dispatchers.Select(VirtualSettings.OnLoop))}
-            {Plugins(settings, "akka.persistence.journal", typeof(SharedJournal), "inmem")}
-            {Plugins(settings, "akka.persistence.snapshot-store", typeof(SharedSnapshots), "inmem", "local")}
+            {Plugins(settings, "akka.persistence.journal", typeof(SharedJournal), "journal-plugin-id")}
+            {Plugins(settings, "akka.persistence.snapshot-store", typeof(SharedSnapshots), "snapshot-plugin-id")}
             """);
     }
 
     // Each plugin keeps its section, so that its event adapters and the ids that the app's actors name still work.
-    private static string Plugins(Config settings, string path, Type replacement, params string[] builtIn)
+    private static string Plugins(Config settings, string path, Type replacement, string settingOfSharding)
     {
         var own = settings.GetValue(path)?.GetObject()?.Items.Where(item => item.Value.GetObject()?.Items.ContainsKey("class") == true);
-        return string.Join('\n', builtIn.Union(own?.Select(item => item.Key) ?? []).Select(plugin => $"""
-            {path}."{plugin}".class = {VirtualSettings.NameOf(replacement)}
-            {path}."{plugin}".circuit-breaker.call-timeout = infinite
+        var named = ((string[])[$"{path}.plugin", $"akka.cluster.sharding.{settingOfSharding}"])
+            .Select(setting => settings.GetString(setting, ""))
+            .Where(plugin => plugin is not "" && !plugin.StartsWith("paxos.", StringComparison.Ordinal));
+        var sections = (own?.Select(item => item.Key) ?? []).Union(["inmem", "local"]).Select(plugin => $"{path}.\"{plugin}\"");
+        return string.Join('\n', sections.Concat(named).Select(section => $"""
+            {section}.class = {VirtualSettings.NameOf(replacement)}
+            {section}.circuit-breaker.call-timeout = infinite
             """));
     }
 }

@@ -9,18 +9,18 @@ internal sealed class SharedDatabase
 {
     private static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(1);
 
-    private readonly Dictionary<string, Entity> entities = [];
+    private readonly Dictionary<(string Plugin, string PersistenceId), Entity> entities = [];
 
     /// <summary>Returns the rows of a persistence id when a request has reached the database.</summary>
     /// <remarks>The request waits while its process is paused, so the write of a former owner can arrive late.</remarks>
-    public static async Task<Entity> ReachAsync(ActorSystem system, string persistenceId)
+    public static async Task<Entity> ReachAsync(ActorSystem system, string plugin, string persistenceId)
     {
         var (owner, shared) = RealRemoting.Of(system);
         await Task.Delay(Latency, owner.Process.Clock).ConfigureAwait(false);
         var entities = shared.Database.entities;
         return owner.Process.IsDead
             ? throw new OperationCanceledException("The process has died.")
-            : entities.GetValueOrDefault(persistenceId) ?? (entities[persistenceId] = new Entity());
+            : entities.GetValueOrDefault((plugin, persistenceId)) ?? (entities[(plugin, persistenceId)] = new Entity());
     }
 
     internal sealed class Entity

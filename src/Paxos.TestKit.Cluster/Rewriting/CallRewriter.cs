@@ -38,10 +38,10 @@ internal sealed partial class CallRewriter
     public bool Rewrite(ModuleDefinition module, bool hasWaits)
     {
         var isChanged = false;
-        foreach (var method in module.GetTypes().Where(MayChange).SelectMany(type => type.Methods).Where(method => method.HasBody))
+        foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody))
         {
             foreach (var call in method.Body.Instructions.Where(IsCall).ToList())
-                isChanged |= Redirect(method, call) || (hasWaits && PrepareWait(method, call));
+                isChanged |= (GetsShims(method.DeclaringType) && Redirect(method, call)) || (hasWaits && PrepareWait(method, call));
         }
         var mark = new CustomAttribute(module.ImportReference(MethodOf(typeof(IgnoresAccessChecksToAttribute), ".ctor")));
         mark.ConstructorArguments.Add(new CustomAttributeArgument(module.TypeSystem.String, ShimsName));
@@ -50,7 +50,7 @@ internal sealed partial class CallRewriter
     }
 
     // The kit adapts the clocks of Akka.Streams in another way, which needs the real time.
-    private static bool MayChange(TypeDefinition type) =>
+    private static bool GetsShims(TypeDefinition type) =>
         type.Module.Name != "Akka.Streams.dll" && type.FullName != "Akka.Util.TickTimeTokenBucket";
 
     // A prefix, such as "constrained", needs the original instruction. Ldftn makes a delegate of a static method.

@@ -24,7 +24,7 @@ internal sealed class OutputFolder : IDisposable
 
     private readonly string folder;
     private readonly string cache;
-    private readonly DefaultAssemblyResolver resolver = new();
+    private readonly InMemoryResolver resolver = new();
     private readonly ModuleDefinition shims = ModuleDefinition.ReadModule(OwnFile, new ReaderParameters { InMemory = true });
     private readonly CallRewriter rewriter;
 
@@ -84,9 +84,14 @@ internal sealed class OutputFolder : IDisposable
         var result = Path.Combine(ofFile, Convert.ToHexStringLower(SHA256.HashData([.. original, .. shims.Mvid.ToByteArray()]), 0, 8));
         if (!Directory.Exists(result))
         {
-            var symbols = new DefaultSymbolReaderProvider(throwIfNoSymbol: false);
-            using var module = ModuleDefinition.ReadModule(
-                file, new ReaderParameters { InMemory = true, AssemblyResolver = resolver, SymbolReaderProvider = symbols });
+            using var module = ModuleDefinition.ReadModule(file, new ReaderParameters
+            {
+                InMemory = true,
+                AssemblyResolver = resolver,
+                SymbolReaderProvider = new DefaultSymbolReaderProvider(throwIfNoSymbol: false),
+                // The folder may still have the symbols of an earlier build.
+                ThrowIfSymbolsAreNotMatching = false,
+            });
             if (rewriter.HasRewritten(module))
                 return;
             if (Directory.Exists(ofFile))
@@ -98,5 +103,12 @@ internal sealed class OutputFolder : IDisposable
         }
         foreach (var written in Directory.GetFiles(result))
             Replace(Path.Combine(folder, Path.GetFileName(written)), File.ReadAllBytes(written));
+    }
+
+    // Windows cannot replace a file that is open.
+    private sealed class InMemoryResolver : DefaultAssemblyResolver
+    {
+        public override AssemblyDefinition Resolve(AssemblyNameReference name, ReaderParameters parameters) =>
+            base.Resolve(name, new ReaderParameters { InMemory = true, AssemblyResolver = this });
     }
 }

@@ -1,5 +1,4 @@
 using Mono.Cecil;
-using Mono.Cecil.Cil;
 using Paxos.TestKit.AkkaCluster;
 
 // The build step, see Paxos.TestKit.Cluster.targets. It rewrites the folder from which it runs.
@@ -15,7 +14,7 @@ try
     return 0;
 }
 catch (Exception e) when (e is IOException or UnauthorizedAccessException or BadImageFormatException or NotSupportedException
-    or AssemblyResolutionException or SymbolsNotMatchingException)
+    or AssemblyResolutionException)
 {
     // MSBuild shows a line of this form as an error.
     Console.Error.WriteLine($"Paxos.TestKit.Cluster : error PAXOS1001: The output folder cannot be prepared for virtual time. {e.Message}");

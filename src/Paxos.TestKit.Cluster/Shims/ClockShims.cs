@@ -5,18 +5,23 @@ namespace Paxos.TestKit.AkkaCluster;
 [ShimsOf("System.DateTime")]
 internal static class DateTimeShims
 {
+    [PerRun]
     public static DateTime UtcNow() => Simulation.Current?.Clock.GetUtcNow().UtcDateTime ?? DateTime.UtcNow;
 
+    [PerRun]
     public static DateTime Now() => Simulation.Current?.Clock.GetUtcNow().LocalDateTime ?? DateTime.Now;
 
+    [PerRun]
     public static DateTime Today() => Now().Date;
 }
 
 [ShimsOf("System.DateTimeOffset")]
 internal static class DateTimeOffsetShims
 {
+    [PerRun]
     public static DateTimeOffset UtcNow() => Simulation.Current?.Clock.GetUtcNow() ?? DateTimeOffset.UtcNow;
 
+    [PerRun]
     public static DateTimeOffset Now() => Simulation.Current?.Clock.GetUtcNow().ToLocalTime() ?? DateTimeOffset.Now;
 }
 
@@ -38,8 +43,10 @@ internal static class EnvironmentShims
 [ShimsOf("System.TimeProvider")]
 internal static class TimeProviderShims
 {
-    [PerRun]
     public static TimeProvider System() => Simulation.Current is null ? TimeProvider.System : new OfRunningProcess();
+
+    /// <inheritdoc cref="RandomShims.NewStatic"/>
+    public static TimeProvider SystemStatic() => new OfRunningProcess();
 
     // The kit takes over the timers of the base class anyway.
     private sealed class OfRunningProcess : TimeProvider
@@ -117,5 +124,7 @@ internal static class StopwatchShims
         }
 
         public void Clear() => elapsed = TimeSpan.Zero;
+
+        public override string ToString() => Update().ToString();
     }
 }

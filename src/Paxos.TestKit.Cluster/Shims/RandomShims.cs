@@ -15,10 +15,13 @@ internal static class GuidShims
 {
     private const int Bytes = 16, TimeBytes = 6, VersionByte = 6, VariantByte = 8;
 
+    [PerRun]
     public static Guid NewGuid() => Simulation.Current is null ? Guid.NewGuid() : Draw(version: 4, prefix: []);
 
+    [PerRun]
     public static Guid CreateVersion7() => CreateVersion7(DateTimeOffsetShims.UtcNow());
 
+    [PerRun]
     public static Guid CreateVersion7(DateTimeOffset timestamp) => Simulation.Current is null
         ? Guid.CreateVersion7(timestamp)
         : Draw(version: 7, Guid.CreateVersion7(timestamp).ToByteArray(bigEndian: true).AsSpan(0, TimeBytes));

@@ -25,6 +25,7 @@ internal abstract class Simulation
 /// <remarks>
 /// A shim has the name and the parameters of its original. A first parameter <c>self</c> is the instance, and <c>New</c> is a constructor.
 /// An accessor of a property is a method with the name of the property.
+/// Static constructors prefer a shim whose name ends in <c>Static</c>.
 /// </remarks>
 /// <param name="type">The full name of the type.</param>
 [AttributeUsage(AttributeTargets.Class)]

@@ -98,7 +98,9 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
 
     private string Describe(SpecRun shorter, SpecRun full)
     {
-        var filter = test is null ? "" : $" --filter {(test.DeclaringType is { IsAbstract: false } type ? type.Name : "")}.{test.Name}";
+        // An inherited test has the name of the derived class.
+        var owner = test?.DeclaringType is { } type and not { IsAbstract: true, IsSealed: false } ? type.Name : "";
+        var filter = test is null ? "" : $" --filter {owner}.{test.Name}";
         var message = shorter.Result.Failure!.Message;
         return $"The same failure needs {shorter.Faults.Count} of the {full.Faults.Count} random faults. "
             + "The rest of this report shows that shorter run. To repeat it:\n"

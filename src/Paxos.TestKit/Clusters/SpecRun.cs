@@ -97,8 +97,11 @@ internal sealed class SpecRun
         }
         if (next.Entry is { } entry && LibraryCode.HasWritten(entry))
         {
+            // Akka.Remote logs each connection that ends as an error.
+            var isNotable = entry.LogLevel() == LogLevel.ErrorLevel
+                && !entry.LogSource.Contains("/endpointManager/", StringComparison.Ordinal);
             if (entry.LogLevel() >= LogLevel.WarningLevel)
-                Story.Add(next, entry.LogLevel() == LogLevel.WarningLevel ? LineKind.Library : LineKind.Notable);
+                Story.Add(next, isNotable ? LineKind.Notable : LineKind.Library);
         }
         else if (next.Entry is not null)
         {

@@ -21,7 +21,7 @@ internal static class QuickTakeover
               down-removal-margin = 1ms
               split-brain-resolver {
                 stable-after = 4s
-                # If a second node is lost before the decision, stable-after begins anew. The default would then end all nodes.
+                # If a second node is lost before the decision, stable-after begins anew. The default limit would then shut down all nodes.
                 down-all-when-unstable = 20s
                 # While one node keeps the lease after a decision, no other node can decide, not even on the same side.
                 lease-majority.release-after = 4s

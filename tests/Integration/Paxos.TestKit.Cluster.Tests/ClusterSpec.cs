@@ -6,6 +6,8 @@ using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.DistributedData;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
+using Akka.Streams;
+using Akka.Streams.Dsl;
 using Microsoft.Extensions.DependencyInjection;
 using Paxos.Actors;
 using Paxos.Hosting;
@@ -47,6 +49,8 @@ public sealed class ClusterSpec
     {
         await using var cluster = await StartAsync();
         var (a, c, key) = (cluster.System("a"), cluster.System("c"), new GCounterKey("visits"));
+        // A new materializer blocks until its supervisor has started.
+        Assert.Equal(3, await Source.Single(3).RunWith(Sink.First<int>(), a.Materializer(namePrefix: "fresh")));
         var probe = cluster.CreateTestProbe("a");
         probe.Send(DistributedPubSub.Get(a).Mediator, new Akka.Cluster.Tools.PublishSubscribe.Subscribe("news", probe.Ref));
         await probe.ExpectMsgAsync<SubscribeAck>();
@@ -82,7 +86,7 @@ public sealed class ClusterSpec
         cluster.Resume("c");
 
         await removed.WhenTerminated.WaitAsync(30 * Second);
-        Assert.Contains(cluster.LogOf("c"), entry => $"{entry.Message}".Contains("has removed this node.", StringComparison.Ordinal));
+        Assert.Contains(cluster.LogOf("c"), entry => $"{entry.Message}".Contains("has quarantined this node.", StringComparison.Ordinal));
     });
 
     [Theory]

@@ -12,6 +12,7 @@ public sealed class ConstructTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly Stopwatch SinceStart = Stopwatch.StartNew();
+    private static readonly TimeProvider Clock = TimeProvider.System;
     private static readonly Random Dice = new();
 
     private static readonly Dictionary<string, Func<Task<object>>> Constructs = new()
@@ -92,6 +93,7 @@ public sealed class ConstructTests
         await Task.Delay(5 * Second);
         Assert.Equal((5 * Second, 5000), (DateTime.UtcNow - before, Environment.TickCount64 - ticks));
         Assert.All([DateTimeOffset.Now, DateTime.Now, TimeProvider.System.GetUtcNow()], now => Assert.Equal(DateTimeOffset.UtcNow, now));
+        Assert.Equal(DateTimeOffset.UtcNow, Clock.GetUtcNow());
         cluster.ShiftWallClock("a", TimeSpan.FromHours(1));
         var onNode = new TaskCompletionSource<DateTime>();
         cluster.System("a").Scheduler.Advanced.ScheduleOnce(Second, () => onNode.SetResult(DateTime.UtcNow), cancelable: null);
@@ -141,6 +143,13 @@ public sealed class ConstructTests
         bounded.Writer.Complete();
         await forwarding;
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => unbounded.Reader.ReadAsync(limit.Token).AsTask());
+        var ordered = Channel.CreateBounded<int>(1);
+        var writes = Task.WhenAll(read.Select(item => ordered.Writer.WriteAsync(item).AsTask()).ToList());
+        Assert.Equal(read, await ordered.Reader.ReadAllAsync().Take(read.Count).ToListAsync());
+        await writes;
+        ordered.Writer.Complete(new FormatException());
+        await Assert.ThrowsAsync<ChannelClosedException>(() => ordered.Reader.ReadAsync().AsTask());
+        await Assert.ThrowsAsync<ChannelClosedException>(() => ordered.Writer.WriteAsync(1).AsTask());
         return string.Concat(read);
     }
 

@@ -37,7 +37,8 @@ public sealed class ClusterPackageTests(Packages packages)
     {
         var (app, tests) = await WriteProjectsAsync(xunit);
         var output = Path.Combine(tests, "bin", "Debug", "net10.0");
-        await packages.RunAsync(app, "publish", "-c", "Debug", "-o", Path.Combine(app, "bin", "published"));
+        string[] publish = ["publish", "-c", "Debug", "-o", Path.Combine(app, "bin", "published")];
+        await packages.RunAsync(app, publish);
         var before = (Digests(Path.Combine(app, "bin")), Digests(FolderOfAkka(app)));
 
         // With hard links, a write into a copy would change its original.
@@ -50,6 +51,7 @@ public sealed class ClusterPackageTests(Packages packages)
         var runs = await File.ReadAllLinesAsync(Path.Combine(output, "runs.txt"));
         Assert.Equal([runs[0], runs[0]], runs);
         Assert.Equal(rewritten, Digests(output, "*.dll"));
+        await packages.RunAsync(app, [.. publish, "--no-build"]);
         Assert.Equal(before, (Digests(Path.Combine(app, "bin")), Digests(FolderOfAkka(app))));
         Assert.NotEqual(Digests(Path.Combine(app, "bin", "published"), "Akka.dll"), Digests(output, "Akka.dll"));
         Assert.Contains($"year {DateTime.UtcNow.Year}, uptime 0", await packages.RunAsync(output, "App.dll"), StringComparison.Ordinal);

@@ -18,7 +18,9 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
 
     // A call for a decision passes both the method and the actor behind it.
     private readonly HashSet<object> openDecisions = new(ReferenceEqualityComparer.Instance);
-    private readonly Dictionary<string, ulong> readVersions = [];
+
+    // The version of each key that the process has read last, and how many of these reads no write has followed yet.
+    private readonly Dictionary<string, (ulong Version, int Open)> reads = [];
 
     public Task<T> OnCallAsync<T>(AppCall call, Task<T> outcome) =>
         call.Request is RegisterCommand.RenewSession || (call.Request is Decision.Request && !openDecisions.Add(call.Request))
@@ -112,7 +114,10 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
     private string? Overwritten(object request, object? answer)
     {
         if (request is RegisterQuery.Get get && answer is RegisterAnswer found)
-            readVersions[get.Key] = found.Rows is [var row] ? row.Version : 0;
+        {
+            var (seen, earlier) = (found.Rows is [var row] ? row.Version : 0, reads.GetValueOrDefault(get.Key));
+            reads[get.Key] = (seen, earlier.Version == seen ? earlier.Open + 1 : 1);
+        }
         if (request is not RegisterCommand.Put put || answer is not Value result || RegisterRefusal.In(result) is not null
             || RegisterResult.Decode(result) is not { Happened: true, Version: var version })
         {
@@ -120,7 +125,9 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
         }
         var before = facts.Versions.GetValueOrDefault(put.Key);
         facts.Versions[put.Key] = Math.Max(before, version);
-        return readVersions.Remove(put.Key, out var read) && put is { Condition: null, Versions: null } && read < before && before < version
+        var (read, open) = reads.GetValueOrDefault(put.Key);
+        reads[put.Key] = (read, Math.Max(0, open - 1));
+        return open > 0 && put is { Condition: null, Versions: null } && read < before && before < version
             ? $". This overwrites version {before}, but {process.Name} has last read version {read}"
             : null;
     }

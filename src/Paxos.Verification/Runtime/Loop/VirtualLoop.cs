@@ -144,15 +144,17 @@ internal sealed class VirtualLoop
             (IsInsideWait, InternalCurrentActorCellKeeper.Current) = (true, null);
             SynchronizationContext.SetSynchronizationContext(null);
             ExecutionContext.Restore(outside);
-            while (!awaited.IsCompleted && TakeWhileBlocked(waiter) is { } step)
+            while (!IsOver() && TakeWhileBlocked(waiter) is { } step)
                 Run(step);
             // The spec must not go on inside one of its own steps.
             if (awaited.IsCompleted || blocked?.Process == Outside)
                 return;
             IsInsideWait = wasInside;
-            RunUntil(() => awaited.IsCompleted, Now + timeout);
+            RunUntil(IsOver, Now + timeout);
             RunUntil(() => !waiter.IsPaused || Failure is not null, Now + MaxPause);
         }
+
+        bool IsOver() => awaited.IsCompleted || steps - stepsBeforeNow >= MaxStepsAtOneTime;
     }
 
     /// <summary>Drops all work, so that the thread pool does not inherit it from this thread.</summary>
