@@ -115,8 +115,9 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
         : $"To repeat this run, run the spec with the environment variable {SeedVariable}={result.Seed}"
             + (chosenFaults is null ? "." : $", and the same {FaultsVariable}.");
 
-    private static bool IsTest(MethodBase? method) => method?.CustomAttributes.Any(attribute =>
-        attribute.AttributeType.Name is "FactAttribute" or "TheoryAttribute" or "TestAttribute" or "TestMethodAttribute") == true;
+    // .NET calls a theory through a dynamic method from its second row on. Such a method has no type, and cannot list its attributes.
+    private static bool IsTest(MethodBase? method) => method?.DeclaringType is not null && method.CustomAttributes.Any(attribute =>
+        attribute.AttributeType.Name is "FactAttribute" or "TheoryAttribute" or "TestAttribute" or "TestMethodAttribute");
 
     private static void KeepNote(ConcurrentQueue<RunEvent> notes, RunEvent next)
     {
