@@ -77,8 +77,11 @@ internal static class NodeSetup
         var storeFolder = Path.GetDirectoryName(NewDirectory.RealPath(directory.StoreFile))!;
         var board = new StatusBoard(settings, settings.Time)
         {
-            JournalBytes = directory.JournalBytes,
-            FreeBytes = () => DiskSpace.Of(Path.GetFullPath(settings.DataDirectory))?.FreeBytes,
+            Reported = new ReportedNodeState(settings.Time)
+            {
+                JournalBytes = directory.JournalBytes,
+                FreeBytes = () => DiskSpace.Of(Path.GetFullPath(settings.DataDirectory))?.FreeBytes,
+            },
             Disk = new DiskReserve(settings.Node, settings.DiskReserveBytes, () => DiskSpace.Of(storeFolder)),
         };
         var meter = new PaxosMeter(settings, board, directory.Identity.Member);
@@ -102,8 +105,7 @@ internal static class NodeSetup
         // meter's. When it has run, a new actor system may open the directory.
         system.RegisterOnTermination(() =>
         {
-            board.Set(
-                NodeState.Failed,
+            board.PublishEnd(
                 CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason
                     ? "Akka.Cluster has removed this node, and its actor system has ended. Start a new one."
                     : "Its actor system has ended. Start a new one.");

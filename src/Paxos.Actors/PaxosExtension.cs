@@ -78,7 +78,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         setup.Users?.Open(StateMachine<UserChange, bool>(UserDirectory.Group));
         leases = hosted.GetValueOrDefault(LeaseGroup.Name)?.Client as IMachineCalls;
         var groups = new LogGroups([.. registers, .. hosted.Values.Select(machine => machine.Group)]);
-        node.Board.Host(groups);
+        node.Board.PublishGroups(groups);
         endpoint = system.ActorOf(EndpointActor.Props(node, directory, groups), EndpointName);
         decisions = new DecisionCalls(node, endpoint);
         lists = new DecisionLists(node, endpoint, ReadDecisionAsync);
@@ -131,11 +131,11 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     internal ILoggingAdapter Logger { get; }
 
     /// <summary>The finished calls of this node.</summary>
-    internal CallTimes Calls => node.Board.Calls;
+    internal CallTimes Calls => node.Board.Reported.Calls;
 
     internal DecisionBoard DecisionBoard => node.Board.Decisions;
 
-    internal DamageBoard Damage => node.Board.Damage;
+    internal DamageBoard Damage => node.Board.Reported.Damage;
 
     internal LogGroups Logs => node.Board.Logs;
 
@@ -182,7 +182,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     public NodeStatus Status => node.Status.Read();
 
     /// <summary>True if this node's acceptors of decisions answer, or if it has no vote. Specs wait for this after a start.</summary>
-    internal bool AnswersProposers => node.Board.OpenEpoch > 0 || !Status.Groups[0].Voters.Any(voter => voter.Id == node.Self.Id);
+    internal bool AnswersProposers => node.Board.Decisions.OpenEpoch > 0 || !Status.Groups[0].Voters.Any(voter => voter.Id == node.Self.Id);
 
     /// <summary>
     /// Completes, with the reason, if the other members accept no more messages from this actor system, for example because Akka.Cluster
@@ -256,7 +256,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     private (BackupWriter Writer, List<string> Omitted) NewBackup(IEnumerable<string> known)
     {
         var members = node.Board.Logs.Membership.State.InForce?.Configuration;
-        var elsewhere = node.Board.GroupsOfPeers.Where(peer => members?.Names(peer.Key) == true).SelectMany(peer => peer.Value);
+        var elsewhere = node.Board.Peers.LastOfAll.Where(peer => members?.Names(peer.Member) == true).SelectMany(peer => peer.Groups);
         List<LogGroup> open = [.. node.Board.Logs.Open];
         List<string> omitted = [.. elsewhere.Union(known).Except(open.Select(log => log.Group.ToString())).Order(StringComparer.Ordinal)];
         return (new BackupWriter(Settings, open, omitted), omitted);

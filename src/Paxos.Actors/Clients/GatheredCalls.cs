@@ -40,7 +40,7 @@ internal sealed class GatheredCalls(NodeContext node)
         if (group.Board.Rules < LogRules.AppsNumberWrites)
             throw new NumberRefusedException();
         // In this order, so that a pause between the two only makes the age longer.
-        var logMs = group.Board.AppliedTimeMs;
+        var logMs = group.Board.Progress.TimeMs;
         var nowMs = (ulong)node.Platform.NowMs;
         // The log's time is never faster than a clock. The factor covers clocks with different rates.
         var ageMs = 2 * (Math.Min(call.AgeMs, int.MaxValue) + nowMs - Math.Min(nowMs, writer.SentAfterMs));

@@ -101,7 +101,7 @@ internal sealed class ReceptionistActor(
     private string? LeaderOf(GroupState log) =>
         log is { InForce: { } inForce }
         && log.Leader != default
-        && node.Board.AddressesOf(inForce.Configuration).TryGetValue(log.Leader, out var address)
+        && node.Board.Peers.AddressesOf(inForce.Configuration).TryGetValue(log.Leader, out var address)
             ? AkkaTransport.AddressIn(Context.System, address)?.ToString()
             : null;
 
@@ -110,7 +110,7 @@ internal sealed class ReceptionistActor(
         var members = node.Board.Logs.Membership;
         var log = members.State;
         // A node that hears no quorum may not know the current leader. The failure detector notices that first.
-        var hearsQuorum = node.Board.HearsQuorum(log, node.Self)
+        var hearsQuorum = node.Board.HasHeartbeatsOfQuorum(log, node.Self)
             && log.InForce!.Configuration.IsQuorumHeard(node.Self.Id, node.Board.Hearing.Hears);
         Sender.Tell(new Replies(new Proto.Replies
         {
@@ -120,7 +120,7 @@ internal sealed class ReceptionistActor(
             Taken = asked.Number,
             SentTo = asked.SentTo,
             ClockMs = (ulong)node.Platform.NowMs,
-            Lineage = IsServing ? FormationFormat.ToProto(node.Board.Lineage) : null,
+            Lineage = IsServing ? FormationFormat.ToProto(node.Board.Current.Lineage) : null,
             Standing = new Proto.Standing
             {
                 LeaderRound = log.Ballot.Round,
@@ -181,7 +181,7 @@ internal sealed class ReceptionistActor(
         box.Open += calls.Items.Count;
         box.Taken = calls.Number;
         // This process may have taken over the address of the caller's member.
-        if (IsServing && FormationFormat.FromProto(calls.Lineage) is { } meant && meant != node.Board.Lineage)
+        if (IsServing && FormationFormat.FromProto(calls.Lineage) is { } meant && meant != node.Board.Current.Lineage)
             refusal ??= new NotAppliedException(NotAppliedReason.NoQuorum, "The call has reached a member of another cluster.");
         var nowMs = (ulong)node.Platform.NowMs;
         var isLate = calls.FreshUntilMs > 0 && nowMs > calls.FreshUntilMs;

@@ -139,7 +139,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
                 detector.Tell(message);
                 break;
             case ConnectivityChanged changed:
-                node.Board.Hearing = changed.View;
+                node.Board.PublishHearing(changed.View);
                 groups.OnConnectivity(changed);
                 break;
             case HandOver ending:
@@ -204,7 +204,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             return;
         }
         // A peer must first say what it remembers of this node, because this node's disk may be an old copy.
-        if (!Admission.IsHeard(envelope))
+        if (!Admission.IsFromAdmittedSender(envelope))
             return;
         var delivery = new Delivery(envelope.From.Id, envelope.Name, envelope.Message, envelope.From.Incarnation)
         {
@@ -229,13 +229,11 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         else if (formed.Genesis is { } genesis && Open.Count == 0 && node.Board.State is not (NodeState.Refused or NodeState.Failed))
         {
             var group = Admission.Decisions = new GroupContext(node, GroupId.Default, genesis);
-            node.Board.Decisions.IsImporting = !genesis.HasStore;
-            node.Board.Decisions.WhyNotReady = directory.HasStore ? "This node is opening its store of decisions." : null;
+            node.Board.Decisions.Reported.HadStore = directory.HasStore;
             roles = Context.ActorOf(RoleSupervisor.Props(group, directory), "roles");
             decisions.Tell(new GroupOpened(group, roles));
             OpenLogs(genesis);
-            node.Board.Lineage = genesis.Lineage;
-            node.Board.Set(NodeState.Running);
+            node.Board.PublishPhase(new(NodeState.Running, Reason: null, genesis.Lineage));
             var newest = Admission.Membership?.Newest ?? genesis;
             var voters = newest.Voters.Length;
             log.Info("Node {0} takes part; a quorum is {1} of {2}.", node.Self.Id, newest.Rule.Phase1, voters);
@@ -244,7 +242,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         }
         else if (Open.Count == 0)
         {
-            node.Board.Set(formed.State, formed.Reason);
+            node.Board.PublishPhase(new(formed.State, formed.Reason));
         }
         else
         {
@@ -266,8 +264,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         if (applied.Group != logs.Membership.Group)
             return;
         List<Configuration> all = [groups.Genesis!, .. applied.Configurations];
-        node.Board.NoteMembers(all.SelectMany(each => each.Voters.Concat(each.Learners)));
-        node.Board.Removed = node.Board.Removed.Union(Rejoining.RemovedIn(all));
+        node.Board.PublishHistory(all.SelectMany(each => each.Voters.Concat(each.Learners)), Rejoining.RemovedIn(all));
         healer.Tell(applied);
         members.Tell(applied);
         foreach (var configuration in applied.Configurations)
@@ -309,7 +306,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         if (node.Board.State == NodeState.Running)
         {
             var keepers = Open.Values.Select(open => open.Supervisor).Append(roles);
-            node.Board.LastCopy = new LastCopy { Complete = Task.WhenAll([.. keepers.Select(actor => actor.WatchAsync())]) };
+            node.Board.PublishLastCopy(new LastCopy { Complete = Task.WhenAll([.. keepers.Select(actor => actor.WatchAsync())]) });
         }
         StopTakingPart(NodeState.Failed, LastCopy.Advice(lostFile));
     }
@@ -320,7 +317,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         if (node.Board.State is NodeState.Refused or NodeState.Failed)
             return;
         log.Error("Node {0} takes no part any more. {1}", node.Self.Id, reason);
-        node.Board.Set(state, reason);
+        node.Board.PublishPhase(node.Board.Current with { State = state, Reason = reason });
         Context.Stop(roles);
         Context.Stop(detector);
         groups.StopAll();

@@ -40,7 +40,7 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
         // The sender of a heartbeat may know newer members, or must be told that it is not a member.
         if (envelope.Message is Heartbeat)
             return null;
-        if (node.Board.Rivals is { IsEmpty: false } rivals && rivals.Contains(envelope.Process))
+        if (node.Board.Peers.Rivals is { IsEmpty: false } rivals && rivals.Contains(envelope.Process))
             return "another process with the same data is the member";
         if (envelope.To != node.Self)
         {
@@ -48,7 +48,7 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
                 + $"and this is node {node.Self.Id} ({node.Self.Incarnation})";
         }
         // No warning, because the sender will soon be admitted, or told that it is not a member.
-        if (!IsHeard(envelope))
+        if (!IsFromAdmittedSender(envelope))
             return null;
         if (envelope.Message is Ping or Pong || LogTraffic.Includes(envelope.Message))
             return ProblemOfLog(envelope);
@@ -78,6 +78,6 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
     private bool IsAdmitted(Member peer) => hosted.Open.Count > 0 && (peer == node.Self || Membership?.Admitted.Contains(peer) == true);
 
     // A former member may hold decisions that the new voters must take over.
-    public bool IsHeard(NodeEnvelope envelope) =>
+    public bool IsFromAdmittedSender(NodeEnvelope envelope) =>
         IsAdmitted(envelope.From) || (envelope.Message is EpochMessage && Decisions?.Knew(envelope.From) == true);
 }

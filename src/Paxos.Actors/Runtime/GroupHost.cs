@@ -140,7 +140,7 @@ internal sealed class GroupHost(
     {
         context.Stop(balancer);
         var spread = logs.Open.Where(log => node.Settings.Log.SpreadLeaders && !log.IsOptional).Select(log => log.Group).ToHashSet();
-        var hasPreference = node.Board.Preferred.Named.Count > 0;
+        var hasPreference = node.Board.Peers.Preferred.Named.Count > 0;
         var moved = logs.Open.Where(log => hasPreference || spread.Contains(log.Group)).Select(log => Open[log.Group]).ToList();
         var isWanted = (hasPreference || spread.Count > 1) && context.Child(LeaderHandoverActor.Name).IsNobody();
         balancer = isWanted ? context.ActorOf(LeaderBalancerActor.Props(node, moved, spread), $"balancer-{++balancers}") : ActorRefs.Nobody;

@@ -34,7 +34,7 @@ internal sealed class ScrubActor(NodeContext node, DataDirectory directory) : Un
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private DamageBoard Damage => node.Board.Damage;
+    private DamageBoard Damage => node.Board.Reported.Damage;
 
     private IActorRef? Journal =>
         node.Journal.OfLogs is var (plugin, _) ? Persistence.Instance.Apply(Context.System).JournalFor(plugin) : null;

@@ -41,7 +41,7 @@ public sealed class RoleHarness : IAsyncDisposable
         var byId = peers.Index().ToDictionary(peer => new NodeId($"{(char)('b' + peer.Index)}"), peer => peer.Item);
         var setup = PaxosSetup.Empty.WithTransport(new ToPeers(this, byId));
         var node = NodeSetup.Prepare(system, settings, setup, directory, PortCounts.Of(system));
-        node.Board.Set(NodeState.Running, null);
+        node.Board.PublishPhase(new(NodeState.Running, Reason: null));
         List<Member> others = [.. byId.Keys.Select(id => new Member(id, new Incarnation(1)))];
         var members = role == NodeRoles.Acceptor
             ? new Configuration(Configuration.FirstEpoch, [node.Self, .. others], []) { HasStore = true }

@@ -32,7 +32,7 @@ internal sealed class AcceptorActor(GroupContext group, KnownValues known)
     private bool isCrowded;
 
     // If the learner cannot keep up or has no room, this node is like a slow one for new names. Its open instances still close.
-    private bool MayOpen => instances.ChosenBytes < Node.Settings.Buffers.DecisionsOpen && !Node.Board.Decisions.IsFull;
+    private bool MayOpen => instances.ChosenBytes < Node.Settings.Buffers.DecisionsOpen && !Node.Board.Decisions.Store.IsFull;
 
     public static Props Props(GroupContext group, KnownValues known) => Akka.Actor.Props.Create(() => new AcceptorActor(group, known));
 
@@ -130,7 +130,7 @@ internal sealed class AcceptorActor(GroupContext group, KnownValues known)
     private void Finish()
     {
         CarryOut(this);
-        Node.Board.Decisions.OpenBytes = instances.Bytes;
+        Node.Board.Decisions.PublishOpenBytes(instances.Bytes);
         if (isCrowded || (instances.Count <= Node.Settings.MaxLoaded && instances.Bytes <= Node.Settings.Buffers.DecisionsLoaded))
             return;
         isCrowded = true;

@@ -18,6 +18,9 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
     /// <summary>Beyond its limit, a voter still takes a small rest, because each change of the members needs that.</summary>
     public bool HasRoom => !IsReached || (group.Configuration.HasStore && NeedsAll && excessBytes <= Disk.RestBytes);
 
+    /// <summary>Why the last page was not stored, or null.</summary>
+    public string? Wait { get; private set; } = group.Node.Board.Decisions.Store.CopyWait;
+
     private DiskReserve Disk => group.Node.Board.Disk;
 
     private DecisionBoard Board => group.Node.Board.Decisions;
@@ -38,9 +41,9 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
         // The count of the excess begins anew at each start, so a node that is far behind must not use it.
         var fits = HasRoom && (!IsReached || MissingBytes(page, count) <= Disk.RestBytes);
         var notice = fits ? null : IsMigrating ? DiskReserve.MigrationWaits : NoRoom;
-        if (notice is not null && Board.Notice is null)
+        if (notice is not null && Board.Reported.Notice is null)
             log.Warning("{0}", notice);
-        Board.CopyNotice = notice;
+        Wait = notice;
         return notice is null;
     }
 

@@ -35,9 +35,9 @@ internal sealed class DecisionCalls(NodeContext node, IActorRef endpoint)
             if (response is Decision.Failed failed)
                 throw ToException(failed);
             if (request is Decision.Decide)
-                node.Board.Calls.Wrote(since);
+                node.Board.Reported.Calls.Wrote(since);
             else
-                node.Board.Calls.Read(since);
+                node.Board.Reported.Calls.Read(since);
             return response;
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)

@@ -26,7 +26,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
     private const int CopiesOnDisk = 3;
 
     private readonly ILoggingAdapter log = Context.GetLogger();
-    private readonly Predicate<NodeId> hears = node.Board.IsHeard;
+    private readonly Predicate<NodeId> isUp = node.Board.Peers.HasRecentHeartbeat;
     private readonly Dictionary<ulong, Pending> pending = [];
     private readonly HashSet<Caller.Remote> handedOn = [];
 
@@ -143,7 +143,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
                 $"This node has unfinished decisions of {openBytes} bytes, which is their share of paxos.memory-bytes. Try again later.");
         }
         var bytes = CopiesOnDisk * (ChosenRow.BytesOf(decide.Name) + Encoding.UTF8.GetByteCount(decide.Value));
-        return node.Board.Disk.Admit(bytes, pendingBytes, open!.Group.Configuration, hears, log) is not { } full
+        return node.Board.Disk.Admit(bytes, pendingBytes, open!.Group.Configuration, isUp, log) is not { } full
             ? null
             : new Decision.Failed(
                 decide.Name,
@@ -177,7 +177,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         var left = call.Deadline - Now;
         if (left <= TimeSpan.Zero)
             return;
-        if (call.Judge.HandOn([.. Proposers.Others.Where(node.Board.IsHeard)]) is { } proposer)
+        if (call.Judge.HandOn([.. Proposers.Others.Where(node.Board.Peers.HasRecentHeartbeat)]) is { } proposer)
             open!.Group.Send(proposer, "", new Forward(id, left, call.Request));
         Timers.StartSingleTimer((id, nameof(Again)), new Again(id), node.Settings.HeartbeatInterval);
     }

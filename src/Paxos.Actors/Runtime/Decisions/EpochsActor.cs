@@ -32,7 +32,7 @@ internal sealed class EpochsActor(GroupContext group, DataDirectory directory)
     {
         // If this node votes, the board learns the epoch later, when the record of the epoch is durable.
         if (epochs.VotingEpoch == 0)
-            group.Node.Board.DecisionsOpenIn(epochs.OpenEpoch);
+            group.Node.Board.Decisions.PublishEpoch(epochs.OpenEpoch, epochs.HasStore);
         epochs.Start(Effects);
         Done();
     }
@@ -115,7 +115,7 @@ internal sealed class EpochsActor(GroupContext group, DataDirectory directory)
                 if (epochs.VotingEpoch == open.Epoch)
                     Tell(open.Epoch);
                 // The supervisor is told first, so that the acceptors answer when the board names the epoch.
-                group.Node.Board.DecisionsOpenIn(open.Epoch);
+                group.Node.Board.Decisions.PublishEpoch(open.Epoch, epochs.HasStore);
                 break;
         }
     }

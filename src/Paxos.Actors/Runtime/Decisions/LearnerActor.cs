@@ -24,8 +24,11 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
     // The pause between two steps of a sweep leaves the disk and the processor to new decisions.
     private static readonly TimeSpan SweepPause = TimeSpan.FromMilliseconds(30);
 
+    // Fewer rows are copied within a moment.
+    private const ulong FarBehindRows = 1000;
+
     private readonly StoreLearner learner = new(
-        group.Node.Self, store, group.Node.Settings.DecisionPageBytes, group.Node.Board.IsHeard, group.Node.BurstPages)
+        group.Node.Self, store, group.Node.Settings.DecisionPageBytes, group.Node.Board.Peers.HasRecentHeartbeat, group.Node.BurstPages)
     {
         RoundTripMs = peer => group.Node.Board.Hearing.RoundTripMs(peer),
     };
@@ -42,6 +45,10 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
     private bool IsVoter => group.Configuration.IndexOfVoter(Node.Self.Id) >= 0;
 
     private bool IsJoining => group.Configuration.Joining.Contains(Node.Self.Id);
+
+    // A store that was copied after a retirement has fewer positions than its sources, so there only its cursors tell.
+    private bool IsFarBehind => Board.Known is not null && Node.Board.Peers.LastOfAll.Any(peer =>
+        peer.Stored is { } head && head.Position > Math.Max(known.Marked, known.State.CursorOf(head.Source)) + FarBehindRows);
 
     public static Props Props(GroupContext group, DataDirectory directory, ChosenStore store, KnownValues known) =>
         Akka.Actor.Props.Create(() => new LearnerActor(group, directory, store, known)).WithDispatcher("paxos.journal-dispatcher");
@@ -60,7 +67,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
             Timers.StartSingleTimer(new Due.Scrub(), new Due.Scrub(), PacedScrub.FirstDelay);
         foreach (var voter in group.Configuration.Voters)
         {
-            if (Board.Announced.TryGetValue(voter.Id, out var announced))
+            if (Node.Board.Peers.LastOf(voter.Id)?.Stored is { } announced)
                 Self.Tell(new StoreAnnounced(announced));
         }
     });
@@ -171,7 +178,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
             // A repair needs no room. No other value waits for the store any more, so no mark would end the trouble.
             if (rows.IntersectBy(store.Holes, row => row.Name).ToList() is [_, ..] repairs)
                 learner.Learn(repairs, Effects);
-            Board.Trouble = null;
+            PublishTrouble(null);
         }
         known.Remove(rows);
     }
@@ -195,10 +202,24 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         CarryOut(this);
         if (!isOpen)
             return;
-        upkeep.Publish();
-        (Board.Lags, Board.IsFull) = (learner.Lags(group.Configuration), !limit.HasRoom);
+        Publish();
         ScheduleWork();
     }
+
+    private void Publish()
+    {
+        var lags = learner.Lags(group.Configuration);
+        Board.PublishStore(Board.Store with
+        {
+            Damage = upkeep.Report(),
+            Lags = lags,
+            IsFarBehind = lags && IsFarBehind,
+            IsFull = !limit.HasRoom,
+            CopyWait = limit.Wait,
+        });
+    }
+
+    private void PublishTrouble(string? trouble) => Board.PublishStore(Board.Store with { Trouble = trouble });
 
     private void ScheduleWork()
     {
@@ -234,8 +255,9 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
             return;
         var cause = StorageFault.IsDiskFull(failure) ? "The disk is full. Free some space." : failure.Message;
         var trouble = $"The file {store.Path} cannot be used. {cause}";
-        if (Board.Trouble != trouble)
-            Log.Warning("{0}", Board.Trouble = trouble);
+        if (Board.Store.Trouble != trouble)
+            Log.Warning("{0}", trouble);
+        PublishTrouble(trouble);
         Context.System.EventStream.Publish(new JournalFailed(store.Path, failure));
     }
 
@@ -260,7 +282,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
                 return;
             case RowsMarked marked:
                 if (marked.Items.Count > 0 || !known.HasWaiting)
-                    Board.Trouble = null;
+                    PublishTrouble(null);
                 known.OnMarked(marked);
                 // The mark may be durable long after the turn that wrote it.
                 if (upkeep.NeedsSweep(marked.Retired))

@@ -41,6 +41,8 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     private SupervisedRole? proposer, acceptor, learner, epochs;
     private IActorRef? inquiries, waits;
     private VotesIn votes = new(0);
+    private uint lastVotingEpoch;
+    private bool isStoreChecked;
 
     public RoleSupervisor(GroupContext group, DataDirectory directory)
     {
@@ -63,11 +65,15 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
 
     private DecisionBoard Board => group.Node.Board.Decisions;
 
+    private KnownValues? Checked => isStoreChecked ? known : null;
+
     public static Props Props(GroupContext group, DataDirectory directory) =>
         Akka.Actor.Props.Create(() => new RoleSupervisor(group, directory));
 
     protected override void PreStart()
     {
+        // First, because the children read it.
+        Board.PublishRoles(new(Known: null, group.Configuration.HasStore, HasOldRecords: !group.Configuration.HasStore));
         old = group.Configuration.HasStore ? null : new OldFormat(group, known, Context);
         StartRoles();
     }
@@ -75,7 +81,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         if (group.Node.Board.LastCopy is { } copy)
-            copy.Keep(store, Board.Known);
+            copy.Keep(store, Checked);
         else
             store.Dispose();
     }
@@ -120,8 +126,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
                 acceptor?.Child?.Forward(message);
                 break;
             case VotesIn now:
-                votes = now;
-                StartRoles();
+                OnVotesIn(now);
                 break;
             case OldFormatProgress progress:
                 old = progress.IsImported ? null : old;
@@ -150,6 +155,18 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
                 Context.Parent.Forward(message);
                 break;
         }
+    }
+
+    private void OnVotesIn(VotesIn now)
+    {
+        if (now.Epoch != 0)
+        {
+            Holds(now.Epoch >= lastVotingEpoch, "The node votes in an epoch that it has left.");
+            Holds(now.HasStore || old is not null, "The node votes in the old format after its import.");
+            lastVotingEpoch = now.Epoch;
+        }
+        votes = now;
+        StartRoles();
     }
 
     private void OnCall(Call call)
@@ -229,7 +246,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     // A chosen value or a range is no vote, so it is a valid answer in every epoch.
     private bool TryAnswer(Delivery request)
     {
-        if (request.Message is not InstanceMessage || Board.Known?.TryAnswer(request.Name) is not { } answer)
+        if (request.Message is not InstanceMessage || Checked?.TryAnswer(request.Name) is not { } answer)
             return false;
         group.Send(request.From, request.Name, answer);
         return true;
@@ -246,11 +263,16 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
             case RangeMarked marked:
                 SendToMember(marked.Asker, new RangeStored(marked.Id, votes.HasStore && old is null ? votes.Epoch : 0));
                 break;
-            case RowsMarked when Board.Known is null:
-                (Board.Known, Board.WhyNotReady) = (known, null);
+            case RowsMarked when !isStoreChecked:
+                isStoreChecked = true;
                 StartRoles();
                 break;
-            case RowsMarked or PageWanted { HasStore: true } or CopiesArrived { HasStore: true }:
+            case PageWanted { HasStore: true } page:
+                Holds(votes.Epoch == 0 || votes.Epoch >= page.Epoch, "A page is read before the seal, and may miss a vote.");
+                Holds(old is null, "A page is read before the import has ended, and may miss a vote.");
+                acceptor?.Child?.Tell(relayed);
+                break;
+            case RowsMarked or CopiesArrived { HasStore: true }:
                 acceptor?.Child?.Tell(relayed);
                 break;
             case InstancesTaken:
@@ -291,14 +313,14 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
 
     private void StartRoles()
     {
-        (Board.HasStore, Board.IsVoteDelayed) = (group.Configuration.HasStore, votes.HasStore && old is not null);
+        Board.PublishRoles(new(Checked, group.Configuration.HasStore, HasOldRecords: old is not null));
         if (old?.NeedsStore != false || directory.HasStore)
             learner ??= Start(RoleNames.Learner, LearnerActor.Props(group, directory, store, known));
         // The settings or the configuration make a node an acceptor. It stays one until it restarts.
         if (Has(NodeRoles.Acceptor) || group.Configuration.IndexOfVoter(group.Node.Self.Id) >= 0)
             epochs ??= Start(RoleNames.Epochs, EpochsActor.Props(group, directory));
         // The acceptor has dropped what the store holds, so it must not run before the learner has checked the store.
-        if (epochs is not null && Board.Known is not null && acceptor is null)
+        if (epochs is not null && isStoreChecked && acceptor is null)
             OnReceive(acceptor = new SupervisedRole(RoleNames.Acceptor, AcceptorActor.Props(group, known), Settings));
         if (votes.HasStore)
             held.TakeAll().ForEach(OnDelivery);
@@ -308,6 +330,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
 
     private SupervisedRole Start(SupervisedRole role)
     {
+        Holds(role != acceptor || isStoreChecked, "The acceptor starts before the learner has checked the store.");
         role.Start(Context);
         if (role.Name == RoleNames.Epochs)
             configurations.ForEach(each => role.Tell(each, Self));
@@ -326,6 +349,8 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
         log.Warning("The {0} of this node stopped; it starts again in {1:F1} s.", role.Name, delay.TotalSeconds);
         Timers.StartSingleTimer(role, role, delay);
     }
+
+    private static void Holds(bool condition, string otherwise) => Assertion.Holds(condition, Assertion.ChosenStaysChosen, otherwise);
 
     private bool Has(NodeRoles role) => Settings.Self.Roles.HasFlag(role);
 

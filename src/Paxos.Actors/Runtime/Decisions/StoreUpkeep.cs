@@ -30,7 +30,7 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     {
         if (store.Damage is not null)
             return PacedScrub.FirstDelay;
-        scrub ??= new PacedScrub(Pass(), node.Settings.Scrub, node.Board.Damage.ScrubbedBytes);
+        scrub ??= new PacedScrub(Pass(), node.Settings.Scrub, node.Board.Reported.Damage.ScrubbedBytes);
         try
         {
             store.Tables.DropCache();
@@ -84,18 +84,19 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
         return TimeSpan.Zero;
     }
 
-    /// <summary>Updates the status. Call it after each turn of the learner.</summary>
-    public void Publish()
+    /// <summary>Updates the status, and returns the damage with its remedy, or null. Call it after each turn of the learner.</summary>
+    public string? Report()
     {
         if (store.Damage is null && !store.State.Retired.IsEmpty)
             Disk.ReusableBytes = store.Tables.FreeBytes;
-        var notice = node.Board.Decisions.Damage = store.Damage is null ? OfHoles(store.Holes)
+        var notice = store.Damage is null ? OfHoles(store.Holes)
             : Disk.AwaitsRoom ? NoRoom()
             : $"{Damaged()} The node is rewriting the file. Meanwhile it stores no new decisions.";
         if (notice is null)
-            node.Board.Damage.OnRepaired(store.Path, log);
+            node.Board.Reported.Damage.OnRepaired(store.Path, log);
         else
-            node.Board.Damage.Report(store.Path, notice, log);
+            node.Board.Reported.Damage.Report(store.Path, notice, log);
+        return notice;
     }
 
     public void Dispose()

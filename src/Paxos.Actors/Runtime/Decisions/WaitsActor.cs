@@ -46,8 +46,7 @@ internal sealed class WaitsActor(GroupContext group, IActorRef decisions) : Unty
     private DecisionBoard Board => group.Node.Board.Decisions;
 
     // In these cases, no page brings a value whose Chosen was lost.
-    private bool StoresNothing =>
-        Board is not { HasStore: true, IsImporting: false, IsFull: false, Trouble: null, Damage: null, CopyNotice: null };
+    private bool StoresNothing => Board is not { HasStore: true, IsImporting: false, Store.TakesPages: true };
 
     public static Props Props(GroupContext group, IActorRef decisions) => Akka.Actor.Props.Create(() => new WaitsActor(group, decisions));
 

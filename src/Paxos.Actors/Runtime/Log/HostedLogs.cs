@@ -38,7 +38,8 @@ internal sealed class HostedLogs(NodeContext node, DataDirectory directory, LogG
         if (log.State.Fault is { } fault)
             life.StopServing(fault);
         var client = log.Client.Result;
-        var supervisor = context.ActorOf(LogSupervisor.Props(shared, life, log.Board.Replace(life.State), client), $"log-{log.Group}");
+        var opening = log.Board.PublishOpening(life.State);
+        var supervisor = context.ActorOf(LogSupervisor.Props(shared, life, opening, client), $"log-{log.Group}");
         client.Tell(new LogOpened(shared, supervisor));
         return open[log.Group] = new OpenLog(shared, supervisor);
     }
@@ -46,7 +47,7 @@ internal sealed class HostedLogs(NodeContext node, DataDirectory directory, LogG
     public void Close(GroupId group)
     {
         var board = all[group].Log.Board;
-        board.Replace(board.State.Close());
+        board.PublishOpening(board.State.Close());
         if (!open.Remove(group, out var running))
             return;
         stopping.Add(context.Watch(running.Supervisor), group);

@@ -39,7 +39,7 @@ internal sealed class LeaderBalancerActor(NodeContext node, IReadOnlyCollection<
     }
 
     private static LeaderPreference? PreferenceOf(NodeContext node) => node.Settings.Log is { PreferredLeaders.Count: > 0 } log
-        ? new(node.Board.Preferred.Includes, (int)Math.Min(Math.Ceiling(log.PreferredAfter / log.SpreadInterval), int.MaxValue))
+        ? new(node.Board.Peers.Preferred.Includes, (int)Math.Min(Math.Ceiling(log.PreferredAfter / log.SpreadInterval), int.MaxValue))
         : null;
 
     private void OnRound()
@@ -47,7 +47,7 @@ internal sealed class LeaderBalancerActor(NodeContext node, IReadOnlyCollection<
         List<GroupLead> leads = [.. logs.Select(log => log.Lead with { IsUnbalanced = !spread.Contains(log.Log.Group.Group) })];
         if (balancer.OnRound(view, leads) is not var (handed, to))
             return;
-        var preferred = node.Board.Preferred;
+        var preferred = node.Board.Peers.Preferred;
         var why = preferred.Includes(to) && !preferred.Includes(node.Self.Id) ? "is a preferred leader" : "leads fewer groups";
         foreach (var log in logs.Where(log => handed.Contains(log.Log.Group.Group)))
         {

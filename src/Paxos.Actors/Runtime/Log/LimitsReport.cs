@@ -15,14 +15,14 @@ internal sealed class LimitsReport(LogContext log, ILoggingAdapter logger)
         var change = replica.SizeBytes - log.Board.StateBytes;
         if (change != 0)
         {
-            log.Board.StateBytes += change;
+            log.Board.PublishStateBytes(replica.SizeBytes);
             if (log.Group.Node.Board.Quota.Add(change) is { } warning)
                 logger.Warning("{0}", warning);
         }
-        log.Board.KeyBytes = replica.KeyBytes;
+        log.Board.Reported.KeyBytes = replica.KeyBytes;
         if (replica.KeyEvictions == evictions)
             return;
-        log.Board.Counts.KeyEvictions.Add(replica.KeyEvictions - evictions);
+        log.Board.Reported.Counts.KeyEvictions.Add(replica.KeyEvictions - evictions);
         evictions = replica.KeyEvictions;
         throttle.Warn(
             $"Group {log.Group.Group} forgets idempotency keys before paxos.log.idempotency-keep is over, because they have reached their limit. "

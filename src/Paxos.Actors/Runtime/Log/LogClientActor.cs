@@ -107,7 +107,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         effects.Clear();
         CountBytes();
         if (open is not null)
-            open.Log.Board.Counts.PendingCalls = commands.Count + reads.Count;
+            open.Log.Board.Reported.Counts.PendingCalls = commands.Count + reads.Count;
     }
 
     private void OnCall(object call)
@@ -197,7 +197,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         var fits = others == 0 || others + client.PendingBytes + payload.Bytes.Length <= node.Settings.Log.Clients.MaxPendingBytes;
         if (fits && !HasTooManyCalls)
             return true;
-        open?.Log.Board.Counts.Ended(new CallNotApplied(0, CallRejection.Overloaded));
+        open?.Log.Board.Reported.Counts.Ended(new CallNotApplied(0, CallRejection.Overloaded));
         done.Fail(NotApplied(CallRejection.Overloaded));
         return false;
     }
@@ -236,7 +236,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         }
         else if (HasTooManyCalls)
         {
-            open!.Log.Board.Counts.Ended(new ReadFailed(0, CallRejection.Overloaded));
+            open!.Log.Board.Reported.Counts.Ended(new ReadFailed(0, CallRejection.Overloaded));
             read.Question.Fail(NotApplied(CallRejection.Overloaded));
         }
         else
@@ -336,12 +336,12 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     void IHost.Tell(Effect.Told told)
     {
-        open?.Log.Board.Counts.Ended(told);
+        open?.Log.Board.Reported.Counts.Ended(told);
         switch (told)
         {
             case CallCompleted m when commands.Remove(m.CallId, out var command):
                 open!.Log.Times.Completed(command.Since);
-                node.Board.Calls.Wrote(command.Since);
+                node.Board.Reported.Calls.Wrote(command.Since);
                 Complete(command.Done, m.Result);
                 break;
             case CallNotApplied m when commands.Remove(m.CallId, out var command):
@@ -352,7 +352,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
                     "The command was sent, but no answer came in time. It may have been applied, or may be applied later."));
                 break;
             case ReadReady m when reads.Remove(m.CallId, out var read):
-                node.Board.Calls.Read(read.Since);
+                node.Board.Reported.Calls.Read(read.Since);
                 open!.Supervisor.Tell(new LocalQuery(read.Read.Question, m.Slot));
                 break;
             case ReadFailed m when reads.Remove(m.CallId, out var read):

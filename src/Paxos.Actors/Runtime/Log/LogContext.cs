@@ -78,7 +78,7 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
         get
         {
             var board = Group.Node.Board;
-            var (keyBytes, resultBytes) = board.Memory.OfBatches(log.Group, new MemoryBudget(board.MemoryOfVoters.Bytes));
+            var (keyBytes, resultBytes) = board.Memory.OfBatches(log.Group, new MemoryBudget(board.Peers.MemoryOfVoters.Bytes));
             return new BatchLimits(board.Quota.LimitOf(Board.StateBytes), keyBytes, resultBytes);
         }
     }

@@ -67,7 +67,8 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         pace = new LearnerPace(node.Board.Memory.Output, effects, self);
         learner.MayApply = pace.MayApply;
         limits = new LimitsReport(log, logger);
-        log.Board.Time = time = new LogTimeEstimate(() => node.Now);
+        time = new LogTimeEstimate(() => node.Now);
+        log.Board.PublishTime(time);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -94,7 +95,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     {
         SnapshotStore.WarmUp(replica.Freeze);
         var slot = snapshots.Start(effects);
-        log.Board.SnapshotSlot = slot;
+        repair.OnLoaded(slot);
         if (slot > 0)
             logger.Info("Group {0} goes on from the snapshot of slot {1}.", log.Group.Group, slot);
         if (InForce is { } inForce)
@@ -267,10 +268,8 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             log.Times.Applied(next);
         completed.Clear();
         notified.Clear();
-        log.Board.OnApplied(applied);
-        log.Board.Chosen = learner.ChosenThrough;
-        log.Board.Index = replica.Index;
-        log.Board.AppliedTimeMs = replica.TimeMs;
+        log.Board.PublishProgress(new(learner.ChosenThrough, applied, replica.Index, replica.TimeMs));
+        log.Board.Readiness.OnApplied(applied);
         time.OnApplied(replica.TimeMs, replica.TimeOrigin);
     }
 
@@ -357,13 +356,13 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         compaction.OnSnapshotEnded(isDurable: written.Mistake is null);
         if (written.Mistake is null)
         {
-            log.Board.Counts.Snapshots.Add();
-            log.Board.Counts.SnapshotBytes.Add(written.Bytes);
+            log.Board.Reported.Counts.Snapshots.Add();
+            log.Board.Reported.Counts.SnapshotBytes.Add(written.Bytes);
             repair.OnDurable(Math.Max(written.Slot, log.Board.SnapshotSlot));
             snapshots.OnWritten(written.Slot, written.Bytes, effects);
             return;
         }
-        log.Board.Counts.SnapshotFailures.Add();
+        log.Board.Reported.Counts.SnapshotFailures.Add();
         snapshots.OnFailed();
         logger.Error(
             "The snapshot of group {0} at slot {1} could not be written. The previous snapshot stays, and the log is not trimmed. {2}",

@@ -75,14 +75,14 @@ internal sealed class LogRoleActor : RoleActor, IHost
     private void NoteEntry(Event @event)
     {
         if (!log.Board.HasEntries && log.Protocol.HasEntry(@event))
-            log.Board.HasEntries = true;
+            log.Board.PublishHasEntries();
     }
 
     protected override void Recovered()
     {
         // An idle group writes nothing, so a test write shows whether the journal works again. It comes late, because a failed write
         // restarts the role, and at a random time, because there may be many groups.
-        triesToWrite = log.Board.Trouble is not null;
+        triesToWrite = log.Board.Readiness.JournalTrouble is not null;
         if (triesToWrite)
             Timers.StartSingleTimer(TryToWrite.Instance, TryToWrite.Instance, Node.Draw(Node.Settings.BackoffMax * 5, Node.Settings.BackoffMax * 10));
         trimming.Start(KeptFrom, FirstRecord);
@@ -115,7 +115,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
                 PassWaitingCommands();
                 return;
             case TryToWrite:
-                if (log.Board.Trouble is not null)
+                if (log.Board.Readiness.JournalTrouble is not null)
                     Write(new JournalKept(KeptFrom));
                 return;
             case DeleteMessagesSuccess success:
@@ -182,7 +182,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
                     accept = Trace(delivery, traceParent);
                 role.On(delivery.From, delivery.Message, Node.Now, Effects);
                 if (leading is not null && log.Protocol.HeldThrough(delivery.Message) is { } through)
-                    log.Board.Hear(delivery.From, through);
+                    log.Board.PublishLearned(delivery.From, through);
                 break;
             case Protocol.Timer timer:
                 if (timer == Protocol.Timer.Retry)
@@ -219,9 +219,9 @@ internal sealed class LogRoleActor : RoleActor, IHost
 
     private void Show(ILeadingRole leader)
     {
-        log.Board.Counts.QueuedBytes = leader.QueuedBytes;
+        log.Board.Reported.Counts.QueuedBytes = leader.QueuedBytes;
         gate.OnQueued(leader.QueuedBytes);
-        log.Board.Counts.Proposals.Add(log.Times.Progressed(leader.Ballot, leader.ProposedThrough, leader.ChosenThrough));
+        log.Board.Reported.Counts.Proposals.Add(log.Times.Progressed(leader.Ballot, leader.ProposedThrough, leader.ChosenThrough));
         if (leader.Stage == stage)
             return;
         stage = leader.Stage;
@@ -230,7 +230,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
 
     protected override void Noted(Event @event)
     {
-        log.Board.Trouble = null;
+        log.Board.Readiness.JournalTrouble = null;
         if (triesToWrite)
         {
             triesToWrite = false;
@@ -248,7 +248,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
         if (log.Protocol.TrimmedThrough(@event) is not { } through)
             return;
         Log.Debug("Group {0}: the log up to slot {1} is in a snapshot and is deleted.", log.Group.Group, through);
-        log.Board.Trimmed = through;
+        log.Board.Reported.Trimmed = through;
         if (trimming.ToKeepFrom is { } first)
             Write(new JournalKept(first));
     }
@@ -256,7 +256,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
     {
         base.OnPersistFailure(cause, @event, sequenceNr);
-        log.Board.Trouble = StorageFault.IsDiskFull(cause)
+        log.Board.Readiness.JournalTrouble = StorageFault.IsDiskFull(cause)
             ? $"The disk of the journal {JournalName} is full. This node does not vote until there is space."
             : $"The journal {JournalName} could not be written. This node does not vote until the journal can be written again. {cause.Message}";
     }

@@ -44,7 +44,7 @@ internal sealed class LogRouter
             if ((message is StateDigest ? Role.Learner : log.Protocol.ReceiverOf(message, isOwn, log.Votes)) is not { } role)
                 return false;
             if (log.Protocol.ChosenIn(message) is { } chosen)
-                log.Board.OnChosen(chosen, isFromPeer: !isOwn);
+                log.Board.Readiness.OnChosen(chosen, isFromPeer: !isOwn);
             if (log.ServesSnapshot && (message is Fetch fetch ? fetch.From - 1 : log.Protocol.HeldThrough(message)) is { } reached)
                 learner.Tell(new PeerReached(delivery.From, reached));
             if (roles.GetValueOrDefault(role) is { } actor

@@ -87,7 +87,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
                 break;
             // Without a replica, the node has nothing from which to write a snapshot.
             case SnapshotDamaged found when life.State.Fault is not null:
-                log.Group.Node.Board.Damage.Report(
+                log.Group.Node.Board.Reported.Damage.Report(
                     found.Path, $"The snapshot {found.Path} is damaged or missing. Replace the node.", logger);
                 break;
             case LocalQuery or BeginWatch or AskProgress or SnapshotDamaged or RenewRecords:
@@ -135,7 +135,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
     private void Publish()
     {
         if (!ReferenceEquals(published.State, life.State))
-            published.State = life.State;
+            published.PublishState(life.State);
     }
 
     private void CarryOut()
@@ -178,7 +178,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
             log.Group.Node.Platform.Observer?.OnLeading(log.Group.Group.ToString());
         if (next.Leader != default)
         {
-            log.Board.Counts.LeaderChanges.Add();
+            log.Board.Reported.Counts.LeaderChanges.Add();
             lastLeader = next.Leader;
         }
         // Before the client hears of it, so that the status is never older than the answer to a call.
@@ -257,7 +257,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         var delay = child.OnStopped(Context.System.Scheduler.MonotonicClock);
         log.Router.Set(role, ActorRefs.Nobody);
         if (role == Role.Learner)
-            log.Board.OnLearnerStopped();
+            log.Board.Readiness.OnLearnerStopped();
         // Without this role, the node does not know who leads.
         if (role == log.Protocol.Leading)
             OnDelivery(new Delivery(self, "", new LeaderIs(default, life.State.Ballot)));

@@ -26,7 +26,7 @@ internal sealed class ReplicaReport
         Notices = new ReplicaNotices();
     }
 
-    private ReplicaNotices Notices { get => log.Board.Notices; set => log.Board.Notices = value; }
+    private ReplicaNotices Notices { get => log.Board.Reported.Notices; set => log.Board.Reported.Notices = value; }
 
     private GroupId Group => log.Group.Group;
 
@@ -40,7 +40,7 @@ internal sealed class ReplicaReport
             logger.Info("Group {0} uses log rules {1} from now on. Older versions can no longer take part.", Group, replica.Rules);
         if (replica.Version > log.Board.Version)
             logger.Info("Group {0} uses version {1} of its state machine. Older releases can no longer serve it.", Group, replica.Version);
-        (log.Board.Rules, log.Board.Version) = (replica.Rules, Math.Max(log.Board.Version, replica.Version));
+        log.Board.PublishRules(replica.Rules, Math.Max(log.Board.Version, replica.Version));
         if (!ReferenceEquals(settings, replica.Settings) || rulesOfNotice != replica.Rules)
             OnSettings();
         if (!hasWarnedOfSettings && Notices.OtherSettings is { } waiting && replica.Rules < LogRules.SettingsAreReplicated && HasCaughtUp)

@@ -7,7 +7,7 @@ namespace Paxos.Actors.Log;
 /// <summary>Replaces the damaged snapshots of one log with a snapshot of the state in memory.</summary>
 internal sealed class SnapshotRepair(LogContext log, ILoggingAdapter logger)
 {
-    private DamageBoard Damage => log.Group.Node.Board.Damage;
+    private DamageBoard Damage => log.Group.Node.Board.Reported.Damage;
 
     // On the board, because the learner may restart before the repair has ended.
     private SortedDictionary<ulong, string> Damaged => log.Board.DamagedSnapshots;
@@ -28,10 +28,13 @@ internal sealed class SnapshotRepair(LogContext log, ILoggingAdapter logger)
         return appliedThrough >= found.Slot;
     }
 
+    /// <summary>The learner has started from the snapshot of this slot.</summary>
+    public void OnLoaded(ulong slot) => log.Board.PublishSnapshot(slot);
+
     /// <summary>The snapshot of this slot is durable, whoever has written it.</summary>
     public void OnDurable(ulong slot)
     {
-        log.Board.SnapshotSlot = slot;
+        log.Board.PublishSnapshot(slot);
         foreach (var (old, path) in Damaged.Where(each => each.Key <= slot).ToList())
         {
             if (old < slot && !CleanUp.Try(() => log.Snapshots.Delete(old)))

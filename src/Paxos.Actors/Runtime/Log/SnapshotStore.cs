@@ -54,7 +54,7 @@ internal sealed class SnapshotStore(LogContext log, IActorRef learner, ILoggingA
         try
         {
             view = freeze();
-            log.Board.Counts.SnapshotHeld(platform.Time.GetElapsedTime(since));
+            log.Board.Reported.Counts.SnapshotHeld(platform.Time.GetElapsedTime(since));
         }
         catch (Exception e)
         {

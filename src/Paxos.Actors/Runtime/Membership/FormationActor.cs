@@ -4,6 +4,7 @@ using Paxos.Actors.Lookups;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
+using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
@@ -66,6 +67,8 @@ internal sealed class FormationActor : JournaledActor
         report = new FormationReport(node, formation, search, senders, ownAddress, incumbents);
         rejoin = new RejoinWatch(node, directory, formation);
     }
+
+    private PeerBoard Peers => Node.Board.Peers;
 
     protected override void Recover(Event @event)
     {
@@ -145,11 +148,11 @@ internal sealed class FormationActor : JournaledActor
             return;
         // A node with a quorum need not search, because the others look for it.
         var isLost = formation.State != FormationState.Open || !formation.Newest!.HasQuorum(senders.Contains);
-        var known = formation.Peers.Where(Node.Board.IsHeard).Select(peer => Node.Board.LastHeard(peer)!.Address).Append(Node.Settings.Self.Address);
+        var known = formation.Peers.Select(peer => Peers.RecentOf(peer)?.Address).OfType<string>().Append(Node.Settings.Self.Address);
         // The heartbeats for a silent peer visit its addresses in turn, which is too slow for a founder that has returned empty.
         var founders = Node.Settings.Members.Values
             .Where(founder => formation is { Search: not null, State: FormationState.Open } && founder.Address is not "")
-            .Where(founder => founder.Id != Node.Self.Id && !senders.HasOneAt(founder.Address) && !Node.Board.IsHeard(founder.Id))
+            .Where(founder => founder.Id != Node.Self.Id && !senders.HasOneAt(founder.Address) && !Peers.HasRecentHeartbeat(founder.Id))
             .Where(founder => whereabouts.AddressOf(founder.Id) != founder.Address)
             .Select(founder => founder.Address);
         foreach (var address in search.OnBeat(isLost, Self).Concat(founders).Except(known, StringComparer.OrdinalIgnoreCase))
@@ -163,7 +166,7 @@ internal sealed class FormationActor : JournaledActor
         {
             var question = HeartbeatFor(peer, formation.Introduce(peer, Node.Journal.Current)) with { WantsAnswer = true };
             // A second spelling of an address would open a second connection.
-            var isReached = Node.Board.LastHeard(peer)?.Address == address && question.SentTo is not "";
+            var isReached = Peers.LastOf(peer)?.Address == address && question.SentTo is not "";
             SayAt(isReached ? question.SentTo : address, peer, question);
         }
     }
@@ -200,7 +203,7 @@ internal sealed class FormationActor : JournaledActor
             new Sighting(from, heartbeat.Hello, heartbeat.Address, heartbeat.Addresses),
             isMember: from != Node.Self && formation.Listened.Contains(from),
             whereabouts.LastAddressOf(from.Id));
-        Node.Board.Rivals = incumbents.Rivals;
+        Peers.PublishRivals(incumbents.Rivals);
         return !isAdmitted;
     }
 
@@ -210,7 +213,7 @@ internal sealed class FormationActor : JournaledActor
         // A probe does not say what its sender remembers of this node. So it must not admit a member, because this disk may be an old copy.
         if (heartbeat.IsProbe && from.Id != Node.Self.Id && formation.Listened.Contains(from))
         {
-            if (!Node.Board.IsHeard(from.Id))
+            if (!Peers.HasRecentHeartbeat(from.Id))
                 whereabouts.Hear(from.Id, heartbeat with { ReachedAt = "" });
             return true;
         }
@@ -220,18 +223,12 @@ internal sealed class FormationActor : JournaledActor
             offeredSettings = heartbeat.AssumedSettings;
         if (formation.On(from, heartbeat.Hello, Node.Journal.Current, heartbeat.OpenEpoch) is not { } ignored)
         {
-            Node.Board.Hear(from, heartbeat.Http, heartbeat.Address, heartbeat.OpenEpoch, heartbeat.IsLagging);
+            Publish(from, heartbeat);
             whereabouts.HearOf(heartbeat.Addresses);
-            Node.Board.Quota.OfVoters.Hear(from, heartbeat.QuotaBytes);
-            Node.Board.MemoryOfVoters.Hear(from, heartbeat.MemoryBytes);
-            Node.Board.GroupsOfPeers[from] = heartbeat.Protocols?.Keys ?? [];
-            Node.Board.Disk.Hear(from.Id, heartbeat.RoomBytes);
-            Node.Board.Preferred.Hear(from.Id, heartbeat.IsPreferred);
-            Node.Board.Decisions.ObstaclesOfPeers[from.Id] = heartbeat.Obstacle;
             if (directory.AssumedSettings.WarningAbout(from.Id, heartbeat.AssumedSettings) is { } warning)
                 Warn(warning);
             if (heartbeat.StoredThrough is { } position)
-                Context.Parent.Tell(new StoreAnnounced(Node.Board.Decisions.Announced[from.Id] = new(from, position)));
+                Context.Parent.Tell(new StoreAnnounced(new(from, position)));
         }
         // The advice is about commands, which self-healing makes needless for nodes with auto-join.
         else if (Node.Settings.Healing is null || !(heartbeat.WantsAnswer || heartbeat.Hello.IsApplicant || formation.IsEvicted))
@@ -244,12 +241,28 @@ internal sealed class FormationActor : JournaledActor
             Context.Parent.Tell(new ApplicantHeard(from, heartbeat.Hello, heartbeat.Address));
         // Another node may use the name of a member, but must not get its messages while the member is up.
         var isPeer = from.Id != Node.Self.Id && !YieldsToEmptyTwin(from, heartbeat)
-            && ((formation.Current?.Find(from.Id) ?? from) == from || !Node.Board.IsHeard(from.Id));
+            && ((formation.Current?.Find(from.Id) ?? from) == from || !Peers.HasRecentHeartbeat(from.Id));
         if (isPeer)
             whereabouts.Hear(from.Id, heartbeat);
         Save(whereabouts.Save, "The addresses of the other nodes cannot be written, so a node that moved may not be found after a restart");
         GoOn();
         return isPeer;
+    }
+
+    private void Publish(Member from, Heartbeat heartbeat)
+    {
+        Node.Board.Quota.OfVoters.Hear(from, heartbeat.QuotaBytes);
+        Peers.MemoryOfVoters.Hear(from, heartbeat.MemoryBytes);
+        Node.Board.Disk.Hear(from.Id, heartbeat.RoomBytes);
+        Peers.Preferred.Hear(from.Id, heartbeat.IsPreferred);
+        // Last, so that a reader who finds the heartbeat also finds the room of its disk.
+        Peers.PublishHeartbeat(new PeerHeartbeat(from, heartbeat.Address, heartbeat.Http, heartbeat.OpenEpoch)
+        {
+            IsLagging = heartbeat.IsLagging,
+            Groups = heartbeat.Protocols?.Keys ?? [],
+            Obstacle = heartbeat.Obstacle,
+            Stored = heartbeat.StoredThrough is { } position ? new(from, position) : Peers.LastOf(from.Id)?.Stored,
+        });
     }
 
     // A former member may keep asking, and must not stand in the way of an empty node with its id.
@@ -263,9 +276,9 @@ internal sealed class FormationActor : JournaledActor
     {
         // A sender with a genesis has been a member. A former founder may appear in no entry of the log, so note it here.
         if (heartbeat.Hello.Genesis is not null && !formation.Current!.Names(stranger))
-            Node.Board.NoteMembers([stranger]);
+            Peers.PublishFormerMember(stranger);
         if (!YieldsToEmptyTwin(stranger, heartbeat))
-            Node.Board.Meet(stranger, heartbeat.Address);
+            Peers.PublishStranger(stranger, heartbeat.Address);
     }
 
     // The sender stops when it hears this cluster. It must not take the address of a node of this cluster, nor be offered as a member.
@@ -275,7 +288,7 @@ internal sealed class FormationActor : JournaledActor
             Warn(ignored);
         if (formation.State != FormationState.Open || from.Id == Node.Self.Id || !heartbeat.Hello.IsOpen)
             return;
-        if (formation.Current!.Find(from.Id) is null && Node.Board.Stranger(from.Id) is null)
+        if (formation.Current!.Find(from.Id) is null && Peers.Stranger(from.Id) is null)
             whereabouts.Hear(from.Id, heartbeat);
         var hello = formation.HelloTo(from.Id, Node.Journal.Current)!;
         if (heartbeat.WantsAnswer && whereabouts.AddressOf(from.Id) != heartbeat.Address)
@@ -287,7 +300,7 @@ internal sealed class FormationActor : JournaledActor
     private bool HasOtherSettings(Member from, Heartbeat heartbeat)
     {
         var conflict = new SettingConflicts(Node.Settings, directory.Protocols).With(from.Id, heartbeat);
-        Node.Board.Conflict(from.Id, conflict);
+        Node.Board.Reported.Conflicts[from.Id] = conflict;
         if (conflict is null)
         {
             conflicts.Remove(from.Id);
@@ -342,7 +355,7 @@ internal sealed class FormationActor : JournaledActor
         if (formation.Current is not { } current)
             return;
         Node.Board.Quota.OfVoters.Follow(current, Node.Self);
-        Node.Board.MemoryOfVoters.Follow(current, Node.Self);
+        Peers.MemoryOfVoters.Follow(current, Node.Self);
         var listened = formation.Listened.ToList();
         var now = new Membership(current, formation.Newest!, [.. listened], [.. listened.Where(formation.TakesPartWith)]);
         if (membership is { } old
@@ -397,7 +410,7 @@ internal sealed class FormationActor : JournaledActor
     private void SayHello()
     {
         // Removed nodes, and nodes that want to join, get heartbeats only while they send some.
-        var others = Node.Board.Strangers;
+        var others = Peers.Strangers;
         foreach (var peer in formation.Peers.Union(others))
         {
             if (!formation.IsLetGo(peer) || others.Contains(peer))
@@ -421,8 +434,8 @@ internal sealed class FormationActor : JournaledActor
         Node.Settings.HttpAddress,
         Node.Settings.KeyLayout,
         Node.Settings.Self.Address,
-        Node.Board.AddressesHeard,
-        formation.OpenEpochFor(peer, Node.Board.OpenEpoch),
+        Peers.RecentAddresses,
+        formation.OpenEpochFor(peer, Node.Board.Decisions.OpenEpoch),
         whereabouts.AddressOf(peer),
         whereabouts.ReachedBy(peer),
         directory.Protocols,
@@ -431,10 +444,12 @@ internal sealed class FormationActor : JournaledActor
         MemoryBytes: Node.Settings.Buffers.Budget.TotalBytes,
         StoredThrough: Node.Board.Decisions.Known?.Marked,
         RoomBytes: Node.Board.Disk.RoomBytes,
-        Removed: formation.Stranger(peer) is { } stranger && Node.Board.Removed.Contains(stranger) ? stranger.Incarnation : null,
+        Removed: formation.Stranger(peer) is { } stranger && Node.Board.History.Removed.Contains(stranger)
+            ? stranger.Incarnation
+            : null,
         AssumedSettings: directory.AssumedSettings.Content,
         Obstacle: Node.Board.Decisions.Obstacle,
-        IsPreferred: Node.Board.Preferred.Includes(Node.Self.Id));
+        IsPreferred: Peers.Preferred.Includes(Node.Self.Id));
 
     private sealed record Beat : INoSerializationVerificationNeeded
     {

@@ -22,7 +22,7 @@ internal sealed class FormationReport(
     public void Publish(ILoggingAdapter log)
     {
         List<string> notices = [.. Notices()];
-        node.Board.Notices = notices;
+        node.Board.Reported.Notices = notices;
         // An app may have nothing but its log to show why no cluster forms.
         var waits = node.Settings.AutoJoin && node.Board.Current is { State: NodeState.Forming, Reason: { } reason } ? notices.Append(reason) : notices;
         beats = waits.Distinct().ToDictionary(line => line, line => beats.GetValueOrDefault(line) + 1);
@@ -98,7 +98,7 @@ internal sealed class FormationReport(
     private string? LostMajority(Configuration members)
     {
         var wiped = members.Voters.Where(voter => !senders.Contains(voter) && senders.All.Any(sender => sender.IsEmpty && sender.Member.Id == voter.Id)).ToList();
-        return node.Board.HasJustStarted || wiped.Count == 0 || members.HasQuorum(voter => !wiped.Contains(voter))
+        return node.Board.Peers.HasJustStarted || wiped.Count == 0 || members.HasQuorum(voter => !wiped.Contains(voter))
             ? null
             : $"These voters have come back with empty data directories: {string.Join(", ", wiped.Select(voter => voter.Id))}. The others are no "
                 + "quorum, so the cluster cannot heal. Put the old directories back. If they are lost, run 'paxos recover' with the directory "
@@ -109,13 +109,14 @@ internal sealed class FormationReport(
 
     private string WaitingToBeAdded()
     {
-        if (formation.Peers.Any(node.Board.IsHeard) || node.Board.HasJustStarted)
+        if (formation.Peers.Any(node.Board.Peers.HasRecentHeartbeat) || node.Board.Peers.HasJustStarted)
             return $"Waiting to be made a member: paxos members add {node.Self.Id}, or replace {node.Self.Id} if a member already has this name.";
         return $"Nobody answers: {Describe(node.Settings.Members.Keys.Where(member => member != node.Self.Id))}. Are these members of cluster '{node.Settings.Cluster}', are they up, and are the addresses right?";
     }
 
     private string Describe(IEnumerable<NodeId> peers) =>
-        string.Join(", ", peers.Select(peer => node.Board.ProblemOf(peer) is { } problem ? $"{peer} at {problem}" : $"{peer}"));
+        string.Join(", ", peers.Select(peer =>
+                node.Board.Reported.ProblemOf(peer, node.Board.Peers) is { } problem ? $"{peer} at {problem}" : $"{peer}"));
 
     private string Describe(string address) =>
         senders.HasOneAt(address) ? address : $"{address} ({node.Transport.ProblemAt(address) ?? "no answer for this cluster"})";

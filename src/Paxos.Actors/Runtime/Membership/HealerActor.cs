@@ -34,7 +34,7 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
 
     protected override void PreStart()
     {
-        node.Board.Healing = new HealingStatus(policy.Voters, IsPaused: false, ["This node has just started."], changes);
+        node.Board.Reported.Healing = new HealingStatus(policy.Voters, IsPaused: false, ["This node has just started."], changes);
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, node.Settings.HeartbeatInterval);
     }
 
@@ -90,7 +90,7 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
     {
         if (learner == node.Self)
             return null;
-        if (node.Board.LastHeard(learner.Id) is not { IsLagging: false } || !node.Board.GroupsOfPeers.TryGetValue(learner, out var hosted))
+        if (node.Board.Peers.LastOf(learner) is not { IsLagging: false, Groups: var hosted })
             return $"Learner {learner.Id} cannot get a vote before it has caught up in all groups.";
         if (node.Board.Decisions.HasStore && node.Board.Hearing.LacksDecisions(learner.Id))
             return $"Learner {learner.Id} cannot get a vote before it has copied the decisions.";
@@ -102,7 +102,7 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
     }
 
     private void Publish(Configuration current, IReadOnlyList<string> waits) =>
-        node.Board.Healing = new HealingStatus(policy.Voters, current.Healing.IsPaused, waits, changes);
+        node.Board.Reported.Healing = new HealingStatus(policy.Voters, current.Healing.IsPaused, waits, changes);
 
     private sealed record Ended(string? Failure) : INoSerializationVerificationNeeded;
 

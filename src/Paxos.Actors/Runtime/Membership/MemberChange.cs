@@ -8,7 +8,7 @@ internal abstract record MemberChange(NodeId Node)
 {
     /// <exception cref="ArgumentException">The change is impossible or unsafe.</exception>
     public Configuration Next(Configuration current, StatusBoard board) =>
-        Change(current, board).WithAddresses(board.AddressesOf(current));
+        Change(current, board).WithAddresses(board.Peers.AddressesOf(current));
 
     protected abstract Configuration Change(Configuration current, StatusBoard board);
 
@@ -17,7 +17,7 @@ internal abstract record MemberChange(NodeId Node)
     {
         if (given is not null && given != said)
             throw new ArgumentException($"Node {node} says that its address is {said}, not {given}.");
-        foreach (var (other, address) in board.AddressesOf(current))
+        foreach (var (other, address) in board.Peers.AddressesOf(current))
         {
             if (address == said && other != node)
                 throw new ArgumentException($"Member {other} already has the address {said}. Each node needs its own.");
@@ -30,8 +30,8 @@ internal abstract record MemberChange(NodeId Node)
         protected override Configuration Change(Configuration current, StatusBoard board)
         {
             if (current.Find(Node) is { } known)
-                return current.Add(board.Stranger(Node)?.Member ?? known, "");
-            if (board.Stranger(Node) is not var (member, address))
+                return current.Add(board.Peers.Stranger(Node)?.Member ?? known, "");
+            if (board.Peers.Stranger(Node) is not var (member, address))
             {
                 throw new ArgumentException(
                     $"This node has not heard from node {Node}. Start it with an empty data directory, --join, and nodes of this cluster "
@@ -78,7 +78,7 @@ internal abstract record MemberChange(NodeId Node)
             // This throws, because the node is not a member.
             if (current.Find(Node) is null)
                 return current.Remove(Node);
-            if (board.Stranger(Node) is not var (member, address))
+            if (board.Peers.Stranger(Node) is not var (member, address))
             {
                 throw new ArgumentException(
                     $"No other node of the name {Node} is heard here. Keep the old data directory, and start the new node with an empty "

@@ -137,8 +137,9 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
 
     private NotAppliedException NobodyLeads()
     {
-        var silent = Log.InForce is { Configuration: var configuration } && !node.Board.HearsQuorum(Log, node.Self)
-            ? configuration.Voters.Where(voter => voter != node.Self && !node.Board.IsHeard(voter.Id)).Select(voter => voter.Id).ToList()
+        var silent = Log.InForce is { Configuration: var configuration } && !node.Board.HasHeartbeatsOfQuorum(Log, node.Self)
+            ? configuration.Voters.Where(voter => voter != node.Self && !node.Board.Peers.HasRecentHeartbeat(voter.Id))
+                .Select(voter => voter.Id).ToList()
             : [];
         return new NotAppliedException(NotAppliedReason.NoQuorum, silent.Count == 0
             ? "There is no leader that this node can reach, so nothing was changed. Try again in a moment."
@@ -153,9 +154,11 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
     {
         public IEnumerable<GroupState> Groups => logs.Open.Select(log => log.State).OrderBy(state => state.Group != GroupId.Default);
 
-        // As in the status: a node that hears no quorum cannot lead, even if it has not noticed yet.
+        // As in the status: a node without heartbeats of a quorum cannot lead, even if it has not noticed yet.
         public NodeId Leader =>
-            logs.Membership.State is var log && log.Leader == node.Self.Id && !node.Board.HearsQuorum(log, node.Self) ? default : log.Leader;
+            logs.Membership.State is var log && log.Leader == node.Self.Id && !node.Board.HasHeartbeatsOfQuorum(log, node.Self)
+                ? default
+                : log.Leader;
 
         public bool TakesPart => node.Board.Refusal is null;
 

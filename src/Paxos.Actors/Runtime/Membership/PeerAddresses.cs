@@ -28,7 +28,7 @@ internal sealed class PeerAddresses(NodeContext node, AddressFile file)
     /// <summary>Returns the address that the peer has given itself last, also before a restart of this node, or null.</summary>
     public string? LastAddressOf(NodeId peer) => last.GetValueOrDefault(peer);
 
-    public string ReachedBy(NodeId peer) => node.Board.IsHeard(peer) ? reachedAt.GetValueOrDefault(peer, "") : "";
+    public string ReachedBy(NodeId peer) => node.Board.Peers.HasRecentHeartbeat(peer) ? reachedAt.GetValueOrDefault(peer, "") : "";
 
     public void Hear(NodeId from, Heartbeat heartbeat)
     {
@@ -50,7 +50,7 @@ internal sealed class PeerAddresses(NodeContext node, AddressFile file)
     {
         foreach (var (other, address) in others)
         {
-            if (other == node.Self.Id || node.Board.IsHeard(other) || last.GetValueOrDefault(other) == address)
+            if (other == node.Self.Id || node.Board.Peers.HasRecentHeartbeat(other) || last.GetValueOrDefault(other) == address)
                 continue;
             last[other] = address;
             Use(other, address);
@@ -67,8 +67,11 @@ internal sealed class PeerAddresses(NodeContext node, AddressFile file)
                 places[peer] = (address, unanswered + 1);
             else if (known.Count > 0)
                 Use(peer, known[(known.IndexOf(address!) + 1) % known.Count]);
-            if (address is not null && !node.Board.IsHeard(peer))
-                node.Board.Miss(peer, string.Join(" and at ", known.Select(where => $"{where}: {node.Transport.ProblemAt(where) ?? "no answer"}")));
+            if (address is not null && !node.Board.Peers.HasRecentHeartbeat(peer))
+            {
+            node.Board.Reported.Problems[peer] =
+                string.Join(" and at ", known.Select(where => $"{where}: {node.Transport.ProblemAt(where) ?? "no answer"}"));
+        }
         }
     }
 
@@ -89,7 +92,7 @@ internal sealed class PeerAddresses(NodeContext node, AddressFile file)
             node.Settings.Members.GetValueOrDefault(peer)?.Address,
             current?.Addresses.GetValueOrDefault(peer),
             // A new node that is to replace this peer.
-            node.Board.Stranger(peer)?.Address,
+            node.Board.Peers.Stranger(peer)?.Address,
         ];
         return [.. addresses.OfType<string>().Where(address => address is not "").Distinct()];
     }

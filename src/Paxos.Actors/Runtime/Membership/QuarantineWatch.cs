@@ -30,7 +30,7 @@ internal sealed class QuarantineWatch(NodeContext node) : UntypedActor, IWithTim
                 if (!Timers.IsTimerActive(Check.Instance))
                     CheckLater();
                 break;
-            case Check when node.Board.Logs.All.All(log => node.Board.HearsQuorum(log.State, node.Self)):
+            case Check when node.Board.Logs.All.All(log => node.Board.HasHeartbeatsOfQuorum(log.State, node.Self)):
                 quarantinedBy.Clear();
                 break;
             case Check when node.Board.Logs.All.All(OthersAreEnough):

@@ -49,7 +49,7 @@ internal sealed class RejoinWatch(NodeContext node, DataDirectory directory, For
         var reason = $"The cluster serves without node {node.Self.Id}, and no other process has its id. At its next start, this node moves "
             + $"its data to {directory.Aside.FolderOf(node.Self.Incarnation)}, and joins as an empty node.";
         log.Warning("{0}", reason);
-        node.Board.StartsOver = true;
+        node.Board.PublishStartsOver();
         node.Board.Quarantined.TrySetResult(reason);
     }
 }

@@ -37,22 +37,22 @@ internal sealed class PaxosMeter : IDisposable
             + "from the proposal until a quorum has accepted it. apply: from the proposal until the leader has applied it. call: from the "
             + "arrival of a command at this node until its result.");
 
-        // A node that hears no quorum cannot lead, even if it has not noticed yet.
+        // A node without heartbeats of a quorum cannot lead, even if it has not noticed yet.
         Gauge(
             "paxos.log.leader", null, "1 on the node that leads the group, 0 on the others.",
-            log => log.State.Leader == settings.Node && board.HearsQuorum(log.State, self) ? 1 : 0);
+            log => log.State.Leader == settings.Node && board.HasHeartbeatsOfQuorum(log.State, self) ? 1 : 0);
         Gauge(
             "paxos.log.quorum_connected", null, "1 while this node hears a quorum of the group's voters.",
-            log => board.HearsQuorum(log.State, self) ? 1 : 0);
+            log => board.HasHeartbeatsOfQuorum(log.State, self) ? 1 : 0);
         Gauge(
             "paxos.log.silent_voters", "{node}", "Voters of the group that this node does not hear.",
-            log => log.State.InForce?.Configuration.Voters.Count(voter => voter != self && !board.IsHeard(voter.Id)) ?? 0);
+            log => log.State.InForce?.Configuration.Voters.Count(voter => voter != self && !board.Peers.HasRecentHeartbeat(voter.Id)) ?? 0);
         Gauge(
             "paxos.log.problem", null, "1 while a problem, such as a full disk, prevents this node from doing its part in the group.",
             log => log.Board.Problem is null ? 0 : 1);
         Gauge(
             "paxos.log.replicas_differ", null, "1 while this node knows that its replica of the group differs from that of another member.",
-            log => log.Board.Notices.Differs ? 1 : 0);
+            log => log.Board.Reported.Notices.Differs ? 1 : 0);
         meter.CreateObservableGauge(
             "paxos.log.ballot_round", () => Rounds(settings), null,
             "The round of the leader's ballot, or of the highest ballot that this node has heard of. With Raft, the term.");
@@ -62,40 +62,48 @@ internal sealed class PaxosMeter : IDisposable
         Gauge("paxos.log.applied_slot", null, "Slots up to this one are applied on this node.", log => (long)log.Board.Applied);
         Gauge(
             "paxos.log.trimmed_slot", null, "Slots up to this one are in a snapshot, and not in the journal any more.",
-            log => (long)log.Board.Trimmed);
-        Gauge("paxos.log.pending_calls", "{call}", "Calls on this node that have not ended.", log => log.Board.Counts.PendingCalls);
-        Gauge("paxos.log.queue.size", "By", "Bytes of commands that wait at the leader for a slot.", log => log.Board.Counts.QueuedBytes);
+            log => (long)log.Board.Reported.Trimmed);
+        Gauge(
+            "paxos.log.pending_calls", "{call}", "Calls on this node that have not ended.",
+            log => log.Board.Reported.Counts.PendingCalls);
+        Gauge(
+            "paxos.log.queue.size", "By", "Bytes of commands that wait at the leader for a slot.",
+            log => log.Board.Reported.Counts.QueuedBytes);
         Gauge("paxos.state.size", "By", "The size of the group's state, as the quota counts it.", log => log.Board.StateBytes);
         meter.CreateObservableGauge("paxos.state.quota", () => OfNode(board.Quota.Bytes), "By", "The quota for the state of all groups together.");
         Counter(
             "paxos.state.quota_refusals", "{command}", "Commands that came to this node and were refused at the quota.",
-            log => log.Board.Counts.QuotaRefusals.Value);
-        Gauge("paxos.log.idempotency.size", "By", "The memory of the idempotency keys and their results.", log => log.Board.KeyBytes);
+            log => log.Board.Reported.Counts.QuotaRefusals.Value);
+        Gauge(
+            "paxos.log.idempotency.size", "By", "The memory of the idempotency keys and their results.",
+            log => log.Board.Reported.KeyBytes);
         Counter(
             "paxos.log.idempotency.evictions", "{key}", "Idempotency keys that were forgotten early, because their limit was reached.",
-            log => log.Board.Counts.KeyEvictions.Value);
+            log => log.Board.Reported.Counts.KeyEvictions.Value);
         Counter(
             "paxos.log.applied_commands", "{command}", "Commands that the group's state machine has applied since the cluster was formed.",
-            log => (long)log.Board.Index);
-        Counter("paxos.log.proposals", "{slot}", "Slots that this node proposed as the leader.", log => log.Board.Counts.Proposals.Value);
+            log => (long)log.Board.Progress.Index);
+        Counter(
+            "paxos.log.proposals", "{slot}", "Slots that this node proposed as the leader.",
+            log => log.Board.Reported.Counts.Proposals.Value);
         Counter(
             "paxos.log.leader_changes", "{change}", "How often this node heard of another leader or ballot.",
-            log => log.Board.Counts.LeaderChanges.Value);
-        Counter("paxos.snapshot.writes", "{snapshot}", "Snapshots that this node wrote.", log => log.Board.Counts.Snapshots.Value);
+            log => log.Board.Reported.Counts.LeaderChanges.Value);
+        Counter("paxos.snapshot.writes", "{snapshot}", "Snapshots that this node wrote.", log => log.Board.Reported.Counts.Snapshots.Value);
         Counter(
             "paxos.snapshot.failures", "{snapshot}", "Snapshots that could not be written.",
-            log => log.Board.Counts.SnapshotFailures.Value);
+            log => log.Board.Reported.Counts.SnapshotFailures.Value);
         Counter(
             "paxos.snapshot.written", "By", "Bytes of the snapshots that this node wrote.",
-            log => log.Board.Counts.SnapshotBytes.Value);
+            log => log.Board.Reported.Counts.SnapshotBytes.Value);
         meter.CreateObservableGauge(
-            "paxos.snapshot.longest_hold", () => PerGroup(log => log.Board.Counts.LongestSnapshotHold.TotalSeconds), "s",
+            "paxos.snapshot.longest_hold", () => PerGroup(log => log.Board.Reported.Counts.LongestSnapshotHold.TotalSeconds), "s",
             "The longest time for which a snapshot has blocked the group's learner, so that nothing was applied.");
         meter.CreateObservableCounter(
-            "paxos.log.commands", () => Outcomes(log => log.Board.Counts.Commands), "{command}",
+            "paxos.log.commands", () => Outcomes(log => log.Board.Reported.Counts.Commands), "{command}",
             "Commands that came to this node, by outcome.");
         meter.CreateObservableCounter(
-            "paxos.log.reads", () => Outcomes(log => log.Board.Counts.Reads), "{read}",
+            "paxos.log.reads", () => Outcomes(log => log.Board.Reported.Counts.Reads), "{read}",
             "Linearizable reads that came to this node, by outcome.");
         meter.CreateObservableCounter(
             "paxos.node.sent_messages", () => OfNode(Sent.Value), "{message}",
@@ -104,7 +112,7 @@ internal sealed class PaxosMeter : IDisposable
             "paxos.node.received_messages", () => OfNode(Received.Value), "{message}",
             "Messages that came from other nodes.");
         meter.CreateObservableGauge(
-            "paxos.journal.size", () => OfNode(board.JournalBytes?.Invoke() ?? 0), "By",
+            "paxos.journal.size", () => OfNode(board.Reported.JournalBytes?.Invoke() ?? 0), "By",
             "The size of the journal file. 0: the journal is not a file.");
         meter.CreateObservableGauge("paxos.disk.free_space", FreeSpace, "By", "The free space on the disk of the data directory.");
         meter.CreateObservableGauge(
@@ -115,17 +123,18 @@ internal sealed class PaxosMeter : IDisposable
         meter.CreateObservableGauge(
             "paxos.decisions.disk_room", RoomForDecisions, "By", "The free space above that reserve, on the disk of the store.");
         meter.CreateObservableGauge(
-            "paxos.storage.damaged_files", () => OfNode(board.Damage.Notices.Count), "{file}",
+            "paxos.storage.damaged_files", () => OfNode(board.Reported.Damage.Notices.Count), "{file}",
             "Files with damage that this node has not repaired yet. The status has the remedy.");
         meter.CreateObservableCounter(
-            "paxos.storage.repairs", () => OfNode(board.Damage.Repairs.Value), "{repair}", "How often this node has repaired a file.");
+            "paxos.storage.repairs", () => OfNode(board.Reported.Damage.Repairs.Value), "{repair}",
+            "How often this node has repaired a file.");
         meter.CreateObservableCounter(
-            "paxos.storage.scrubbed", () => OfNode(board.Damage.ScrubbedBytes.Value), "By", "Bytes that the scrub has read.");
+            "paxos.storage.scrubbed", () => OfNode(board.Reported.Damage.ScrubbedBytes.Value), "By", "Bytes that the scrub has read.");
         meter.CreateObservableGauge(
             "paxos.node.running", () => OfNode(board.State == NodeState.Running ? 1 : 0), null,
             "1 while the node takes part.");
         meter.CreateObservableGauge(
-            "paxos.node.notices", () => OfNode(board.Notices.Count), "{notice}",
+            "paxos.node.notices", () => OfNode(board.Reported.Notices.Count), "{notice}",
             "Problems with other nodes, such as another cluster of the same name. The status has their texts.");
         meter.CreateObservableGauge(
             "paxos.healing.missing_voters", () => OfNode(MissingVoters(settings)), "{node}",
@@ -171,7 +180,7 @@ internal sealed class PaxosMeter : IDisposable
             ? Math.Max(0, policy.Voters - inForce.Configuration.Voters.Length)
             : 0;
 
-    private IEnumerable<Measurement<long>> FreeSpace() => board.FreeBytes?.Invoke() is { } bytes ? [OfNode(bytes)] : [];
+    private IEnumerable<Measurement<long>> FreeSpace() => board.Reported.FreeBytes?.Invoke() is { } bytes ? [OfNode(bytes)] : [];
 
     private IEnumerable<Measurement<long>> RoomForDecisions() => board.Disk.RoomBytes is { } bytes ? [OfNode(Math.Max(0, bytes))] : [];
 

@@ -16,7 +16,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
     public NodeStatus Read()
     {
         var now = board.Current;
-        var journalBytes = board.JournalBytes?.Invoke();
+        var journalBytes = board.Reported.JournalBytes?.Invoke();
         // Most groups have the same configuration.
         var described = new Dictionary<Configuration, (ConfigurationStatus Members, bool IsConnected)>(ReferenceEqualityComparer.Instance);
         return new NodeStatus(
@@ -29,11 +29,12 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             [.. Others().Select(Peer)])
         {
             HasSettled = HasSettled(),
-            Healing = now.State == NodeState.Running ? board.Healing : null,
-            PreferredLeaders = board.Preferred.Named,
+            Healing = now.State == NodeState.Running ? board.Reported.Healing : null,
+            PreferredLeaders = board.Peers.Preferred.Named,
             Notices = now.State is NodeState.Refused or NodeState.Failed
                 ? []
-                : [.. board.Notices, .. board.Damage.Notices, .. NoticesOfDecisions(), .. NoticesOfLeaders(), .. OfLogs()],
+                : [.. board.Reported.Notices, .. board.Reported.Damage.Notices,
+                    .. NoticesOfDecisions(), .. NoticesOfLeaders(), .. OfLogs()],
         };
 
         IEnumerable<string> OfLogs() => Logs.All.SelectMany(NoticesOf);
@@ -65,7 +66,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             if (log.State.InForce is not { Configuration: var configuration, Slot: var slot })
                 return Status(group, log, now, new ConfigurationStatus(0, 0, Members(NodeRoles.Acceptor), Members(NodeRoles.Learner)), false, journalBytes);
             if (!described.TryGetValue(configuration, out var known))
-                described.Add(configuration, known = (Describe(configuration, slot), board.HearsQuorum(configuration, self)));
+                described.Add(configuration, known = (Describe(configuration, slot), board.HasHeartbeatsOfQuorum(configuration, self)));
             return Status(group, log, now, known.Members with { Slot = slot }, known.IsConnected, journalBytes);
         }
     }
@@ -79,7 +80,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
     private GroupStatus Status(
         GroupId group, LogBoard log, StatusBoard.Phase now, ConfigurationStatus members, bool isConnected, long? journalBytes)
     {
-        var chosen = log.Chosen;
+        var (chosen, applied, _, _) = log.Progress;
         // Read before the reason, which is incomplete while there is no leader.
         var leader = log.State.Leader;
         return new GroupStatus(group.ToString(), isConnected, members.Voters, members.Learners)
@@ -87,13 +88,13 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             Epoch = members.Epoch,
             ConfigurationSlot = members.Slot,
             Reason = now.State == NodeState.Running ? log.WhyNotReady(self.Id) ?? Awaited(group) : null,
-            // A node that hears no quorum cannot lead, even if it has not noticed yet.
+            // A node without heartbeats of a quorum cannot lead, even if it has not noticed yet.
             Leader = leader == default || (leader == self.Id && !isConnected) ? null : leader,
             Ballot = log.State.Ballot,
             Protocol = settings.ProtocolOf(group),
             Chosen = chosen,
-            Applied = log.Applied,
-            Trimmed = log.Trimmed,
+            Applied = applied,
+            Trimmed = log.Reported.Trimmed,
             Version = log.Version,
             IsStopped = log.State.Fault is not null,
             Lags = log.State.Leader == self.Id
@@ -108,17 +109,19 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
     private IEnumerable<string> NoticesOf(LogGroup log)
     {
         // A replica that is behind has the settings of old entries.
-        var notices = log.Board.WhyNotReady(self.Id) is null ? log.Board.Notices : log.Board.Notices with { OtherSettings = null };
+        var all = log.Board.Reported.Notices;
+        var notices = log.Board.WhyNotReady(self.Id) is null ? all : all with { OtherSettings = null };
         return new VersionObstacles(log, self.Id, board.Hearing).Notice() is { } version ? notices.All.Append(version) : notices.All;
     }
 
-    private IEnumerable<string> NoticesOfDecisions() => (board.Decisions.Notice ?? board.Disk.Notice) is { } notice ? [notice] : [];
+    private IEnumerable<string> NoticesOfDecisions() =>
+        (board.Decisions.Reported.Notice ?? board.Disk.Notice) is { } notice ? [notice] : [];
 
     private IEnumerable<string> NoticesOfLeaders() =>
-        board.Preferred.Notices(Logs.All.Count > 0 ? Logs.Membership.State.InForce?.Configuration : null);
+        board.Peers.Preferred.Notices(Logs.All.Count > 0 ? Logs.Membership.State.InForce?.Configuration : null);
 
     // The first group stands for the whole node.
-    private string? Awaited(GroupId group) => group == GroupId.Default ? board.Decisions.WhyNotReady ?? Votes.WhyNotReady() : null;
+    private string? Awaited(GroupId group) => group == GroupId.Default ? board.Decisions.Reported.WhyNotReady ?? Votes.WhyNotReady() : null;
 
     public ConfigurationStatus Describe(Configuration configuration, ulong slot)
     {
@@ -128,8 +131,8 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
         MemberStatus Status(Member member) => new(
             member.Id,
             member.Incarnation,
-            board.AddressOf(member, configuration) ?? "",
-            member.Id == settings.Node ? settings.HttpAddress : board.LastHeard(member.Id)?.Http);
+            board.Peers.AddressOf(member, configuration) ?? "",
+            member.Id == settings.Node ? settings.HttpAddress : board.Peers.LastOf(member.Id)?.Http);
     }
 
     // The members in the settings are shown until there is a configuration.
@@ -144,16 +147,16 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
     {
         if (member.Id == self.Id)
             return new MemberStatus(member.Id, self.Incarnation, settings.Self.Address, settings.HttpAddress);
-        return board.LastHeard(member.Id) is { } known
-            ? new MemberStatus(member.Id, known.Incarnation, member.Address is "" ? known.Address : member.Address, known.Http)
+        return board.Peers.LastOf(member.Id) is { } known
+            ? new MemberStatus(member.Id, known.Member.Incarnation, member.Address is "" ? known.Address : member.Address, known.Http)
             : new MemberStatus(member.Id, null, member.Address, null);
     }
 
     private PeerStatus Peer(NodeId id) =>
-        new(id, board.LastHeard(id) is { } known ? board.Since(known) : null)
+        new(id, board.Peers.LastOf(id) is { } known ? board.Peers.AgeOf(known) : null)
         {
-            Problem = board.ProblemOf(id),
-            Conflict = board.ConflictOf(id),
+            Problem = board.Reported.ProblemOf(id, board.Peers),
+            Conflict = board.Reported.Conflicts.GetValueOrDefault(id),
             IsHeard = board.Hearing.Hears(id),
             Hears = board.Hearing.HeardBy(id),
         };

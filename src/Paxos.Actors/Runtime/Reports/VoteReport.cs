@@ -30,16 +30,15 @@ internal sealed class VoteReport(PaxosSettings settings, StatusBoard board, Memb
                 return null;
             var groups = board.Logs.All.Where(log => Runs(log, current))
                 .Select(log => (log.Group, log.State.WhyClosed is null ? log.State.InForce?.Configuration : null));
-            return readiness.WhyNotReady(current, groups, board.OpenEpoch, IsHeard);
+            return readiness.WhyNotReady(current, groups, board.Decisions.OpenEpoch, HasRecentHeartbeat);
         }
     }
 
     // A new node may not have heard from the leader of an optional group yet.
     private bool Runs(LogGroup log, Configuration current) => !log.IsOptional || log.State.Leader != default
-        || current.Voters.All(voter => voter == self || (IsHeard(voter) && Hosts(voter, log.Group)));
+        || current.Voters.All(voter => voter == self || (HasRecentHeartbeat(voter) && Hosts(voter, log.Group)));
 
-    private bool Hosts(Member peer, GroupId group) => board.GroupsOfPeers.GetValueOrDefault(peer)?.Contains(group.ToString()) == true;
+    private bool Hosts(Member peer, GroupId group) => board.Peers.LastOf(peer)?.Groups.Contains(group.ToString()) == true;
 
-    private bool IsHeard(Member member) =>
-        member == self || (board.IsHeard(member.Id) && board.LastHeard(member.Id)!.Incarnation == member.Incarnation);
+    private bool HasRecentHeartbeat(Member member) => member == self || board.Peers.RecentOf(member.Id)?.Member == member;
 }

@@ -1,80 +1,79 @@
-using System.Collections.Concurrent;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.State;
 
-/// <summary>Publishes what the actors of decisions know to the other threads of the node. It decides nothing.</summary>
+/// <summary>The facts that the actors of decisions share, and that gate their protocol. Any thread may read them.</summary>
+/// <inheritdoc cref="StatusBoard" path="/remarks"/>
 internal sealed class DecisionBoard
 {
-    // Fewer rows are copied within a moment.
-    private const ulong FarBehindRows = 1000;
-
-    private volatile KnownValues? known;
-    private volatile bool hasStore;
-    private volatile bool lags = true;
-    private volatile bool isImporting;
-    private volatile bool isVoteDelayed;
-    private volatile string? whyNotReady;
-    private volatile string? trouble;
-    private volatile string? importNotice;
-    private volatile string? copyNotice;
-    private volatile string? damage;
-    private volatile bool isFull;
+    private volatile RoleFacts roles = new(Known: null, HasStore: false, HasOldRecords: false);
+    private volatile StoreFacts store = new();
+    private volatile OpenedEpoch opened = new(0, HasStore: false);
+    private volatile bool isMostlyImported;
     private long openBytes;
 
-    /// <summary>Null until the learner has checked the store against its last mark.</summary>
-    public KnownValues? Known { get => known; set => known = value; }
+    public DecisionBoard() => Reported = new ReportedDecisionState(this);
 
-    /// <inheritdoc cref="Configuration.HasStore"/>
-    public bool HasStore { get => hasStore; set => hasStore = value; }
+    public ReportedDecisionState Reported { get; }
 
-    /// <inheritdoc cref="StoreLearner.Lags"/>
-    public bool Lags { get => lags; set => lags = value; }
+    /// <summary>RoleSupervisor writes it.</summary>
+    /// <remarks>
+    /// Each part changes only once. A reader with a stale value asks the voters instead of the store, or waits for its next timer.
+    /// </remarks>
+    public RoleFacts Roles => roles;
 
-    /// <summary>True until nearly all decisions of the old format are in the store.</summary>
-    public bool IsImporting { get => isImporting; set => isImporting = value; }
+    /// <summary>LearnerActor writes it after each turn.</summary>
+    /// <remarks>
+    /// A stale value can begin a change of the voters early or late. That is safe, because a new voter copies what it lacks before it
+    /// votes. An acceptor with a stale value opens a few more instances, for which the disk's reserve has room.
+    /// </remarks>
+    public StoreFacts Store => store;
+
+    /// <summary>The bytes of the open instances. AcceptorActor writes it.</summary>
+    /// <remarks>It only makes new calls wait, and the acceptor has a limit of its own.</remarks>
+    public long OpenBytes => Volatile.Read(ref openBytes);
+
+    public KnownValues? Known => roles.Known;
+
+    public bool HasStore => roles.HasStore;
+
+    /// <summary>True until nearly all decisions of the old format are in the store. ImportActor ends it.</summary>
+    /// <remarks>It never becomes true again. A stale true delays the switch to the store.</remarks>
+    public bool IsImporting => roles.HasOldRecords && !isMostlyImported;
+
+    /// <summary>The last epoch that this node has durably opened, or 0 while it waits for the import. EpochsActor writes it.</summary>
+    /// <remarks>
+    /// The epoch only rises, and the old records never come back. So a stale value is too low, which delays the next change of the voters.
+    /// </remarks>
+    public uint OpenEpoch => opened is var last && IsDelayed(last) ? 0 : last.Epoch;
 
     /// <summary>True if the node has opened its epoch, but cannot vote before its import has ended.</summary>
-    public bool IsVoteDelayed { get => isVoteDelayed; set => isVoteDelayed = value; }
-
-    public string? WhyNotReady { get => trouble ?? whyNotReady; set => whyNotReady = value; }
-
-    /// <summary>Why the store cannot be written, or null. The acceptor then soon takes no new names.</summary>
-    public string? Trouble { get => trouble; set => trouble = value; }
-
-    /// <summary>What the import waits for, or null.</summary>
-    public string? ImportNotice { get => importNotice; set => importNotice = value; }
-
-    /// <summary>What the replication of the other stores waits for, or null.</summary>
-    public string? CopyNotice { get => copyNotice; set => copyNotice = value; }
-
-    /// <summary>The damage in the store, with its remedy, or null.</summary>
-    public string? Damage { get => damage; set => damage = value; }
-
-    /// <summary>True if the store takes no more rows. The acceptor then opens no instances, but answers reads.</summary>
-    public bool IsFull { get => isFull; set => isFull = value; }
+    public bool IsVoteDelayed => IsDelayed(opened);
 
     /// <inheritdoc cref="StoreCondition.Obstacle"/>
-    public string? Obstacle => !hasStore ? null
-        : damage ?? (lags ? copyNotice : null) ?? (IsFarBehind ? "It is still copying them. Try again when it has caught up." : null);
+    public string? Obstacle => roles.HasStore ? store.Obstacle : null;
 
-    /// <summary>The <see cref="Obstacle"/> in the last heartbeat of each node.</summary>
-    public ConcurrentDictionary<NodeId, string?> ObstaclesOfPeers { get; } = new();
+    public void PublishRoles(RoleFacts facts) => roles = facts;
 
-    // A store that was copied after a retirement has fewer positions than its sources, so there only its cursors tell.
-    private bool IsFarBehind => lags && known is { Marked: var own, State: var state }
-        && Announced.Values.Any(head => head.Position > Math.Max(own, state.CursorOf(head.Source)) + FarBehindRows);
+    public void PublishStore(StoreFacts facts) => store = facts;
 
-    public string? Notice => ImportNotice ?? CopyNotice;
+    public void PublishEpoch(uint epoch, bool hasStore) => opened = new OpenedEpoch(epoch, hasStore);
 
-    /// <inheritdoc cref="OpenInstances.Bytes"/>
-    public long OpenBytes { get => Volatile.Read(ref openBytes); set => Volatile.Write(ref openBytes, value); }
+    public void PublishMostlyImported() => isMostlyImported = true;
 
-    /// <summary>The marked position in the last heartbeat of each node.</summary>
-    public ConcurrentDictionary<NodeId, Cursor> Announced { get; } = new();
+    public void PublishOpenBytes(long bytes) => Volatile.Write(ref openBytes, bytes);
 
     /// <inheritdoc cref="Pong.LacksDecisions"/>
     public bool Lacks(Configuration current, NodeId self) =>
-        !(current.HasStore && current.IndexOfVoter(self) >= 0) && (lags || isImporting);
+        !(current.HasStore && current.IndexOfVoter(self) >= 0) && (IsImporting || store.Lags);
+
+    private bool IsDelayed(OpenedEpoch epoch) => epoch.HasStore && roles.HasOldRecords;
+
+    /// <param name="Known">Null until the learner has checked the store against its last mark.</param>
+    /// <param name="HasStore">See <see cref="Configuration.HasStore"/>.</param>
+    /// <param name="HasOldRecords">True until the import of the old format has ended.</param>
+    public sealed record RoleFacts(KnownValues? Known, bool HasStore, bool HasOldRecords);
+
+    private sealed record OpenedEpoch(uint Epoch, bool HasStore);
 }

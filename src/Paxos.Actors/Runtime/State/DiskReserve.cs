@@ -111,8 +111,8 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
 
     /// <summary>Counts a new decision, or returns a full voter without which there is no quorum.</summary>
     /// <param name="pendingBytes">The calls in progress, which a measurement may have missed.</param>
-    /// <param name="hears">A voter that is down does not count.</param>
-    public NodeId? Admit(long bytes, long pendingBytes, Configuration configuration, Predicate<NodeId> hears, ILoggingAdapter log)
+    /// <param name="isUp">A voter that is down does not count.</param>
+    public NodeId? Admit(long bytes, long pendingBytes, Configuration configuration, Predicate<NodeId> isUp, ILoggingAdapter log)
     {
         lock (gate)
         {
@@ -121,7 +121,7 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
             var (full, withRoom) = ((NodeId?)null, 0);
             foreach (var (id, _) in configuration.Voters.AsSpan())
             {
-                if (id != self && !hears(id))
+                if (id != self && !isUp(id))
                     continue;
                 if (rooms.TryGetValue(id, out var room) && room.Bytes <= Math.Max(pendingBytes, admittedBytes - room.AdmittedBytes))
                     full ??= id;

@@ -1,113 +1,107 @@
 using System.Collections.Immutable;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
 
 namespace Paxos.Actors.State;
 
-/// <summary>Publishes what the actors of one log know to the other threads of the node. It decides nothing.</summary>
+/// <summary>The facts that the actors of one log share, and that gate its protocol. Any thread may read them.</summary>
+/// <inheritdoc cref="StatusBoard" path="/remarks"/>
 internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform)
 {
-    private ulong chosen;
-    private ulong applied;
-    private ulong trimmed;
-    private ulong index;
-    private ulong rules;
-    private long stateBytes;
-    private long keyBytes;
     private volatile Opening opening = new(new GroupState(group));
-    private volatile string? trouble;
-    private volatile ReplicaNotices notices = new();
-    private volatile int version;
-    private volatile bool hasEntries;
+    private volatile AppliedLog progress = new(0, 0, 0, 0);
+    private volatile RulesInForce inForce = new(0, 0);
     private volatile ImmutableDictionary<NodeId, ulong> learned = ImmutableDictionary<NodeId, ulong>.Empty;
+    private volatile bool hasEntries;
+    private ulong snapshotSlot;
+    private long stateBytes;
 
+    public ReportedLogState Reported { get; } = new();
+
+    public LogReadiness Readiness { get; } = new(catchUp, platform);
+
+    /// <summary>The leader and the configuration, as far as this node knows. LogSupervisor writes it.</summary>
+    /// <remarks>A stale value admits or refuses a call a moment too long. The leader checks each command again.</remarks>
     public GroupState State => opening.State;
 
-    /// <summary>Why the journal cannot be written, or null.</summary>
-    public string? Trouble { get => trouble; set => trouble = value; }
+    /// <summary>LogLearnerActor writes it after each step.</summary>
+    /// <remarks>A stale value is too early, so the node seems to lag. An earlier time of the log only makes a retry more careful.</remarks>
+    public AppliedLog Progress => progress;
 
-    public ReplicaNotices Notices { get => notices; set => notices = value; }
+    public ulong Chosen => progress.Chosen;
 
-    /// <summary>The version of the state machine that the learner has applied. It never falls, so a stale value is safe.</summary>
-    public int Version { get => version; set => version = value; }
+    public ulong Applied => progress.Applied;
 
-    /// <summary>True if this node has ever stored an entry of the log, as far as it has read its journal.</summary>
-    public bool HasEntries { get => hasEntries; set => hasEntries = value; }
+    /// <summary>The log rules that the learner has applied. The learner's ReplicaReport writes them.</summary>
+    /// <remarks>A log never lowers its rules. So a stale value only refuses a newer kind of call a moment longer.</remarks>
+    public ulong Rules => inForce.Rules;
 
-    public long StateBytes { get => Volatile.Read(ref stateBytes); set => Volatile.Write(ref stateBytes, value); }
+    /// <summary>The version of the state machine that the learner has applied.</summary>
+    /// <inheritdoc cref="Rules" path="/remarks"/>
+    public int Version => inForce.Version;
 
-    /// <summary>The memory of the idempotency keys.</summary>
-    public long KeyBytes { get => Volatile.Read(ref keyBytes); set => Volatile.Write(ref keyBytes, value); }
+    /// <summary>True if this node has ever stored an entry, as far as it has read its journal. The storing role writes it.</summary>
+    /// <remarks>It never becomes false again. A stale false is what the node would have said before the write.</remarks>
+    public bool HasEntries => hasEntries;
 
-    /// <summary>A problem that does not go away by itself, or null.</summary>
-    public string? Problem => State.Fault ?? trouble;
-
-    /// <summary>The slot of the newest durable snapshot, or 0.</summary>
-    public ulong SnapshotSlot { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
-
-    /// <summary>The paths of the snapshots that wait for their repair, by slot. Only the learner uses it.</summary>
-    public SortedDictionary<ulong, string> DamagedSnapshots { get; } = [];
-
-    public LogCounts Counts { get; } = new();
-
-    public ulong Chosen { get => Volatile.Read(ref chosen); set => Volatile.Write(ref chosen, value); }
-
-    public ulong Applied => Volatile.Read(ref applied);
-
-    public ulong Trimmed { get => Volatile.Read(ref trimmed); set => Volatile.Write(ref trimmed, value); }
-
-    /// <summary>The number of commands that were applied since the cluster was formed.</summary>
-    public ulong Index { get => Volatile.Read(ref index); set => Volatile.Write(ref index, value); }
-
-    public ulong Rules { get => Volatile.Read(ref rules); set => Volatile.Write(ref rules, value); }
-
-    /// <summary>The log's time after the last applied slot. A stale value is too early, which only makes the log more careful.</summary>
-    public ulong AppliedTimeMs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
-
-    /// <summary>Null until the learner starts.</summary>
-    public LogTimeEstimate? Time { get; set; }
-
-    /// <summary>On the leader: the slot up to which each node has the log.</summary>
+    /// <summary>On the leader: the slot up to which each node has the log. The leading role writes it.</summary>
+    /// <remarks>It only chooses the next leader. A candidate that lags more than it seems to must still win its election.</remarks>
     public ImmutableDictionary<NodeId, ulong> Learned => learned;
 
-    public void Hear(NodeId node, ulong through) => learned = learned.SetItem(node, through);
+    /// <summary>The size of the state, as the quota counts it. The learner's LimitsReport writes it.</summary>
+    /// <remarks>The leader writes the limit that follows from it into the entry, so all replicas apply the same limit.</remarks>
+    public long StateBytes => Volatile.Read(ref stateBytes);
 
-    /// <summary>Publishes the state of a group that opens or closes. A supervisor that is still stopping can no longer change it.</summary>
-    public Opening Replace(GroupState state) => opening = new Opening(state);
+    /// <summary>The slot of the newest durable snapshot, or 0. The learner's SnapshotRepair writes it.</summary>
+    /// <remarks>A stale slot names a file that may be deleted. The learner ignores a report about such a file.</remarks>
+    public ulong SnapshotSlot => Volatile.Read(ref snapshotSlot);
 
-    // A lock, because a message from the learner for each slot would cost throughput.
-    public void OnChosen(ulong slot, bool isFromPeer)
+    /// <summary>Null until the learner starts. Only the learner's thread uses it, so it is never stale.</summary>
+    public LogTimeEstimate? Time { get; private set; }
+
+    /// <summary>The paths of the snapshots that wait for their repair, by slot. Only the learner's thread uses it.</summary>
+    public SortedDictionary<ulong, string> DamagedSnapshots { get; } = [];
+
+    /// <summary>A problem that does not go away by itself, or null.</summary>
+    public string? Problem => State.Fault ?? Readiness.JournalTrouble;
+
+    /// <summary>The group opens or closes. A supervisor that is still stopping can no longer change the state.</summary>
+    public Opening PublishOpening(GroupState state) => opening = new Opening(state);
+
+    public void PublishProgress(AppliedLog now) => progress = now;
+
+    public void PublishRules(ulong rules, int version)
     {
-        lock (catchUp)
-            catchUp.OnChosen(slot, isFromPeer, platform.NowMs);
+        if (rules != Rules || version != Version)
+            inForce = new RulesInForce(rules, version);
     }
 
-    public void OnApplied(ulong slot)
-    {
-        Volatile.Write(ref applied, slot);
-        lock (catchUp)
-            catchUp.OnApplied(slot, platform.NowMs);
-    }
+    public void PublishHasEntries() => hasEntries = true;
 
-    public void OnLearnerStopped()
-    {
-        lock (catchUp)
-            catchUp.OnLearnerStopped();
-    }
+    public void PublishLearned(NodeId node, ulong through) => learned = learned.SetItem(node, through);
 
-    public string? WhyNotReady(NodeId self)
-    {
-        lock (catchUp)
-            return Problem ?? State.WhyNotReady(self, catchUp, platform.NowMs);
-    }
+    public void PublishStateBytes(long bytes) => Volatile.Write(ref stateBytes, bytes);
 
-    /// <summary>The state during one opening of the group. Only its supervisor sets it.</summary>
+    public void PublishSnapshot(ulong slot) => Volatile.Write(ref snapshotSlot, slot);
+
+    public void PublishTime(LogTimeEstimate time) => Time = time;
+
+    public string? WhyNotReady(NodeId self) => Readiness.WhyNotReady(State, self);
+
+    /// <param name="Index">The number of commands that were applied since the cluster was formed.</param>
+    /// <param name="TimeMs">The log's time after the last applied slot.</param>
+    public sealed record AppliedLog(ulong Chosen, ulong Applied, ulong Index, ulong TimeMs);
+
+    /// <summary>The state during one opening of the group.</summary>
     public sealed class Opening(GroupState first)
     {
         private volatile GroupState state = first;
 
-        public GroupState State { get => state; set => state = value; }
+        public GroupState State => state;
+
+        public void PublishState(GroupState now) => state = now;
     }
+
+    private sealed record RulesInForce(ulong Rules, int Version);
 }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
@@ -9,221 +8,146 @@ using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.State;
 
-/// <summary>The state of this node. Any thread may read it.</summary>
+/// <summary>The facts that the threads of a node share, and that gate its protocols. Any thread may read them.</summary>
+/// <remarks>
+/// Each fact has one writer, which calls its Publish method. A reader may see an older value, so each fact says why that is safe.
+/// What is only shown to the operator is in <see cref="Reported"/>.
+/// </remarks>
 internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 {
-    private readonly ConcurrentDictionary<NodeId, Heard> heard = new();
-    private readonly ConcurrentDictionary<NodeId, Heard> strangers = new();
-    private ImmutableHashSet<Member> everNamed = [];
-    private readonly ConcurrentDictionary<NodeId, string> problems = new();
-    private readonly ConcurrentDictionary<NodeId, string?> conflicts = new();
-    private readonly long startedAt = time.GetTimestamp();
     private volatile LogGroups logs = LogGroups.None;
-    private volatile uint openEpoch;
+    private volatile Phase phase = new(NodeState.Recovering, null);
+    private volatile Phase? afterEnd;
     private volatile Connectivity hearing = Connectivity.Nobody;
-    private volatile IReadOnlyList<string> notices = [];
-    private volatile HealingStatus? healing;
-    private volatile Phase formed = new(NodeState.Recovering, null);
+    private volatile MemberHistory history = new([], []);
+    private volatile LastCopy? lastCopy;
+    private volatile bool startsOver;
 
-    public CallTimes Calls { get; } = new(time);
+    public NodeId Self => settings.Node;
 
-    public StateQuota Quota { get; } = new(settings.QuotaBytes);
+    public TimeProvider Time => time;
 
-    /// <summary>The memory of the voter that has the least. All replicas must be able to hold what a leader's limits allow.</summary>
-    public LowestOfVoters MemoryOfVoters { get; } = new(settings.Buffers.Budget.TotalBytes);
-
-    public GroupsMemory Memory { get; private set; } = new(settings.Log.Limits, []);
-
-    /// <summary>The groups that each other member hosted when it was last heard.</summary>
-    public ConcurrentDictionary<Member, IEnumerable<string>> GroupsOfPeers { get; } = new();
-
-    /// <summary>The view of the failure detector.</summary>
-    public Connectivity Hearing { get => hearing; set => hearing = value; }
-
-    /// <inheritdoc cref="NodeStatus.Notices"/>
-    public IReadOnlyList<string> Notices { get => notices; set => notices = value; }
-
-    /// <inheritdoc cref="NodeStatus.Healing"/>
-    public HealingStatus? Healing { get => healing; set => healing = value; }
-
-    public Func<long?>? JournalBytes { get; init; }
-
-    /// <summary>Returns the free space on the disk of the data directory, in bytes. Null: it is unknown.</summary>
-    public Func<long?>? FreeBytes { get; init; }
+    public PeerBoard Peers { get; } = new(settings, time);
 
     public DecisionBoard Decisions { get; } = new();
 
-    public DamageBoard Damage { get; } = new();
+    public ReportedNodeState Reported { get; init; } = new(time);
 
-    public PreferredLeaders Preferred { get; } = new(settings);
-
-    /// <summary>Null unless the node has stopped because its files are gone.</summary>
-    public LastCopy? LastCopy { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
-
-    /// <summary>The processes that use the data of a member which is heard elsewhere. Their messages are dropped.</summary>
-    public ImmutableHashSet<ulong> Rivals { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
-
-    public DiskReserve Disk { get; init; } = new(settings.Node, settings.DiskReserveBytes, measure: () => null);
-
-    public void Host(LogGroups groups)
-    {
-        Memory = new GroupsMemory(settings.Log.Limits, [.. groups.All.Select(group => group.Group)]);
-        logs = groups;
-    }
-
+    /// <summary>The groups, each with its <see cref="LogBoard"/>. They are set before the first actor starts.</summary>
     public LogGroups Logs => logs;
 
     /// <summary>Canceled when the node's actors have stopped.</summary>
     public CancellationToken Ended => logs.All is [var any, ..] ? any.Ended : default;
 
-    public TimeProvider Time => time;
+    // These are budgets and not facts. Several actors draw on each, and each synchronizes itself.
+    public StateQuota Quota { get; } = new(settings.QuotaBytes);
 
-    public TaskCompletionSource<string> Quarantined { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    public DiskReserve Disk { get; init; } = new(settings.Node, settings.DiskReserveBytes, measure: () => null);
 
-    /// <summary>True if <see cref="Quarantined"/> asks for the restart that sets the node's data aside.</summary>
-    public bool StartsOver { get; set; }
+    public GroupsMemory Memory { get; private set; } = new(settings.Log.Limits, []);
 
-    /// <summary>The incarnations that must stay out, because an operator has removed them.</summary>
-    public ImmutableHashSet<Member> Removed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+    /// <summary>Whether the node takes part. EndpointActor writes it.</summary>
+    /// <remarks>
+    /// A stale "running" only admits a call. The endpoint stops the roles itself, so the call gets no vote from this node.
+    /// </remarks>
+    public Phase Current => afterEnd ?? phase;
 
-    /// <summary>Set before the node runs.</summary>
-    public Lineage Lineage { get; set; }
-
-    public NodeId Self => settings.Node;
-
-    /// <summary>The state and its reason, as they belong together.</summary>
-    public Phase Current => formed;
-
-    public NodeState State => formed.State;
-
-    public string? Reason => formed.Reason;
+    public NodeState State => Current.State;
 
     /// <summary>Why this node serves no calls now, or null.</summary>
-    public (NotAppliedReason Reason, string Message)? Refusal => State switch
+    public (NotAppliedReason Reason, string Message)? Refusal => Current switch
     {
-        NodeState.Running => null,
-        NodeState.Refused or NodeState.Failed => (NotAppliedReason.NotMember, $"This node takes no part: {Reason}"),
-        NodeState.Recovering => (NotAppliedReason.Forming, "This node is reading its journal. Try again in a moment."),
-        _ => (NotAppliedReason.Forming, $"This node takes no part yet. {Reason}"),
+        { State: NodeState.Running } => null,
+        { State: NodeState.Refused or NodeState.Failed } end => (NotAppliedReason.NotMember, $"This node takes no part: {end.Reason}"),
+        { State: NodeState.Recovering } => (NotAppliedReason.Forming, "This node is reading its journal. Try again in a moment."),
+        var forming => (NotAppliedReason.Forming, $"This node takes no part yet. {forming.Reason}"),
     };
 
-    /// <summary>Refused and Failed are final, and keep their first reason.</summary>
-    public void Set(NodeState state, string? reason = null)
+    /// <summary>The nodes that the failure detector hears, which means that they answer its pings. EndpointActor writes it.</summary>
+    /// <remarks>A stale view is a wrong failure detector, which can delay the protocols but cannot make them disagree.</remarks>
+    public Connectivity Hearing => hearing;
+
+    /// <summary>The members in all configurations that this node has applied. EndpointActor writes it.</summary>
+    /// <remarks>Both sets only grow. A stale value is that of a node which lags in the log, and any node may lag.</remarks>
+    public MemberHistory History => history;
+
+    /// <summary>Null unless the node has stopped because its files are gone. EndpointActor writes it.</summary>
+    /// <remarks>It is set before the roles are told to stop, so no role that fills it can see a stale null.</remarks>
+    public LastCopy? LastCopy => lastCopy;
+
+    /// <summary>Asks the host for a restart. The first reason counts.</summary>
+    public TaskCompletionSource<string> Quarantined { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>True if the restart will set the node's data aside. RejoinWatch writes it.</summary>
+    /// <remarks>The request is in the data directory before this is set, so the next start obeys it after a stale false too.</remarks>
+    public bool StartsOver => startsOver;
+
+    public void PublishGroups(LogGroups groups)
     {
-        if (formed.State is not (NodeState.Refused or NodeState.Failed))
-            formed = new Phase(state, reason);
+        Memory = new GroupsMemory(settings.Log.Limits, [.. groups.All.Select(group => group.Group)]);
+        logs = groups;
     }
 
-    public uint OpenEpoch => Decisions.IsVoteDelayed ? 0 : openEpoch;
+    /// <summary>Refused and Failed are final, and keep their first reason.</summary>
+    public void PublishPhase(Phase next)
+    {
+        if (!phase.IsFinal)
+            phase = next;
+    }
 
-    public void DecisionsOpenIn(uint epoch) => openEpoch = epoch;
+    /// <summary>The actor system has ended, so the phase can no longer change.</summary>
+    public void PublishEnd(string reason) => afterEnd = phase.IsFinal ? phase : phase with { State = NodeState.Failed, Reason = reason };
+
+    public void PublishHearing(Connectivity view) => hearing = view;
+
+    public void PublishHistory(IEnumerable<Member> named, IEnumerable<Member> removed) =>
+        history = new MemberHistory(history.Named.Union(named), history.Removed.Union(removed));
+
+    public void PublishLastCopy(LastCopy copy) => lastCopy = copy;
+
+    public void PublishStartsOver() => startsOver = true;
+
+    /// <summary>Returns true if this node knows that a configuration names this incarnation, or has named it.</summary>
+    public bool HasBeenMember(Member member) => history.Named.Contains(member) || Peers.FormerMembers.Contains(member);
 
     /// <summary>
     /// Returns true if a quorum of the voters is known to have taken over the decisions. Before that, the voters must not change again.
     /// </summary>
-    public bool DecisionsHaveMoved(Configuration configuration, Member self)
-    {
-        return DecisionHandover.IsDone(configuration, OpenEpochOf);
+    public bool DecisionsHaveMoved(Configuration configuration, Member self) =>
+        DecisionHandover.IsDone(configuration, voter => voter == self ? Decisions.OpenEpoch : Peers.LastOf(voter)?.OpenEpoch ?? 0);
 
-        uint OpenEpochOf(Member voter) => voter == self ? OpenEpoch
-            : heard.TryGetValue(voter.Id, out var known) && known.Incarnation == voter.Incarnation ? known.OpenEpoch
-            : 0;
-    }
-
-    /// <summary>Returns null if the member is silent.</summary>
+    /// <summary>Returns null if the member has no recent heartbeat.</summary>
     public StoreCondition? ConditionOf(Member member) =>
         member.Id == Self ? new StoreCondition(Disk.HasRoom(Self), Decisions.Obstacle)
-        : IsHeard(member.Id) ? new StoreCondition(Disk.HasRoom(member.Id), Decisions.ObstaclesOfPeers.GetValueOrDefault(member.Id))
+        : Peers.RecentOf(member.Id) is { } heartbeat ? new StoreCondition(Disk.HasRoom(member.Id), heartbeat.Obstacle)
         : null;
-
-    public void Hear(Member peer, string? http, string address, uint open, bool isLagging = false) =>
-        heard[peer.Id] = new Heard(peer.Incarnation, time.GetTimestamp(), http, address, open, isLagging);
-
-    public IReadOnlyDictionary<NodeId, string> AddressesHeard =>
-        heard.Where(known => IsRecent(known.Value)).OrderBy(known => known.Key).ToDictionary(known => known.Key, known => known.Value.Address);
 
     /// <summary>Returns true if this node is a learner, and has not caught up in one of the groups that have begun.</summary>
     public bool IsLaggingLearner(Configuration? current) => current?.IndexOfVoter(Self) < 0 && logs.Open.Any(log =>
         log.Board.WhyNotReady(Self) is not null || (log.Board.Chosen > 0 && log.State.InForce?.Configuration.Epoch < current.Epoch));
 
-    public void Miss(NodeId peer, string problem) => problems[peer] = problem;
+    public bool HasHeartbeatsOfQuorum(GroupState group, Member self) =>
+        group.InForce is { } inForce && HasHeartbeatsOfQuorum(inForce.Configuration, self);
 
-    public string? ProblemOf(NodeId peer) => HasJustStarted || IsHeard(peer) ? null : problems.GetValueOrDefault(peer);
-
-    /// <param name="conflict">Why this node ignores the other one, and what to do. Null: it does not.</param>
-    public void Conflict(NodeId peer, string? conflict) => conflicts[peer] = conflict;
-
-    public string? ConflictOf(NodeId peer) => conflicts.GetValueOrDefault(peer);
-
-    public Heard? LastHeard(NodeId peer) => heard.GetValueOrDefault(peer);
-
-    public TimeSpan Since(Heard known) => time.GetElapsedTime(known.At);
-
-    public bool HasJustStarted => time.GetElapsedTime(startedAt) < settings.SilentAfter;
-
-    public bool IsHeard(NodeId peer) => heard.TryGetValue(peer, out var known) && IsRecent(known);
-
-    public void Meet(Member stranger, string address)
-    {
-        foreach (var (gone, last) in strangers)
-        {
-            if (!IsRecent(last))
-                strangers.TryRemove(gone, out _);
-        }
-        strangers[stranger.Id] = new Heard(stranger.Incarnation, time.GetTimestamp(), null, address, 0);
-    }
-
-    public ImmutableHashSet<NodeId> Strangers => [.. strangers.Where(stranger => IsRecent(stranger.Value)).Select(stranger => stranger.Key)];
-
-    public (Member Member, string Address)? Stranger(NodeId node) =>
-        strangers.TryGetValue(node, out var known) && IsRecent(known) ? (new Member(node, known.Incarnation), known.Address) : null;
-
-    public void NoteMembers(IEnumerable<Member> members) => ImmutableInterlocked.Update(ref everNamed, known => known.Union(members));
-
-    /// <summary>Returns true if this node knows that a configuration names this incarnation, or has named it.</summary>
-    public bool HasBeenMember(Member member) => Volatile.Read(ref everNamed).Contains(member);
-
-    public IReadOnlyDictionary<NodeId, string> AddressesOf(Configuration configuration)
-    {
-        var addresses = new Dictionary<NodeId, string>();
-        foreach (var member in configuration.Voters.Concat(configuration.Learners))
-        {
-            if (AddressOf(member, configuration) is { } address)
-                addresses.Add(member.Id, address);
-        }
-        return addresses;
-    }
-
-    public string? AddressOf(Member member, Configuration configuration)
-    {
-        if (member.Id == settings.Node)
-            return settings.Self.Address;
-        if (heard.TryGetValue(member.Id, out var known) && known.Incarnation == member.Incarnation)
-            return known.Address;
-        return configuration.Addresses.TryGetValue(member.Id, out var address) ? address
-            : settings.Members.TryGetValue(member.Id, out var named) && named.Address is not "" ? named.Address
-            : null;
-    }
-
-    private bool IsRecent(Heard known) => Since(known) < settings.SilentAfter;
-
-    public bool HearsQuorum(GroupState group, Member self) =>
-        group.InForce is { } inForce && HearsQuorum(inForce.Configuration, self);
-
-    public bool HearsQuorum(Configuration configuration, Member self)
+    public bool HasHeartbeatsOfQuorum(Configuration configuration, Member self)
     {
         if (State != NodeState.Running)
             return false;
         var quorum = new Quorum(configuration);
         foreach (var voter in configuration.Voters)
         {
-            if (voter == self || IsHeard(voter.Id))
+            if (voter == self || Peers.HasRecentHeartbeat(voter.Id))
                 quorum.Add(voter.Id);
         }
         return quorum.Count >= Math.Max(configuration.Rule.Phase1, configuration.Rule.Phase2);
     }
 
-    public sealed record Phase(NodeState State, string? Reason);
+    /// <param name="Lineage">Known once the node has run.</param>
+    public sealed record Phase(NodeState State, string? Reason, Lineage Lineage = default)
+    {
+        public bool IsFinal => State is NodeState.Refused or NodeState.Failed;
+    }
 
-    public sealed record Heard(Incarnation Incarnation, long At, string? Http, string Address, uint OpenEpoch, bool IsLagging = false);
+    /// <param name="Removed">The incarnations that must stay out, because an operator has removed them.</param>
+    public sealed record MemberHistory(ImmutableHashSet<Member> Named, ImmutableHashSet<Member> Removed);
 }

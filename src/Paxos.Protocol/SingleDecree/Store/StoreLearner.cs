@@ -8,9 +8,9 @@ namespace Paxos.Protocol.SingleDecree;
 /// Invariant: no row and no position is passed on before a mark covers it, because a store that lost rows would reuse their positions.
 /// Each commit is followed by its mark, so the <see cref="Outbox"/> enforces this.
 /// </remarks>
-/// <param name="hears">Returns false for a node that is down. It affects only the speed.</param>
+/// <param name="isUp">Returns false for a node that is down. It affects only the speed.</param>
 /// <param name="burstPages">The maximum number of pages that answer one request.</param>
-internal sealed class StoreLearner(Member self, IChosenStore store, int pageBytes, Predicate<NodeId> hears, int burstPages = 1)
+internal sealed class StoreLearner(Member self, IChosenStore store, int pageBytes, Predicate<NodeId> isUp, int burstPages = 1)
 {
     private readonly BurstSize bursts = new(burstPages);
     private readonly SortedDictionary<NodeId, Announced> announced = [];
@@ -176,7 +176,7 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
 
     // Only one source is read at full speed, because its end moves the other cursors too. A stalled source may wait at a hole.
     private Member? NextSource() => announced.Values
-        .Where(last => IsBehind(last.Source) && hears(last.Source.Id))
+        .Where(last => IsBehind(last.Source) && isUp(last.Source.Id))
         .Where(last => !last.IsStalled || store.State.CursorOf(last.Source) > last.Cursor)
         .MaxBy(last => store.State.CursorOf(last.Source))?.Source;
 

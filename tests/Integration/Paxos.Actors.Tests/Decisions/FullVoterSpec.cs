@@ -14,7 +14,7 @@ public sealed class FullVoterSpec
         await using var cluster = await Simulated.StartAsync(StoredDecisions.SmallReserve);
         await cluster.SetFreeSpaceAsync("c", mebibytes: 0);
         var names = await cluster.DecideManyAsync(100, new string('n', 400));
-        await cluster.UntilAsync(() => cluster["c"].DecisionBoard.IsFull, "c is full");
+        await cluster.UntilAsync(() => cluster["c"].DecisionBoard.Store.IsFull, "c is full");
         var votes = cluster.Network.Watch<Promise>(from: "c");
         names.AddRange(await cluster.DecideManyAsync(20));
         Assert.Equal(0, votes.Fired);

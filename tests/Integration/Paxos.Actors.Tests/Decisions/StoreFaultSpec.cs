@@ -132,7 +132,7 @@ public sealed class StoreFaultSpec
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
         cluster.DiskOf("b").Fill();
         await cluster.DecideManyAsync(3);
-        await cluster.UntilAsync(() => cluster["b"].DecisionBoard.Trouble is not null, "the store has failed");
+        await cluster.UntilAsync(() => cluster["b"].DecisionBoard.Store.Trouble is not null, "the store has failed");
         await cluster.SetFreeSpaceAsync("b", mebibytes: 1000);
         cluster.DiskOf("b").Heal();
         await cluster.UntilAsync(() => cluster["b"].Status.IsReady, "b is ready");
@@ -165,7 +165,7 @@ public sealed class StoreFaultSpec
         disk.Space = new(600 << 10, TotalBytes: 1L << 40);
         await cluster.StoresHaveAsync(100, late);
         await cluster.UntilAsync(() => cluster[late].Status.HasSettled, "the node has its vote");
-        Assert.Null(cluster[late].DecisionBoard.Notice);
+        Assert.Null(cluster[late].DecisionBoard.Reported.Notice);
     });
 
     [Fact]

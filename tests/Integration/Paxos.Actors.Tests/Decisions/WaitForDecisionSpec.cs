@@ -29,7 +29,7 @@ public sealed class WaitForDecisionSpec
         {
             await cluster.SetFreeSpaceAsync("c", mebibytes: 0);
             await cluster.DecideManyAsync(100, new string('n', 400));
-            await cluster.UntilAsync(() => cluster["c"].DecisionBoard.IsFull, "c is full");
+            await cluster.UntilAsync(() => cluster["c"].DecisionBoard.Store.IsFull, "c is full");
         }
         if (trouble is "no quorum")
             Array.ForEach(["a", "b"], cluster.Network.Isolate);

@@ -120,9 +120,9 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
     {
         Node.Board.Disk.Measure(Log);
         var hasRoom = !Node.Board.Disk.IsNear || (isFinal && finalBytes <= Node.Board.Disk.RestBytes);
-        if (!hasRoom && Board.Notice is null)
+        if (!hasRoom && Board.Reported.Notice is null)
             Log.Warning(DiskReserve.MigrationWaits);
-        Board.ImportNotice = hasRoom ? null : DiskReserve.MigrationWaits;
+        Board.Reported.ImportNotice = hasRoom ? null : DiskReserve.MigrationWaits;
         return hasRoom;
     }
 
@@ -144,7 +144,8 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
         }
         else
         {
-            (Board.IsImporting, Board.ImportNotice, pauseTicks) = (false, null, TicksBetweenPasses);
+            Board.PublishMostlyImported();
+            (Board.Reported.ImportNotice, pauseTicks) = (null, TicksBetweenPasses);
             Rewind();
         }
     }
@@ -157,7 +158,8 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
 
     private void ReportEnd()
     {
-        (Board.IsImporting, Board.ImportNotice) = (false, null);
+        Board.PublishMostlyImported();
+        Board.Reported.ImportNotice = null;
         Context.Parent.Tell(new OldFormatProgress(IsImported: true));
     }
 }

@@ -41,11 +41,11 @@ internal sealed class OldFormat(GroupContext group, KnownValues known, IActorCon
                 votingEpoch = votes.HasStore ? 0 : votes.Epoch;
                 roles.Tell(new VotesIn(votingEpoch));
                 if (votes.HasStore)
-                    roles.Tell(FinishImport.Instance);
+                    Finish();
                 return false;
             case Relayed { Told: PageWanted { HasStore: true } page } wanted:
                 pages[page.To] = wanted;
-                roles.Tell(FinishImport.Instance);
+                Finish();
                 return true;
             case Relayed { Told: PageWanted or CopiesArrived { HasStore: false } } or CollectNames:
                 roles.Tell(message, sender);
@@ -99,8 +99,15 @@ internal sealed class OldFormat(GroupContext group, KnownValues known, IActorCon
             roles.Tell(new ForInstance(RoleNames.Acceptor, name, new Delivery(group.Node.Self.Id, name, new Learn())));
     }
 
+    private void Finish()
+    {
+        Assertion.Holds(votingEpoch == 0, Assertion.ChosenStaysChosen, "The last pass of the import begins while the old acceptors vote.");
+        roles.Tell(FinishImport.Instance);
+    }
+
     private void End()
     {
+        Assertion.Holds(votingEpoch == 0, Assertion.ChosenStaysChosen, "The import has ended while the old acceptors vote.");
         // Not Stop, because the requests in its mailbox must get their answers.
         roles.Tell(PoisonPill.Instance);
         foreach (var page in pages.Values)

@@ -87,8 +87,11 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
                 break;
             case Delivery { Message: RangeStored answer } delivery when retirer is not null:
                 retirer.On(delivery.From, answer);
-                if (retirer.HasQuorum && !retirer.Silent.Any(member => member == Node.Self.Id || Node.Board.IsHeard(member)))
+                if (retirer.HasQuorum
+                    && !retirer.Silent.Any(member => member == Node.Self.Id || Node.Board.Peers.HasRecentHeartbeat(member)))
+                {
                     Context.Stop(Self);
+                }
                 break;
         }
     }

@@ -1,0 +1,40 @@
+using Paxos.Actors.Platforms;
+using Paxos.Protocol;
+using Paxos.Protocol.Groups;
+
+namespace Paxos.Actors.State;
+
+/// <summary>Collects from the actors of one log whether this node keeps up with it. Any thread may use it.</summary>
+/// <remarks>
+/// It has a lock, because a message for each slot would cost throughput. The protocol sees its verdict only in this node's heartbeat,
+/// where it says whether a learner is fit for a vote. The leader checks the learner's progress again before it promotes the learner.
+/// </remarks>
+internal sealed class LogReadiness(CatchUp catchUp, Platform platform)
+{
+    /// <summary>Why the last write to the journal failed, whichever role made it. Null: it succeeded.</summary>
+    public string? JournalTrouble { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    public void OnChosen(ulong slot, bool isFromPeer)
+    {
+        lock (catchUp)
+            catchUp.OnChosen(slot, isFromPeer, platform.NowMs);
+    }
+
+    public void OnApplied(ulong slot)
+    {
+        lock (catchUp)
+            catchUp.OnApplied(slot, platform.NowMs);
+    }
+
+    public void OnLearnerStopped()
+    {
+        lock (catchUp)
+            catchUp.OnLearnerStopped();
+    }
+
+    public string? WhyNotReady(GroupState state, NodeId self)
+    {
+        lock (catchUp)
+            return state.Fault ?? JournalTrouble ?? state.WhyNotReady(self, catchUp, platform.NowMs);
+    }
+}

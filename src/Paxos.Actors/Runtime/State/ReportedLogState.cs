@@ -1,0 +1,17 @@
+using Paxos.Actors.Monitoring;
+
+namespace Paxos.Actors.State;
+
+/// <summary>What the status and the metrics say about one log. No protocol depends on it. Any thread may use it.</summary>
+internal sealed class ReportedLogState
+{
+    public LogCounts Counts { get; } = new();
+
+    public ReplicaNotices Notices { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new();
+
+    /// <summary>The slot up to which the journal's entries are deleted.</summary>
+    public ulong Trimmed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>The memory of the idempotency keys.</summary>
+    public long KeyBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+}

@@ -1,0 +1,34 @@
+using System.Collections.Concurrent;
+using Paxos.Actors.Monitoring;
+using Paxos.Protocol;
+
+namespace Paxos.Actors.State;
+
+/// <summary>What the status, the metrics and the log lines say about the node. No protocol depends on it. Any thread may use it.</summary>
+internal sealed class ReportedNodeState(TimeProvider time)
+{
+    public CallTimes Calls { get; } = new(time);
+
+    public DamageBoard Damage { get; } = new();
+
+    /// <inheritdoc cref="NodeStatus.Notices"/>
+    public IReadOnlyList<string> Notices { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
+    /// <inheritdoc cref="NodeStatus.Healing"/>
+    public HealingStatus? Healing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    public Func<long?>? JournalBytes { get; init; }
+
+    /// <summary>Returns the free space on the disk of the data directory, in bytes. Null: it is unknown.</summary>
+    public Func<long?>? FreeBytes { get; init; }
+
+    /// <summary>Why each peer could not be reached when it last was silent.</summary>
+    public ConcurrentDictionary<NodeId, string> Problems { get; } = new();
+
+    /// <summary>Why this node ignores another one, and what to do. Null: it does not.</summary>
+    public ConcurrentDictionary<NodeId, string?> Conflicts { get; } = new();
+
+    /// <summary>Returns why the peer is silent. Null: it is not, or the cause is unknown.</summary>
+    public string? ProblemOf(NodeId peer, PeerBoard peers) =>
+        peers.HasJustStarted || peers.HasRecentHeartbeat(peer) ? null : Problems.GetValueOrDefault(peer);
+}
