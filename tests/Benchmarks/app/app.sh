@@ -12,7 +12,7 @@ build_app() {
   cp "$here/app/Load.cs" "$app_folder"
   # The ports and the journal become arguments. Without a journal, the app has no node.
   # shellcheck disable=SC2016 # The backticks are Markdown.
-  sed -n '/^```csharp$/,/^```$/{/```/!p}' "$root/README.md" | sed -E \
+  sed -n '/^```csharp$/,/^```$/{/^```$/q;/```/!p}' "$root/README.md" | sed -E \
     -e 's/\["(.)"\] = "127[^"]*"/["\1"] = builder.Configuration["\1"]!/g' \
     -e 's/PaxosJournal\.Segments/builder.Configuration.GetValue<PaxosJournal>("journal")/' \
     -e 's/akka => akka\.WithPaxos/akka => _ = builder.Configuration["journal"] == "none" ? akka.WithTimer() : akka.Tuned().WithPaxos/' \

@@ -15,15 +15,15 @@ public sealed class ReadmeTests
     private static string GlobalUsings => Blocks("docs/guide/hosting.md", 6)[1];
 
     [Fact]
-    public void The_example_in_the_README_compiles() => Compile(WebUsings, Program(Blocks("README.md", 1)));
+    public void The_example_in_the_README_compiles() => Compile(WebUsings, Program(Blocks("README.md", 2)[0]));
 
     [Fact]
     public void The_page_on_hosting_begins_with_the_example_of_the_README() =>
-        Assert.Equal(Blocks("README.md", 1)[0], Blocks("docs/guide/hosting.md", 6)[0]);
+        Assert.Equal(Blocks("README.md", 2)[0], Blocks("docs/guide/hosting.md", 6)[0]);
 
     [Theory]
     [InlineData("guide/actors.md", 2)]
-    [InlineData("guide/akka-cluster.md", 6)]
+    [InlineData("guide/akka-cluster.md", 7)]
     [InlineData("guide/app.md", 4)]
     [InlineData("guide/hosting.md", 6)]
     [InlineData("guide/leases.md", 1)]
@@ -59,7 +59,7 @@ public sealed class ReadmeTests
     [Fact]
     public void The_examples_for_a_lease_compile()
     {
-        var blocks = Blocks("docs/guide/akka-cluster.md", 6);
+        var blocks = Blocks("docs/guide/akka-cluster.md", 7);
         Compile(
             WebUsings,
             blocks[1],
@@ -70,9 +70,10 @@ public sealed class ReadmeTests
                 blocks[2],
                 blocks[3],
                 blocks[4],
+                blocks[5],
                 Blocks("docs/operations/self-healing.md", 1)[0],
                 "});",
-                blocks[5]));
+                blocks[6]));
     }
 
     [Fact]
@@ -88,7 +89,7 @@ public sealed class ReadmeTests
 
     // The other examples of this page are files in Paxos.TestKit.Tests.
     [Fact]
-    public void The_example_for_specs_in_real_time_compiles() => Compile(Program(Blocks("docs/guide/testkit.md", 6)[^1]));
+    public void The_example_for_specs_in_real_time_compiles() => Compile(Program(Blocks("docs/guide/testkit.md", 8)[^1]));
 
     private static string[] Blocks(string page, int count)
     {

@@ -29,6 +29,13 @@ public sealed class DocumentTests
         File.ReadAllText(Path.Combine(Repository.Root, "src", "Paxos.TestKit", "README.md")),
         StringComparison.Ordinal);
 
+    [Fact]
+    public void The_README_of_the_repository_shows_the_method_of_that_spec()
+    {
+        var shown = File.ReadAllText(Path.Combine(Repository.Root, "README.md")).Split("```csharp\n")[2].Split("```")[0];
+        Assert.Contains(shown, Code("LostPromisesSpec.cs").Replace("\n    ", "\n", StringComparison.Ordinal), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(1, nameof(BoxOffice), nameof(KeyedBoxOffice))]
     [InlineData(2, nameof(ReportWriter), nameof(FencedReportWriter))]
