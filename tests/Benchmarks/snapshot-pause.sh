@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
 # Measures how long a snapshot stops the log of a cluster with many registers, while clients write at a rate that the nodes can easily
 # handle. The first run takes no snapshots.
-# usage: [CONFIG=FILE] snapshot-pause.sh [KEYS=1000000] [WRITES=30000]    CONFIG: default ../External/Faults/sqlite-journal.conf
+# usage: [CONFIG=FILE] snapshot-pause.sh [KEYS=1000000] [WRITES=30000]
 # Exits with 1 if a snapshot stopped the log for more than 50 ms.
-export CONFIG=${CONFIG:-$(dirname "$0")/../External/Faults/sqlite-journal.conf}
 . "$(dirname "$0")/cluster.sh"
 keys=$(number "${1:-$(sized 1000000 100)}" KEYS)
 writes=$(number "${2:-$(sized 30000 500)}" WRITES)

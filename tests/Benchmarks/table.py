@@ -23,10 +23,11 @@ SYSTEMS = {
     "ours-zookeeper": "ours, ZooKeeper's client",
     "etcd": "etcd",
     "zookeeper": "ZooKeeper",
+    "dotnext": "DotNext",
     "floor": "floor",
 }
 RATIOS = [
-    ("app", "ours"), ("app", "etcd"), ("app", "app-tuned"),
+    ("app", "ours"), ("app", "etcd"), ("app", "app-tuned"), ("app", "dotnext"),
     ("ours-raft", "ours"), ("ours-groups", "ours"), ("ours", "ours-sqlite"), ("ours", "floor"),
     ("ours", "ours-dotnetty"), ("ours", "ours-pool"),
     ("ours", "etcd"), ("ours-raft", "etcd"), ("ours-sql", "etcd"),

@@ -50,7 +50,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
           node = n{{node}}
           bootstrap = on
           data-dir = "{{directory.FullName}}/{{node}}"
-          journal-plugin = "paxos.sqlite-journal"
+          journal-plugin = "paxos.segment-journal"
           members { {{string.Join(", ", addresses.Select((address, i) => $"n{i}.address = \"{address}\""))}} }
         }
         """).WithFallback(PaxosExtension.RemotingConfig());
