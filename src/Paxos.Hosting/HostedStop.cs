@@ -30,7 +30,9 @@ internal sealed class HostedStop : IExtension
         if (services.GetService<IHostApplicationLifetime>() is not { } lifetime
             || HostProgress.Observe(services.GetService<IHost>()) is not { } host)
         {
-            system.Log.Info("This app has no generic host, so Paxos does not wait for its hosted services when it stops.");
+            system.Log.Info(
+                "Paxos does not wait for the hosted services when it stops, because it cannot find their list. Either this app has no "
+                + "generic host, or this version of .NET keeps the list elsewhere.");
             return;
         }
         var stop = OrderlyStop.Of(system);

@@ -30,7 +30,7 @@ internal sealed class DecisionCall(bool hasProposer, uint turn = 0)
     /// Returns the proposer that gets the call next. Asking several is safe, because a name is decided only once. But the message may
     /// arrive late, so no refusal proves that the value will not be proposed.
     /// </summary>
-    /// <param name="heard">The proposers that this node hears. Asking a silent one would only make the outcome unknown.</param>
+    /// <param name="heard">The proposers with a recent heartbeat. Asking a silent one would only make the outcome unknown.</param>
     public NodeId? HandOn(IReadOnlyList<NodeId> heard)
     {
         if (heard.Count == 0)

@@ -1,6 +1,6 @@
 namespace Paxos.Protocol.SingleDecree;
 
-/// <summary>What a node knows about the decisions of a member that it hears.</summary>
+/// <summary>What a node knows about the decisions of a member with a recent heartbeat.</summary>
 /// <param name="Obstacle">Why the member could not finish its part in a change of the voters, and what to do. Null: it could.</param>
 internal readonly record struct StoreCondition(bool HasRoom, string? Obstacle);
 

@@ -8,7 +8,7 @@ using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
-/// <summary>Logs which nodes fall silent and which are heard again.</summary>
+/// <summary>Logs which nodes fall silent and which come back.</summary>
 internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
