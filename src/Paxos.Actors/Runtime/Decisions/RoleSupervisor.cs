@@ -90,6 +90,19 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
+        try
+        {
+            Route(message);
+        }
+        catch (InvariantException broken)
+        {
+            log.Error(broken, "An invariant of the decisions is broken.");
+            Context.Parent.Tell(new Damaged($"{broken.Message} This is a bug in Paxos. Keep the node's log file, and restart the node."));
+        }
+    }
+
+    private void Route(object message)
+    {
         if (old?.Takes(message, Sender, isAcceptor: epochs is not null) == true)
             return;
         switch (message)

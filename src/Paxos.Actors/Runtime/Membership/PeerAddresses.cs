@@ -69,9 +69,9 @@ internal sealed class PeerAddresses(NodeContext node, AddressFile file)
                 Use(peer, known[(known.IndexOf(address!) + 1) % known.Count]);
             if (address is not null && !node.Board.Peers.HasRecentHeartbeat(peer))
             {
-            node.Board.Reported.Problems[peer] =
-                string.Join(" and at ", known.Select(where => $"{where}: {node.Transport.ProblemAt(where) ?? "no answer"}"));
-        }
+                node.Board.Reported.Problems[peer] =
+                    string.Join(" and at ", known.Select(where => $"{where}: {node.Transport.ProblemAt(where) ?? "no answer"}"));
+            }
         }
     }
 

@@ -7,7 +7,7 @@ namespace Paxos.Actors.State;
 /// <inheritdoc cref="StatusBoard" path="/remarks"/>
 internal sealed class DecisionBoard
 {
-    private volatile RoleFacts roles = new(Known: null, HasStore: false, HasOldRecords: false);
+    private volatile RoleFacts roles = new(Known: null, HasStore: false, HasOldRecords: true);
     private volatile StoreFacts store = new();
     private volatile OpenedEpoch opened = new(0, HasStore: false);
     private volatile bool isMostlyImported;
@@ -25,13 +25,14 @@ internal sealed class DecisionBoard
 
     /// <summary>LearnerActor writes it after each turn.</summary>
     /// <remarks>
-    /// A stale value can begin a change of the voters early or late. That is safe, because a new voter copies what it lacks before it
-    /// votes. An acceptor with a stale value opens a few more instances, for which the disk's reserve has room.
+    /// A stale value can begin a change of the voters early or late. An early change cannot lose a decision, because a voter copies what it
+    /// lacks before it votes. It only pauses decisions until then. An acceptor with a stale value opens a few more instances, for which
+    /// the disk's reserve has room.
     /// </remarks>
     public StoreFacts Store => store;
 
     /// <summary>The bytes of the open instances. AcceptorActor writes it.</summary>
-    /// <remarks>It only makes new calls wait, and the acceptor has a limit of its own.</remarks>
+    /// <remarks>A stale value admits or refuses a few more calls. The acceptor has a limit of its own.</remarks>
     public long OpenBytes => Volatile.Read(ref openBytes);
 
     public KnownValues? Known => roles.Known;

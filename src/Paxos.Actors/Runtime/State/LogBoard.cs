@@ -21,12 +21,15 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
 
     public LogReadiness Readiness { get; } = new(catchUp, platform);
 
-    /// <summary>The leader and the configuration, as far as this node knows. LogSupervisor writes it.</summary>
+    /// <summary>The leader and the configuration, as far as this node knows. The supervisor of the current opening writes it.</summary>
     /// <remarks>A stale value admits or refuses a call a moment too long. The leader checks each command again.</remarks>
     public GroupState State => opening.State;
 
     /// <summary>LogLearnerActor writes it after each step.</summary>
-    /// <remarks>A stale value is too early, so the node seems to lag. An earlier time of the log only makes a retry more careful.</remarks>
+    /// <remarks>
+    /// The log has reached each value that was ever published, although a learner that restarts publishes lower ones again. So a stale
+    /// value is never ahead of the log. The node then seems to lag, and an early time of the log only makes a retry more careful.
+    /// </remarks>
     public AppliedLog Progress => progress;
 
     public ulong Chosen => progress.Chosen;
@@ -34,7 +37,7 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     public ulong Applied => progress.Applied;
 
     /// <summary>The log rules that the learner has applied. The learner's ReplicaReport writes them.</summary>
-    /// <remarks>A log never lowers its rules. So a stale value only refuses a newer kind of call a moment longer.</remarks>
+    /// <remarks>A log never lowers them, so a stale value is at most too low. That refuses a newer kind of call a moment longer.</remarks>
     public ulong Rules => inForce.Rules;
 
     /// <summary>The version of the state machine that the learner has applied.</summary>

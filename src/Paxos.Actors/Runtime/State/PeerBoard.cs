@@ -28,8 +28,8 @@ internal sealed record PeerHeartbeat(Member Member, string Address, string? Http
 
 /// <summary>The facts from the heartbeats of the other nodes. FormationActor writes all of them, and any thread may read them.</summary>
 /// <remarks>
-/// A stale value is safe, because a reader cannot tell it from a heartbeat that is still on the network. No vote depends on these facts.
-/// They choose whom to ask, and when to begin a change of the members.
+/// A stale value is safe, because a reader cannot tell it from a heartbeat that is still on the network, and the protocols tolerate any
+/// delay of that.
 /// </remarks>
 internal sealed class PeerBoard(PaxosSettings settings, TimeProvider time)
 {

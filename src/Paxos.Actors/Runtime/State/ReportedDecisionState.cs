@@ -1,6 +1,6 @@
 namespace Paxos.Actors.State;
 
-/// <summary>What the status says about the decisions. No protocol depends on it. Any thread may use it.</summary>
+/// <summary>What the status and its readiness say about the decisions. No protocol depends on it. Any thread may use it.</summary>
 internal sealed class ReportedDecisionState(DecisionBoard board)
 {
     /// <summary>True if the node had a store at its start. It is then not ready until it has opened the store.</summary>

@@ -14,7 +14,7 @@ internal sealed record StoreFacts
     /// <summary>True if the store takes no more rows. The acceptor then opens no instances, but answers reads.</summary>
     public bool IsFull { get; init; }
 
-    /// <summary>Why the store cannot be written, or null. The acceptor then soon takes no new names.</summary>
+    /// <summary>Why the store cannot be written, or null. The learner then has no turns, so the other facts are old.</summary>
     public string? Trouble { get; init; }
 
     /// <summary>The damage in the store, with its remedy, or null.</summary>
@@ -28,5 +28,6 @@ internal sealed record StoreFacts
 
     /// <inheritdoc cref="StoreCondition.Obstacle"/>
     public string? Obstacle =>
-        Damage ?? (Lags ? CopyWait : null) ?? (IsFarBehind ? "It is still copying them. Try again when it has caught up." : null);
+        Damage ?? Trouble ?? (Lags ? CopyWait : null)
+        ?? (IsFarBehind ? "It is still copying them. Try again when it has caught up." : null);
 }

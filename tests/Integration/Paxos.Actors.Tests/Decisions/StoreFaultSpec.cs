@@ -138,6 +138,24 @@ public sealed class StoreFaultSpec
         await cluster.UntilAsync(() => cluster["b"].Status.IsReady, "b is ready");
     });
 
+    [Fact]
+    public Task A_change_that_needs_a_store_which_has_failed_does_not_begin() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        await cluster.DecideManyAsync(1);
+        await cluster.StoresHaveAsync(1, "a", "b", "c");
+        var follower = cluster.Up.First(node => cluster["a"].Status.Groups[0].Leader.ToString() != node);
+        var (caller, leaving) = (cluster.Up.First(node => node != follower), cluster.Up.Last(node => node != follower));
+        cluster.DiskOf(follower).Fill();
+        await cluster[caller].DecideAsync("color", "blue");
+        await cluster.UntilAsync(() => cluster[follower].DecisionBoard.Store.Trouble is not null, "the store has failed");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+
+        var refused = await Assert.ThrowsAsync<MembershipRefusedException>(() => cluster[caller].Members.RemoveAsync(new(leaving)));
+        Assert.Contains($"needs the decisions of node {follower}", refused.Message, StringComparison.Ordinal);
+        Assert.Equal("round", await cluster[caller].DecideAsync("shape", "round"));
+    });
+
     [Theory]
     [InlineData("c")]
     [InlineData("d")]
