@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154,SC2004 # cluster.sh defines the variables, and reads the associative array pids.
+# shellcheck shell=bash disable=SC2154,SC2034,SC2004 # cluster.sh defines the variables, and reads the associative array pids.
 # Builds, starts and measures three nodes of DotNext.Net.Cluster, with its TCP transport. compare sources this file.
 # DotNext takes writes only on its leader, so all callers run inside that process.
 dotnext_version=6.12.2

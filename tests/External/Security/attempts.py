@@ -461,6 +461,7 @@ def load():
 def plain_text():
     answer = cluster.exchange(cluster.http('a'), 'GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n')
     expect('HTTP/1.1 200' not in answer, answer)
+    logged('Cannot determine the frame size', 'a')
     return 'closed'
 
 
