@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Lookups;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
