@@ -59,9 +59,9 @@ public sealed class DocumentTests
                 await BoxOffice.BookAsync(cluster[node], $"seats/{number}", "ann"), $"seats/{number} was free, but was refused."));
         }));
 
-        Assert.Matches(
-            @"(?s)(seats/\d+) was free.*needs [12] of.*'\1'[^\n]*→ OutcomeUnknownException.*'\1'[^\n]*→ nothing changed",
-            failed.Message);
+        // The chart is that of the shorter run, which may fail for another seat. Its message is the last one.
+        var seat = Regex.Matches(failed.Message, @"(seats/\d+) was free")[^1].Groups[1].Value;
+        Assert.Matches($@"(?s)needs [12] of.*'{seat}'[^\n]*→ OutcomeUnknownException.*'{seat}'[^\n]*→ nothing changed", failed.Message);
     }
 
     [Fact]
