@@ -46,7 +46,7 @@ internal sealed class Shrinker(SpecRun failed, int maxRuns, Func<IReadOnlyList<R
             .Select(frame => (frame.GetFileName(), (int?)frame.GetFileLineNumber()))
             .FirstOrDefault();
 
-        static HashSet<string> WordsOf(Exception failure) => [.. AppEvent.WordsOf(failure.Message.Split('\n')[0])];
+        static HashSet<string> WordsOf(Exception failure) => [.. Wording.WordsOf(failure.Message.Split('\n')[0])];
     }
 
     // The later parts come first, because the bug is often just before the failure.

@@ -1,6 +1,5 @@
 using System.IO.Hashing;
 using System.Text;
-using System.Text.RegularExpressions;
 
 namespace Paxos.TestKit.Clusters;
 
@@ -18,16 +17,11 @@ internal enum Moment
 }
 
 /// <param name="Text">What the app did, without the outcome.</param>
-internal sealed partial record AppEvent(string Process, Moment Moment, string Text)
+internal sealed record AppEvent(string Process, Moment Moment, string Text)
 {
-    /// <summary>Equal for events whose texts differ only in numbers and single letters. They usually come from one line of code.</summary>
-    public ushort Shape => (ushort)XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(string.Concat(WordsOf(Text))));
+    /// <summary>Equal for events with the same <see cref="Wording"/>.</summary>
+    public ushort Shape => (ushort)XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(Wording.Of(Text)));
 
     /// <summary>The first word, such as "write" or the name of a state machine.</summary>
-    public string Verb => Word().Match(Text).Value;
-
-    public static IEnumerable<string> WordsOf(string text) => Word().Matches(text).Select(word => word.Value);
-
-    [GeneratedRegex(@"\b\p{L}{2,}\b")]
-    private static partial Regex Word();
+    public string Verb => Wording.WordsOf(Text).FirstOrDefault("");
 }

@@ -129,7 +129,7 @@ internal sealed partial class Story
     }
 
     // Of a call, only the outcome counts.
-    private static string WordingOf(StoryLine line) => string.Concat(AppEvent.WordsOf($"{line.Event.What}".Split('→')[^1]));
+    private static string WordingOf(StoryLine line) => Wording.Of($"{line.Event.What}".Split('→')[^1]);
 
     // A small number occurs everywhere, so "order 17" matches only lines that also say "order".
     private static bool Mentions(string text, Match name) =>
