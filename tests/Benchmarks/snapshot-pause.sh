@@ -3,6 +3,7 @@
 # handle. The first run takes no snapshots.
 # usage: [CONFIG=FILE] snapshot-pause.sh [KEYS=1000000] [WRITES=30000]
 # Exits with 1 if a snapshot stopped the log for more than 50 ms.
+export CONFIG=${CONFIG:-/dev/null} # so that the nodes read more.conf
 . "$(dirname "$0")/cluster.sh"
 keys=$(number "${1:-$(sized 1000000 100)}" KEYS)
 writes=$(number "${2:-$(sized 30000 500)}" WRITES)
@@ -10,7 +11,6 @@ rate=500 # writes per second; at this rate, a slot holds one or two writes
 limit_ms=50
 needed=$(sized 3 1) # snapshots of each node
 cp "$work/more.conf" "$work/given.conf"
-
 
 measure() { # WHAT SETTINGS
   local id leads result slots quick longest=0
