@@ -126,10 +126,11 @@ public sealed class FailureReportTests
         {
             var channel = Channel.CreateUnbounded<string>();
             var read = channel.Reader.ReadAsync().AsTask();
+            var ran = new TaskCompletionSource();
+            // Before the write, because the continuation of a completed read would run on this thread.
+            read.ContinueWith(_ => ran.SetResult(), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
             channel.Writer.TryWrite("x");
             // Without the wait, the run could end before the real thread has started.
-            var ran = new TaskCompletionSource();
-            read.ContinueWith(_ => ran.SetResult(), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
             ran.Task.Wait();
         }
     }
