@@ -21,6 +21,7 @@ public sealed class LossWithoutPoolSpec
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task All_holders_hear_of_their_loss_without_the_pool_although_each_blocks()
     {
         var port = FreePorts.Take(1)[0];

@@ -65,6 +65,7 @@ public sealed class FailedCommandSpec
     [InlineData(Fault.OneSyncFails, false)]
     [InlineData(Fault.DiskFills, true)]
     [InlineData(Fault.OtherException, true)]
+    [Trait("Tier", "ci")]
     public Task A_restore_or_a_recovery_names_the_cause_and_can_be_repeated(Fault fault, bool recovers) => VirtualTime.RunAsync(async () =>
     {
         using var temporary = new TemporaryDirectory();

@@ -23,6 +23,7 @@ public sealed class ClientFailoverSpec
 
     [Theory]
     [MemberData(nameof(Faults))]
+    [Trait("Tier", "ci")]
     public Task Every_call_survives_the_loss_of_the_leader(string protocol, string fault) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"paxos.protocol = {protocol}", setup: Setup);

@@ -65,6 +65,7 @@ public sealed class HandOverSpec
 
     [Theory]
     [MemberData(nameof(Simulated.SqlJournals), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task Compaction_keeps_the_open_instances(string journal) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(

@@ -17,6 +17,7 @@ public sealed class StoreFaultSpec
     [InlineData("foreign", "belongs to incarnation")]
     [InlineData("UPDATE state SET checksum = 0", "its state")]
     [InlineData("DELETE FROM buckets; DELETE FROM names; DELETE FROM chosen WHERE position = 3", "row 3")]
+    [Trait("Tier", "ci")]
     public Task A_node_with_a_damaged_store_does_not_vote(string damage, string reason) => VirtualTime.RunAsync(async () =>
     {
         using var folder = new TemporaryDirectory();
@@ -159,6 +160,7 @@ public sealed class StoreFaultSpec
     [Theory]
     [InlineData("c")]
     [InlineData("d")]
+    [Trait("Tier", "ci")]
     public Task A_returning_or_new_voter_keeps_half_of_its_reserve(string late) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(StoredDecisions.SmallReserve);

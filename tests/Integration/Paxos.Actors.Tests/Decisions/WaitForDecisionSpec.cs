@@ -20,6 +20,7 @@ public sealed class WaitForDecisionSpec
 
     [Theory]
     [MemberData(nameof(Troubles))]
+    [Trait("Tier", "ci")]
     public Task A_wait_gets_the_value_and_proposes_none(string at, string trouble) => VirtualTime.RunAsync(async () =>
     {
         var rules = trouble is "old format" ? "paxos.log.newest-rules = 7\n" : "";

@@ -56,6 +56,7 @@ public sealed class DifferenceAdviceSpec
     [InlineData("paxos", true)]
     [InlineData("raft", true)]
     [InlineData("paxos", false)]
+    [Trait("Tier", "ci")]
     public Task If_all_snapshots_differ_the_state_of_the_chosen_node_survives(string protocol, bool doResultsDiffer) =>
         VirtualTime.RunAsync(async () =>
     {

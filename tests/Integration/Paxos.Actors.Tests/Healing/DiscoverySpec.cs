@@ -45,6 +45,7 @@ public sealed class DiscoverySpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task Duplicates_and_strangers_neither_stand_in_for_a_founder_nor_keep_it_from_founding() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create(Heals + Discovers("paxos", "aabbcde"));

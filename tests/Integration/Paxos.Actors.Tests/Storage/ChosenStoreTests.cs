@@ -45,6 +45,7 @@ public sealed class ChosenStoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void A_flipped_bit_is_never_a_wrong_answer_and_is_repaired()
     {
         var intact = Fill()[^1];
@@ -70,6 +71,7 @@ public sealed class ChosenStoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void No_set_of_stale_pages_makes_a_name_undecided()
     {
         var versions = Fill();

@@ -31,11 +31,12 @@ public sealed class DamageMatrixSpec
 
     [UnixTheory]
     [MemberData(nameof(Diagonal))]
+    [Trait("Tier", "ci")]
     public Task A_majority_serves_after_damage_and_a_task(string file, string damage, string task) => RunAsync(file, damage, task);
 
     [UnixTheory]
     [MemberData(nameof(Rest))]
-    [Trait("Tier", "ci")]
+    [Trait("Tier", "nightly")]
     public Task So_it_does_after_every_other_task(string file, string damage, string task) => RunAsync(file, damage, task);
 
     private static TheoryData<string, string, string> Cells(bool isDiagonal)

@@ -26,6 +26,7 @@ public sealed class LostFilesSpec
     [InlineData(SpecJournal.Segments, "segments/0000000001.journal", "overwritten")]
     [InlineData(SpecJournal.Sqlite, "journal.db", "replaced")]
     [InlineData(SpecJournal.Sql, "journal.db", "deleted")]
+    [Trait("Tier", "ci")]
     public Task A_node_without_its_file_stops_voting(string journal, string name, string fault) => VirtualTime.RunAsync(async () =>
     {
         using var folder = new TemporaryDirectory();

@@ -11,6 +11,7 @@ public sealed class SegmentFaultTests : IDisposable
     public void Dispose() => temporary.Dispose();
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void Each_confirmed_change_survives_and_each_failed_one_is_whole_or_absent()
     {
         var (failures, lostPages, deletedSegments) = (0, 0, 0L);

@@ -86,6 +86,7 @@ public sealed class SegmentStoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void Every_changed_byte_is_either_harmless_or_refused_with_the_name_of_its_file()
     {
         var whole = Fill();

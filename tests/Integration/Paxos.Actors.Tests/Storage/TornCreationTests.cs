@@ -10,6 +10,7 @@ public sealed class TornCreationTests
     [Theory]
     [InlineData(DataDirectory.StoreName)]
     [InlineData(DataDirectory.JournalName)]
+    [Trait("Tier", "ci")]
     public void A_new_file_opens_after_a_power_loss_at_any_sync(string name)
     {
         SqliteFileSystem.Install();
