@@ -98,7 +98,9 @@ internal static class MembersCommand
         await PrintAsync(run, settled ?? members);
         if (settled is not null)
             return ExitCode.Done;
-        await run.Error.WriteLineAsync($"{run.Name}: the change was made, but {joining.Missing}. It can still complete. Look with 'paxos members'.");
+        await run.Error.WriteLineAsync(
+            $"{run.Name}: the change was made, but {joining.Missing}. It can still complete. Look with 'paxos members'. "
+            + $"If node {request.Id} has a problem, its own 'paxos status' names it.");
         return ExitCode.Unknown;
     }
 
