@@ -83,12 +83,24 @@ internal sealed class FormationActor : JournaledActor
             AssumeSettings(genesis);
         SaveAssumedSettings();
         GoOn();
+        // A failed write may have reached the journal.
+        if (!IsWriting)
+            Node.Board.Reported.UnwrittenMembers = null;
     }
 
     protected override void Written(Event @event)
     {
+        Node.Board.Reported.UnwrittenMembers = null;
         Recover(@event);
         GoOn();
+    }
+
+    // This actor now stops, so the other nodes see only that its heartbeats end.
+    protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
+    {
+        Node.Board.Reported.UnwrittenMembers =
+            $"Node {Node.Self.Id} cannot write the members to the journal {JournalName}, and is silent until it can. {Explain(cause)}";
+        base.OnPersistFailure(cause, @event, sequenceNr);
     }
 
     protected override void OnCommand(object message)

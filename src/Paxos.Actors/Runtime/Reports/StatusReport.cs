@@ -33,7 +33,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             PreferredLeaders = board.Peers.Preferred.Named,
             Notices = now.State is NodeState.Refused or NodeState.Failed
                 ? []
-                : [.. board.Reported.Notices, .. board.Reported.Damage.Notices,
+                : [.. NoticesOfJournal(), .. board.Reported.Notices, .. board.Reported.Damage.Notices,
                     .. NoticesOfDecisions(), .. NoticesOfLeaders(), .. OfLogs()],
         };
 
@@ -113,6 +113,8 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
         var notices = log.Board.WhyNotReady(self.Id) is null ? all : all with { OtherSettings = null };
         return new VersionObstacles(log, self.Id, board.Hearing).Notice() is { } version ? notices.All.Append(version) : notices.All;
     }
+
+    private IEnumerable<string> NoticesOfJournal() => board.Reported.UnwrittenMembers is { } notice ? [notice] : [];
 
     private IEnumerable<string> NoticesOfDecisions() =>
         (board.Decisions.Reported.Notice ?? board.Disk.Notice) is { } notice ? [notice] : [];

@@ -53,6 +53,8 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     /// <summary>The oldest write in progress is durable.</summary>
     protected abstract void Written(Event @event);
 
+    protected bool IsWriting => writing > 0;
+
     protected ulong FirstRecord => (ulong)records.First;
 
     /// <summary>Records before this number may be missing.</summary>
@@ -147,9 +149,12 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         Node.Journal.OnWriteFailed(PersistenceId, durable);
         Log.Warning(
             "{0} could not write record {1} to the journal {2}; it starts again from what is there. {3}",
-            PersistenceId, sequenceNr, JournalName, StorageFault.IsDiskFull(cause) ? "The disk is full. Free some space." : cause.Message);
+            PersistenceId, sequenceNr, JournalName, Explain(cause));
         Context.System.EventStream.Publish(new JournalFailed(JournalName, cause));
     }
+
+    protected static string Explain(Exception cause) =>
+        StorageFault.IsDiskFull(cause) ? "The disk is full. Free some space." : cause.Message;
 
     // Akka would let the actor go on, with a state that contains the rejected event.
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)

@@ -14,6 +14,9 @@ internal sealed class ReportedNodeState(TimeProvider time)
     /// <inheritdoc cref="NodeStatus.Notices"/>
     public IReadOnlyList<string> Notices { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
+    /// <summary>Why the node cannot write the members to its journal. Null: it can.</summary>
+    public string? UnwrittenMembers { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <inheritdoc cref="NodeStatus.Healing"/>
     public HealingStatus? Healing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

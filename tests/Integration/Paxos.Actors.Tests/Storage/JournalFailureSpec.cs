@@ -115,6 +115,24 @@ public sealed class JournalFailureSpec
     });
 
     [Fact]
+    public Task A_node_that_cannot_write_a_change_of_the_members_says_why_it_is_silent() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(FailingWrites.OnTestJournal);
+        var unwritten = await FailingWrites.BeginAsync(cluster, "b", "configuration-known");
+        cluster.Join("d");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
+        await cluster["a"].Members.AddAsync(new("d"), "d:1");
+        await unwritten.FiredAsync();
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(10));
+        await cluster.UntilAsync(() => !cluster["b"].Status.IsReady, "b is not ready");
+        Assert.Contains("Node b cannot write the members to the journal", cluster["b"].Status.Missing, StringComparison.Ordinal);
+
+        await unwritten.StopAsync();
+        await cluster.ReadyAsync();
+        await cluster.UntilAsync(() => cluster["b"].Status.Notices.Count == 0, "b has no notice");
+    });
+
+    [Fact]
     public Task A_node_that_has_not_written_down_its_epoch_does_not_vote_and_is_not_said_to() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create(FailingWrites.OnTestJournal);
