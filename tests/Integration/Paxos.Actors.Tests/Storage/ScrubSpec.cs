@@ -10,7 +10,9 @@ public sealed class ScrubSpec
     [InlineData(100_000)]
     public Task The_scrub_keeps_its_rate(int rate) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync($"paxos.scrub {{ bytes-per-second = {rate}, pause = 1ms }}", nodes: 1);
+        // Half of the rate is for the segments and snapshots. With another journal, this node would have no such file.
+        await using var cluster = await Simulated.StartAsync(
+            $"{SpecJournal.Segments}\npaxos.scrub {{ bytes-per-second = {rate}, pause = 1ms }}", nodes: 1);
         await cluster.DecideManyAsync(200, new string('n', 400));
         var before = cluster["a"].Damage.ScrubbedBytes.Value;
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(30));
