@@ -30,7 +30,8 @@ namespace Paxos.Node.Http;
 [JsonSerializable(typeof(LeasePage))]
 internal sealed partial class Json : JsonSerializerContext
 {
-    public static Json Http { get; } = new(AdminJson.Plain(indented: false));
+    public static Json Http { get; } =
+        new(new JsonSerializerOptions(AdminJson.Plain(indented: false)) { Converters = { new Base64InPieces() } });
 
     /// <summary>Leaves out fields that are null.</summary>
     public static Json Compact { get; } =

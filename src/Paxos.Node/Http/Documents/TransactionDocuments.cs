@@ -20,7 +20,7 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
         var text = RequestBody.TextOf(body);
         try
         {
-            var document = string.IsNullOrWhiteSpace(text) ? null : Read(text);
+            var document = string.IsNullOrWhiteSpace(text) ? null : Read(Encoding.UTF8.GetBytes(text));
             WordsInBase64.Warn("if", document?.If?.Select(check => check?.Value), warn);
             WordsInBase64.Warn("then", document?.Then?.Select(step => step?.Value), warn);
             WordsInBase64.Warn("else", document?.Else?.Select(step => step?.Value), warn);
@@ -37,8 +37,9 @@ internal sealed record TransactionDocument(IReadOnlyList<CheckDocument?>? If, IR
         }
     }
 
-    // Programs send the exact form, which needs only one pass.
-    private static TransactionDocument? Read(string text)
+    // Programs send the exact form, which needs only one pass. For a string, the serializer would take three times its length from
+    // .NET's shared pool, which then keeps such a buffer for each thread.
+    private static TransactionDocument? Read(byte[] text)
     {
         var type = Json.Strict.TransactionDocument;
         try
