@@ -61,7 +61,9 @@ public sealed class DocumentTests
 
         // The chart is that of the shorter run, which may fail for another seat. Its message is the last one.
         var seat = Regex.Matches(failed.Message, @"(seats/\d+) was free")[^1].Groups[1].Value;
-        Assert.Matches($@"(?s)needs [12] of.*'{seat}'[^\n]*→ OutcomeUnknownException.*'{seat}'[^\n]*→ nothing changed", failed.Message);
+        Assert.Matches(
+            $@"(?s)seats/\d+ was free.*needs [12] of.*'{seat}'[^\n]*→ OutcomeUnknownException.*'{seat}'[^\n]*→ nothing changed",
+            failed.Message);
     }
 
     [Fact]
