@@ -32,7 +32,7 @@ internal sealed class DecisionBoard
     public StoreFacts Store => store;
 
     /// <summary>The bytes of the open instances. AcceptorActor writes it.</summary>
-    /// <remarks>A stale value admits or refuses a few more calls. The acceptor has a limit of its own.</remarks>
+    /// <remarks>With a stale value, the node admits or refuses a few calls too many. The acceptor enforces its own limit.</remarks>
     public long OpenBytes => Volatile.Read(ref openBytes);
 
     public KnownValues? Known => roles.Known;

@@ -46,7 +46,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     public GroupsMemory Memory { get; private set; } = new(settings.Log.Limits, []);
 
-    /// <summary>Whether the node takes part. EndpointActor writes it. When all actors have ended, a second fact overrides it.</summary>
+    /// <summary>Whether the node takes part. EndpointActor writes it. After all actors have ended, it is <see cref="afterEnd"/>.</summary>
     /// <remarks>
     /// A stale "running" only admits a call. The endpoint stops the roles itself, so the call gets no vote from this node.
     /// </remarks>

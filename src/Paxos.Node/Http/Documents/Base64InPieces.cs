@@ -9,6 +9,7 @@ namespace Paxos.Node.Http;
 /// </summary>
 internal sealed class Base64InPieces : JsonConverter<ReadOnlyMemory<byte>>
 {
+    // Each piece gives 4 KiB of text, so little room is left unused at the end of a socket's buffer.
     private const int PieceBytes = 3 * 1024;
 
     public override ReadOnlyMemory<byte> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
