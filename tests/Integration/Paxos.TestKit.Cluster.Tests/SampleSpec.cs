@@ -67,6 +67,62 @@ public sealed class SampleSpec(ITestOutputHelper output)
         await cluster.ReadyAsync();
         Assert.Equal(1, VirtualTime.CountOf(CoveredEvent.Restart));
     });
+
+    [Fact]
+    [Trait("Tier", "nightly")]
+    public async Task A_shard_that_is_placed_twice_works_again_after_its_holder_restarts()
+    {
+        var restarts = 0;
+
+        await VirtualTime.RunAsync(new VirtualTimeOptions { Seeds = 10 }, async () =>
+        {
+            // A coordinator that moves a shard stores the true places again.
+            var run = new SampleRun(isFenced: true, "akka.cluster.sharding.rebalance-interval = 1h");
+            await run.StartAsync();
+            await ForgetPlacesOfShardsAsync(run);
+
+            await run.AllWriteAgainAsync("a");
+
+            restarts += run.RestartsForShards;
+        });
+
+        // In some seeds, the gossip comes too late, or each shard gets its former place by chance.
+        output.WriteLine($"{restarts} restarts");
+        Assert.NotEqual(0, restarts);
+    }
+
+    private static async Task ForgetPlacesOfShardsAsync(SampleRun run)
+    {
+        var cluster = run.Cluster;
+        await cluster.ReadyAsync();
+
+        // The coordinator runs beside the counter. It cannot store where the first shard runs, and will try again when it resumes.
+        var old = run.CounterNode!;
+        cluster.Network.Isolate(old);
+        await run.ServeAsync(old, 0);
+        await Task.Delay(TimeSpan.FromSeconds(1), cluster.ClockOf(old));
+        cluster.Pause(old);
+        cluster.Network.Heal();
+        await cluster.UntilAsync(() => run.CounterNode != old, "the counter moves");
+
+        // A new process has not quarantined the removed node, so it accepts its gossip.
+        foreach (var node in cluster.Names.Where(node => node != old))
+        {
+            await run.RestartAsync(node);
+            await cluster.ReadyAsync(except: old);
+        }
+        await run.AllWriteAgainAsync(cluster.Names.First(node => node != old));
+
+        // That gossip replaces the places of the shards, and the next coordinator starts from it.
+        var coordinator = run.CounterNode!;
+        cluster.Resume(old);
+        await Task.Delay(TimeSpan.FromSeconds(8), cluster.ClockOf(coordinator));
+        await cluster.CrashAsync(old);
+        await cluster.CrashAsync(coordinator);
+        await run.RestartAsync(coordinator);
+        await run.RestartAsync(old);
+        await cluster.ReadyAsync();
+    }
 }
 
 internal static class FreshSeeds
