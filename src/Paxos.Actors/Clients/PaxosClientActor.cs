@@ -133,7 +133,11 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     private void OnReplies(Proto.Replies replies, IActorRef receptionist)
     {
         var address = AkkaTransport.Reachable(Context.System, receptionist.Path.Address);
+        var place = members.PlaceOf(address);
         members.OnAnswer(address, replies.SentTo);
+        // The member now reads another connection from this client, so the calls in the first one may be lost. Its pong selects it again.
+        if (current?.Address == address && members.PlaceOf(address) != place)
+            Leave(isFailing: true);
         // Another process now has this address. The earlier process has ended, and its open calls are lost.
         if (current?.Address == address && !current.Receptionist.Equals(receptionist))
             OnGone(address);

@@ -47,12 +47,23 @@ internal sealed class FakeMember
     /// <summary>The clock in the answers to pings. 0: the member sends no clock.</summary>
     public ulong ClockMs { get; set; }
 
+    /// <summary>The address at which the pings have arrived, according to their answers. Empty: the answers do not say.</summary>
+    public string ReachedAt { get; set; } = "";
+
     /// <summary>True: the member does not answer pings.</summary>
     public bool IsSilent { get; set; }
 
     public static Proto.Reply Succeed(Proto.Call call) => new() { Id = call.Id, Result = Done };
 
     public void Clear() => Got.Clear();
+
+    /// <summary>Returns another address that leads to this member, as its IP address does beside its name.</summary>
+    public string AddSpelling(SimulatedCluster cluster, string name)
+    {
+        cluster.StartApp(name);
+        cluster.System(name).ActorOf(Props.Create(() => new Forwarder($"{Address}/user/{ReceptionistActor.Name}")), ReceptionistActor.Name);
+        return $"akka.tcp://app@{name}:1";
+    }
 
     /// <summary>Replaces the receptionist, and keeps the connections.</summary>
     public async Task BeginAgainAsync(Func<Proto.Call, Proto.Reply?> answer)
@@ -73,6 +84,11 @@ internal sealed class FakeMember
 
     private sealed record Heard(IActorRef Caller, ulong Number, ulong Message);
 
+    private sealed class Forwarder(string path) : UntypedActor
+    {
+        protected override void OnReceive(object message) => Context.ActorSelection(path).Tell(message, Sender);
+    }
+
     private sealed class FakeReceptionist(FakeMember member) : UntypedActor
     {
         protected override void OnReceive(object message)
@@ -92,6 +108,7 @@ internal sealed class FakeMember
                 member.Pings++;
                 replies.Leader = member.Leader;
                 replies.ClockMs = member.ClockMs;
+                replies.SentTo = member.ReachedAt;
             }
             else
             {

@@ -1,0 +1,38 @@
+using Paxos.Actors.Exceptions;
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.Actors.Tests.Clients;
+
+/// <summary>
+/// A client may reach one member at two addresses, such as the IP address from discovery and the name by which others call their leader.
+/// Akka.Remote then stops reading the first connection, and tells nobody.
+/// </summary>
+public sealed class MemberSpellingSpec
+{
+    private static readonly byte[] Blue = "blue"u8.ToArray();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task Calls_that_may_be_repeated_follow_a_member_to_its_other_address(bool isOwnFirst) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create();
+        var member = new FakeMember(cluster, "m1");
+        var other = member.AddSpelling(cluster, "other");
+        (member.Leader, member.ReachedAt) = (member.Address, isOwnFirst ? member.Address : other);
+        var registers = cluster.StartApp("app", "paxos.client { system = app, contacts = [\"m1:1\"] }").Registers;
+        await registers.WriteAsync("probe", Blue);
+        member.Clear();
+        member.Answer = _ => null;
+        var keyed = registers.WriteAsync("keyed", Blue, idempotencyKey: "k");
+        var unkeyed = registers.WriteAsync("unkeyed", Blue);
+        await cluster.UntilAsync(() => member.Got.Count == 2, "both calls are lost");
+        member.Clear();
+
+        (member.Answer, member.ReachedAt) = (FakeMember.Succeed, isOwnFirst ? other : member.Address);
+
+        Assert.True((await keyed).Happened);
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => unkeyed);
+        Assert.Equal("k", Assert.Single(member.Got).IdempotencyKey);
+    });
+}
