@@ -100,7 +100,7 @@ public sealed class SampleSpec(ITestOutputHelper output)
         var old = run.CounterNode!;
         cluster.Network.Isolate(old);
         await run.ServeAsync(old, 0);
-        await Task.Delay(TimeSpan.FromSeconds(1), cluster.ClockOf(old));
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
         cluster.Pause(old);
         cluster.Network.Heal();
         await cluster.UntilAsync(() => run.CounterNode != old, "the counter moves");
@@ -116,7 +116,7 @@ public sealed class SampleSpec(ITestOutputHelper output)
         // That gossip replaces the places of the shards, and the next coordinator starts from it.
         var coordinator = run.CounterNode!;
         cluster.Resume(old);
-        await Task.Delay(TimeSpan.FromSeconds(8), cluster.ClockOf(coordinator));
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(8));
         await cluster.CrashAsync(old);
         await cluster.CrashAsync(coordinator);
         await run.RestartAsync(coordinator);
