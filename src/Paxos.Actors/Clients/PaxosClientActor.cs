@@ -135,7 +135,8 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         var address = AkkaTransport.Reachable(Context.System, receptionist.Path.Address);
         var place = members.PlaceOf(address);
         members.OnAnswer(address, replies.SentTo);
-        // The member now reads another connection from this client, so the calls in the first one may be lost. Its pong selects it again.
+        // The member has answered at a second address. Akka.Remote reads only the newest connection, so calls on the old one may be lost.
+        // Leave schedules their repetition, and OnPong then selects the same member again.
         if (current?.Address == address && members.PlaceOf(address) != place)
             Leave(isFailing: true);
         // Another process now has this address. The earlier process has ended, and its open calls are lost.

@@ -14,7 +14,7 @@ namespace Paxos.TestKit.AkkaCluster.Tests;
 /// <summary>The setup of src/Samples/Cluster on its four nodes. Only its store is a fake.</summary>
 internal sealed class SampleRun(bool isFenced, string settings = "")
 {
-    // A shard asks once in a second, and the lease of a lost node ends after three.
+    // A shard asks for its lease once per second. A lost node's lease expires after 3 s, so it cannot cause this many refusals.
     private const int RefusalsOfStuckShard = 30;
 
     private static readonly string[] Nodes = ["a", "b", "c", "d"];
@@ -66,12 +66,12 @@ internal sealed class SampleRun(bool isFenced, string settings = "")
         }
     }
 
-    /// <summary>Follows "A shard can wait for its lease for ever" in docs/guide/akka-cluster.md.</summary>
+    /// <summary>Restarts the node that holds the lease of a stuck shard, as docs/guide/akka-cluster.md advises.</summary>
     private async Task RestartHolderAsync(string shard)
     {
         var leases = await Cluster[Cluster.Up[0]].ListLeasesAsync($"app-shard-{Customer.TypeName}-{shard}");
         var holder = Assert.Single(Nodes, node => leases.Items.Any(lease => lease.Holder == $"app@{node}:1"));
-        // Only a second copy of the shard is the fault of Akka.Cluster.Sharding. A lease that has outlived its shard would be ours.
+        // The holder must still run the shard. Otherwise Paxos has leaked the lease, and a restart would hide that bug.
         var probe = Cluster.CreateTestProbe(holder);
         probe.Send(RegionOf(holder), GetShardRegionState.Instance);
         var state = await probe.ExpectMsgAsync<CurrentShardRegionState>(TimeSpan.FromSeconds(10));

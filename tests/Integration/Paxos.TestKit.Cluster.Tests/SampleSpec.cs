@@ -76,7 +76,7 @@ public sealed class SampleSpec(ITestOutputHelper output)
 
         await VirtualTime.RunAsync(new VirtualTimeOptions { Seeds = 10 }, async () =>
         {
-            // A coordinator that moves a shard stores the true places again.
+            // Rebalancing is off, because it would store the correct shard allocations again.
             var run = new SampleRun(isFenced: true, "akka.cluster.sharding.rebalance-interval = 1h");
             await run.StartAsync();
             await ForgetPlacesOfShardsAsync(run);
@@ -86,7 +86,7 @@ public sealed class SampleSpec(ITestOutputHelper output)
             restarts += run.RestartsForShards;
         });
 
-        // In some seeds, the gossip comes too late, or each shard gets its former place by chance.
+        // In some seeds, the gossip comes too late, or each shard is allocated to its former node by chance.
         output.WriteLine($"{restarts} restarts");
         Assert.NotEqual(0, restarts);
     }
@@ -113,7 +113,8 @@ public sealed class SampleSpec(ITestOutputHelper output)
         }
         await run.AllWriteAgainAsync(cluster.Names.First(node => node != old));
 
-        // That gossip replaces the places of the shards, and the next coordinator starts from it.
+        // The resumed node gossips its stale shard allocations, and the next coordinator starts from them.
+        // The delay covers one retry of its write (5 s) and one round of gossip (2 s).
         var coordinator = run.CounterNode!;
         cluster.Resume(old);
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(8));

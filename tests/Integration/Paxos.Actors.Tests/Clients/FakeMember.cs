@@ -47,7 +47,7 @@ internal sealed class FakeMember
     /// <summary>The clock in the answers to pings. 0: the member sends no clock.</summary>
     public ulong ClockMs { get; set; }
 
-    /// <summary>The address at which the pings have arrived, according to their answers. Empty: the answers do not say.</summary>
+    /// <summary>The address that the member reports as the target of each ping. Empty: it reports none.</summary>
     public string ReachedAt { get; set; } = "";
 
     /// <summary>True: the member does not answer pings.</summary>

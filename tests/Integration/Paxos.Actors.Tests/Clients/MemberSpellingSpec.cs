@@ -4,7 +4,7 @@ using Paxos.TestKit.Clusters;
 namespace Paxos.Actors.Tests.Clients;
 
 /// <summary>
-/// A client may reach one member at two addresses, such as the IP address from discovery and the name by which others call their leader.
+/// A client may reach one member at two addresses, such as its IP address from discovery and its host name from another member.
 /// Akka.Remote then stops reading the first connection, and tells nobody.
 /// </summary>
 public sealed class MemberSpellingSpec
