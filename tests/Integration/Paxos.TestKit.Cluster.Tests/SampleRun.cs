@@ -29,7 +29,7 @@ internal sealed class SampleRun(bool isFenced, string settings = "")
     /// <summary>The node of the counter's newest holder.</summary>
     public string? CounterNode => newest.GetValueOrDefault(Counter.Name).Writer?[..1];
 
-    /// <summary>How often a node had to restart, because Akka.Cluster.Sharding had placed one of its shards on a second node.</summary>
+    /// <summary>How often a node had to restart, because Akka.Cluster.Sharding had allocated one of its shards to a second node.</summary>
     public int RestartsForShards { get; private set; }
 
     public async Task StartAsync()

@@ -70,7 +70,7 @@ public sealed class SampleSpec(ITestOutputHelper output)
 
     [Fact]
     [Trait("Tier", "nightly")]
-    public async Task A_shard_that_is_placed_twice_works_again_after_its_holder_restarts()
+    public async Task A_shard_that_is_allocated_twice_works_again_after_its_holder_restarts()
     {
         var restarts = 0;
 
@@ -79,7 +79,7 @@ public sealed class SampleSpec(ITestOutputHelper output)
             // Rebalancing is off, because it would store the correct shard allocations again.
             var run = new SampleRun(isFenced: true, "akka.cluster.sharding.rebalance-interval = 1h");
             await run.StartAsync();
-            await ForgetPlacesOfShardsAsync(run);
+            await RestoreStaleAllocationsAsync(run);
 
             await run.AllWriteAgainAsync("a");
 
@@ -91,7 +91,7 @@ public sealed class SampleSpec(ITestOutputHelper output)
         Assert.NotEqual(0, restarts);
     }
 
-    private static async Task ForgetPlacesOfShardsAsync(SampleRun run)
+    private static async Task RestoreStaleAllocationsAsync(SampleRun run)
     {
         var cluster = run.Cluster;
         await cluster.ReadyAsync();

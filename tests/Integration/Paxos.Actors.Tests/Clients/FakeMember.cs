@@ -57,8 +57,9 @@ internal sealed class FakeMember
 
     public void Clear() => Got.Clear();
 
-    /// <summary>Returns another address that leads to this member, as its IP address does beside its name.</summary>
-    public string AddSpelling(SimulatedCluster cluster, string name)
+    /// <summary>Starts an actor system that forwards messages to this member, and returns that system's address.</summary>
+    /// <remarks>This simulates a member that is reachable by both its host name and its IP address.</remarks>
+    public string AddAddress(SimulatedCluster cluster, string name)
     {
         cluster.StartApp(name);
         cluster.System(name).ActorOf(Props.Create(() => new Forwarder($"{Address}/user/{ReceptionistActor.Name}")), ReceptionistActor.Name);

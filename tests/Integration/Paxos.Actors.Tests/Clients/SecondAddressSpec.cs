@@ -7,7 +7,7 @@ namespace Paxos.Actors.Tests.Clients;
 /// A client may reach one member at two addresses, such as its IP address from discovery and its host name from another member.
 /// Akka.Remote then stops reading the first connection, and tells nobody.
 /// </summary>
-public sealed class MemberSpellingSpec
+public sealed class SecondAddressSpec
 {
     private static readonly byte[] Blue = "blue"u8.ToArray();
 
@@ -18,7 +18,7 @@ public sealed class MemberSpellingSpec
     {
         await using var cluster = Simulated.Create();
         var member = new FakeMember(cluster, "m1");
-        var other = member.AddSpelling(cluster, "other");
+        var other = member.AddAddress(cluster, "other");
         (member.Leader, member.ReachedAt) = (member.Address, isOwnFirst ? member.Address : other);
         var registers = cluster.StartApp("app", "paxos.client { system = app, contacts = [\"m1:1\"] }").Registers;
         await registers.WriteAsync("probe", Blue);
