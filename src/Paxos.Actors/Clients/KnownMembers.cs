@@ -11,8 +11,8 @@ internal sealed class KnownMembers(ActorSystem system, ClientSettings settings)
 {
     private readonly HashSet<Address> contacts = [.. settings.Contacts];
 
-    // The key is a member's own address. The value is the address at which the member answered, because a contact may spell it differently.
-    // Calls go to the second address too, because Akka.Remote reads only the newest of two connections from one system.
+    // Maps a member's own address to the address at which it last answered. The two may differ, as a host name and its IP address do.
+    // Calls use the address that answered. The other one would open a second connection, and Akka.Remote reads only the newer connection.
     private readonly Dictionary<Address, Address> answeredAt = [];
     private List<Address> discovered = [];
 
@@ -23,6 +23,7 @@ internal sealed class KnownMembers(ActorSystem system, ClientSettings settings)
     /// <summary>Why the last discovery has failed, or null.</summary>
     public string? DiscoveryProblem { get; private set; }
 
+    /// <summary>Returns the address at which the member last answered, or its own address if none is recorded.</summary>
     public Address PlaceOf(Address member) => answeredAt.GetValueOrDefault(member, member);
 
     public void Add(Address member) => contacts.Add(member);
@@ -35,7 +36,8 @@ internal sealed class KnownMembers(ActorSystem system, ClientSettings settings)
         Links.To(PlaceOf(member)).OnAnswer();
     }
 
-    /// <summary>Returns the members that have answered at this place. There may have been several, one after the other.</summary>
+    /// <summary>Returns the given address, and the address of each member that last answered there.</summary>
+    /// <remarks>There may be several such members, because a new member can take over the address of an old one.</remarks>
     public List<Address> At(Address place) =>
         [.. answeredAt.Where(member => member.Value == place).Select(member => member.Key).Append(place).Distinct()];
 

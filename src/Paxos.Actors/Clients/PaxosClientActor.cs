@@ -136,7 +136,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         var place = members.PlaceOf(address);
         members.OnAnswer(address, replies.SentTo);
         // The member has answered at a second address. Akka.Remote reads only the newest connection, so calls on the old one may be lost.
-        // Leave schedules their repetition, and OnPong then selects the same member again.
+        // Leave marks the calls that are safe to retry. The client resends them after OnPong has selected a member again.
         if (current?.Address == address && members.PlaceOf(address) != place)
             Leave(isFailing: true);
         // Another process now has this address. The earlier process has ended, and its open calls are lost.

@@ -21,6 +21,7 @@ internal sealed class ScrubActor(NodeContext node, DataDirectory directory) : Un
     // Opening a file costs about as much as reading this many bytes.
     private const long BytesOfOpen = 4096;
 
+    // The journal does not report the end of an evacuation, so this actor resends Evacuate until the damaged segments are gone.
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
     private readonly ILoggingAdapter log = Context.GetLogger();

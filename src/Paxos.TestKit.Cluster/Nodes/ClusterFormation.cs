@@ -68,6 +68,7 @@ internal sealed class ClusterFormation
             return;
         var running = nodes.FindAll(node => !node.Process.IsDead && !node.Cluster.IsTerminated);
         var members = running.FindAll(node => !node.Cluster.State.Members.IsEmpty);
+        // Each retry joins through the next member, because a fault may make a member unreachable.
         if (members.Count > 0)
             cluster.Join(members[attempt % members.Count].Cluster.SelfAddress);
         else if (running[0].Cluster == cluster)

@@ -29,6 +29,7 @@ internal readonly record struct WatchMode
 internal sealed class LogWatch<TEvent>(
     LogCalls calls, LogGroup group, TimeProvider time, Func<ulong?, BufferedWatcher<TEvent>> create, WatchMode mode)
 {
+    // A group may refuse a watch at once. Without a delay, the retries would keep a thread busy until the group recovers.
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
     public async IAsyncEnumerable<TEvent> RunAsync(ulong? after, [EnumeratorCancellation] CancellationToken ct)
