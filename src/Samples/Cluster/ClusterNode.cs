@@ -93,6 +93,7 @@ internal static class ClusterNode
             });
         }
         QuickTakeover.Configure(akka);
+        ExitOnQuarantine.Configure(akka);
 
         var writer = $"{node} {Environment.ProcessId}";
         var (lease, retry) = (new PaxosLeaseOption(), TimeSpan.FromSeconds(1));

@@ -15,7 +15,11 @@ internal static class Bank
 {
     /// <param name="onRecovered">Gets the id of each account that has started.</param>
     public static IServiceCollection AddBank(
-        this IServiceCollection services, RememberEntitiesStore store, Action<string> onRecovered, bool isByRole = false) => services
+        this IServiceCollection services,
+        RememberEntitiesStore store,
+        Action<string> onRecovered,
+        bool isByRole = false,
+        bool exitsOnQuarantine = true) => services
         .AddPaxos()
         .AddAkka("bank", akka => akka
             .WithRemoting("10.0.0.1", 4053)
@@ -24,7 +28,7 @@ internal static class Bank
                 if (isByRole)
                     (options.ClusterRole, options.Founders, options.Healing) = ("consensus", ["bank-0"], new() { Voters = 3 });
             })
-            .WithQuickTakeover()
+            .WithRecipesOfSample(exitsOnQuarantine)
             .WithClustering(new ClusterOptions
             {
                 SeedNodes = ["akka.tcp://bank@10.0.0.1:4053"],
@@ -46,9 +50,11 @@ internal static class Bank
                     LeaseRetryInterval = TimeSpan.FromSeconds(1),
                 }));
 
-    private static AkkaConfigurationBuilder WithQuickTakeover(this AkkaConfigurationBuilder akka)
+    private static AkkaConfigurationBuilder WithRecipesOfSample(this AkkaConfigurationBuilder akka, bool exitsOnQuarantine)
     {
         Paxos.Samples.Cluster.QuickTakeover.Configure(akka);
+        if (exitsOnQuarantine)
+            Paxos.Samples.Cluster.ExitOnQuarantine.Configure(akka);
         return akka;
     }
 }

@@ -8,13 +8,16 @@ public sealed class DocumentTests
         Read("docs/guide/test-akka-cluster.md"),
         StringComparison.Ordinal);
 
-    [Fact]
-    public void The_recipe_for_a_quick_takeover_is_the_tested_one()
+    [Theory]
+    [InlineData("QuickTakeover.cs")]
+    [InlineData("ExitOnQuarantine.cs")]
+    public void Each_recipe_of_the_guide_is_the_tested_one(string file)
     {
-        var body = Read("src/Samples/Cluster/QuickTakeover.cs").Split('\n')
+        var body = Read($"src/Samples/Cluster/{file}").Split('\n')
             .Where(line => line.StartsWith("        ", StringComparison.Ordinal));
+        var guide = Read("docs/guide/akka-cluster.md").Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-        Assert.Contains(string.Join('\n', body.Select(line => line[8..])), Read("docs/guide/akka-cluster.md"), StringComparison.Ordinal);
+        Assert.Contains(string.Join('\n', body.Select(line => line[8..])), string.Join('\n', guide), StringComparison.Ordinal);
     }
 
     private static string Read(string path) => File.ReadAllText(Path.Combine(Repository.Root, path));

@@ -23,7 +23,7 @@ public sealed class ReadmeTests
 
     [Theory]
     [InlineData("guide/actors.md", 2)]
-    [InlineData("guide/akka-cluster.md", 7)]
+    [InlineData("guide/akka-cluster.md", 8)]
     [InlineData("guide/app.md", 4)]
     [InlineData("guide/hosting.md", 6)]
     [InlineData("guide/leases.md", 1)]
@@ -59,7 +59,7 @@ public sealed class ReadmeTests
     [Fact]
     public void The_examples_for_a_lease_compile()
     {
-        var blocks = Blocks("docs/guide/akka-cluster.md", 7);
+        var blocks = Blocks("docs/guide/akka-cluster.md", 8);
         Compile(
             WebUsings,
             blocks[1],
@@ -71,9 +71,10 @@ public sealed class ReadmeTests
                 blocks[3],
                 blocks[4],
                 blocks[5],
+                blocks[6],
                 Blocks("docs/operations/self-healing.md", 1)[0],
                 "});",
-                blocks[6]));
+                blocks[7]));
     }
 
     [Fact]

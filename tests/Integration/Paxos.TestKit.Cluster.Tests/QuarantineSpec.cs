@@ -1,0 +1,81 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Cluster.Sharding;
+using Paxos.TestKit.Clusters;
+using Paxos.TestKit.Hosting;
+using NodeState = Paxos.Actors.Monitoring.NodeState;
+
+namespace Paxos.TestKit.AkkaCluster.Tests;
+
+/// <summary>
+/// Akka.Cluster removes node c, and all other nodes restart before c shuts down. They then join c, so Akka.Cluster never shuts it down.
+/// </summary>
+[Trait("Tier", "ci")]
+public sealed class QuarantineSpec
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task An_app_that_ignores_the_quarantine_stays_up_without_its_voter(bool isByRole) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await StartBankAsync(isByRole, exitsOnQuarantine: false);
+
+        var quarantined = await QuarantineAndRestartOthersAsync(cluster);
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Same(quarantined, cluster.System("c"));
+        Assert.Equal(3, Cluster.Get(cluster.System("a")).State.Members.Count(member => member.Status == MemberStatus.Up));
+        Assert.Equal(NodeState.Failed, cluster["c"].Status.State);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task An_app_that_exits_on_quarantine_gets_its_voter_back(bool isByRole) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await StartBankAsync(isByRole, exitsOnQuarantine: true);
+
+        var quarantined = await QuarantineAndRestartOthersAsync(cluster);
+        await cluster.ReadyAsync();
+
+        Assert.NotSame(quarantined, cluster.System("c"));
+        // Without b, a quorum needs c.
+        await cluster.CrashAsync("b");
+        Assert.Equal("blue", await cluster["c"].DecideAsync("color", "blue"));
+    });
+
+    [Fact]
+    public Task The_sample_exits_on_quarantine() => VirtualTime.RunAsync(async () =>
+    {
+        var run = new SampleRun(isFenced: true);
+        await run.StartAsync();
+        await run.Cluster.ReadyAsync();
+        // The client would keep the current membership alive.
+        await run.Cluster.StopAsync("d");
+
+        var quarantined = await QuarantineAndRestartOthersAsync(run.Cluster);
+        await run.Cluster.ReadyAsync();
+
+        Assert.NotSame(quarantined, run.Cluster.System("c"));
+        await run.AllWriteAgainAsync("c");
+    });
+
+    private static Task<SimulatedCluster> StartBankAsync(bool isByRole, bool exitsOnQuarantine) => HostedCluster.StartAsync(
+        nodes: 3, app => app.Services.AddBank(RememberEntitiesStore.Eventsourced, _ => { }, isByRole, exitsOnQuarantine));
+
+    /// <summary>Returns the quarantined actor system of node c.</summary>
+    private static async Task<ActorSystem> QuarantineAndRestartOthersAsync(SimulatedCluster cluster)
+    {
+        string[] others = ["a", "b"];
+        var (system, quarantine) = (cluster.System("c"), cluster["c"].WhenQuarantined);
+        cluster.Pause("c");
+        await cluster.UntilAsync(() => others.All(node => Cluster.Get(cluster.System(node)).State.Members.Count == 2), "c is removed");
+        cluster.Resume("c");
+        await cluster.UntilAsync(() => quarantine.IsCompleted, "c notices its quarantine");
+
+        await Task.WhenAll(others.Select(cluster.CrashAsync));
+        foreach (var node in others)
+            cluster.Start(node);
+        return system;
+    }
+}
