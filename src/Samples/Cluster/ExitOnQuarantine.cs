@@ -19,7 +19,7 @@ internal static class ExitOnQuarantine
             async Task ExitAsync()
             {
                 await paxos.WhenQuarantined;
-                // With this reason, the node does not try to leave Akka.Cluster, whose members would not answer.
+                // With this reason, Paxos skips the waits of an orderly stop, which need a quorum.
                 await CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
             }
         });
