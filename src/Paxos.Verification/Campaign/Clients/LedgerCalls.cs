@@ -39,7 +39,7 @@ internal sealed class LedgerCalls(World world, Holders holders)
         if (await client.CallAsync(ct => WhenHostedAsync(LedgerOf(client).OpenSessionAsync(timeout, ct))) is not (Outcome.Answered, { } opened))
             return;
         await using var session = opened;
-        var (_, token) = await client.CallAsync(ct => session.ApplyAsync(Ledger.Take, ct));
+        var (_, token) = await client.CallAsync(ct => WhenHostedAsync(session.ApplyAsync(Ledger.Take, ct)));
         // A pause delays the end of a session, as its documentation says.
         bool IsHeld() => !session.Ended.IsCancellationRequested && client.PausedUntil < began;
         if (token > 0)
@@ -48,7 +48,7 @@ internal sealed class LedgerCalls(World world, Holders holders)
         {
             await client.DelayAsync(0.1, 1.2);
             var number = Receipts.Begin();
-            var (outcome, position) = await client.CallAsync(ct => session.ApplyAsync(number, ct));
+            var (outcome, position) = await client.CallAsync(ct => WhenHostedAsync(session.ApplyAsync(number, ct)));
             End(number, outcome, position);
         }
 
