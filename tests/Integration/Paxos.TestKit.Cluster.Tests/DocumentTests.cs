@@ -14,10 +14,10 @@ public sealed class DocumentTests
     public void Each_recipe_of_the_guide_is_the_tested_one(string file)
     {
         var body = Read($"src/Samples/Cluster/{file}").Split('\n')
-            .Where(line => line.StartsWith("        ", StringComparison.Ordinal));
-        var guide = Read("docs/guide/akka-cluster.md").Split('\n', StringSplitOptions.RemoveEmptyEntries);
+            .Where(line => line is "" || line.StartsWith("        ", StringComparison.Ordinal))
+            .Select(line => line is "" ? line : line[8..]);
 
-        Assert.Contains(string.Join('\n', body.Select(line => line[8..])), string.Join('\n', guide), StringComparison.Ordinal);
+        Assert.Contains(string.Join('\n', body).Trim('\n'), Read("docs/guide/akka-cluster.md"), StringComparison.Ordinal);
     }
 
     private static string Read(string path) => File.ReadAllText(Path.Combine(Repository.Root, path));
