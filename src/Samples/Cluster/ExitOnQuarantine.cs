@@ -19,7 +19,7 @@ internal static class ExitOnQuarantine
             async Task ExitAsync()
             {
                 await paxos.WhenQuarantined;
-                // With this reason, Paxos skips the waits of an orderly stop, which need a quorum.
+                // ClusterDowningReason makes Paxos skip its graceful shutdown, which needs a quorum.
                 await CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
             }
         });

@@ -50,7 +50,7 @@ public sealed class QuarantineSpec
         var run = new SampleRun(isFenced: true);
         await run.StartAsync();
         await run.Cluster.ReadyAsync();
-        // The client would keep the current membership alive.
+        // If node d kept running, a and b could rejoin through d instead of c.
         await run.Cluster.StopAsync("d");
 
         var quarantined = await QuarantineAndRestartOthersAsync(run.Cluster);
