@@ -4,4 +4,4 @@
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 dotnet publish src/Paxos.Node -c Debug -r win-x64 --self-contained -o out/windows --nologo -v q \
-  -p:PublishReadyToRun=false -p:BuildProjectReferences=false -p:RunAnalyzers=false
+  -p:PublishReadyToRun=false -p:BuildProjectReferences=false
