@@ -19,7 +19,7 @@ for name in "$@"; do
   [[ -n $start && -e ${matches[0]} ]] || fail "No seeded bug has the number or name '$name'. tests/Mutation/SeededBugs/README.md lists them."
   files+=("${matches[@]}")
 done
-[ -n "${NO_BUILD:-}" ] || dotnet build --nologo -v q -maxCpuCount:2 || fail "The build failed."
+[ -n "${NO_BUILD:-}" ] || dotnet build --nologo -v q || fail "The build failed."
 export NO_BUILD=1
 
 # The model checker, the simulator or a scenario. These tools run in a test that compiles the core with the bug.
