@@ -6,16 +6,14 @@ namespace Paxos.TestKit.Protocols;
 
 /// <summary>
 /// A log protocol, with what the simulator, scenarios, charts and the exhaustive check must know about it. To test another protocol, add it
-/// to <see cref="All"/>, or call <see cref="Add"/> in a test.
+/// to <see cref="All"/>.
 /// </summary>
 internal abstract class TestedProtocol
 {
-    public static ImmutableArray<TestedProtocol> All { get; private set; } = [new TestedMultiPaxos(), new TestedRaft()];
+    public static ImmutableArray<TestedProtocol> All { get; } = [new TestedMultiPaxos(), new TestedRaft()];
 
     /// <summary>The protocol that is tested unless another one is named.</summary>
     public static TestedProtocol Default => All[0];
-
-    public static void Add(TestedProtocol protocol) => All = All.Add(protocol);
 
     /// <summary>Null: there is no protocol with this name.</summary>
     public static TestedProtocol? Find(string name) => All.FirstOrDefault(protocol => protocol.Name == name);
