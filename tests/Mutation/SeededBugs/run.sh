@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Checks that seeded bugs are found, each by the tool that its file names: a checker, a scenario, a spec or the campaign of whole nodes.
-# usage: [NO_BUILD=1] tests/Mutation/SeededBugs/run.sh NAME...
+# usage: [NO_BUILD=1] tests/Mutation/SeededBugs/run.sh NAME... | --list
+#   --list    prints a Markdown table of all bugs, and runs nothing
 #   NAME      the number of a bug, such as 78, or the start of its name, such as 78-actors. .ci/mutation runs all bugs.
 #   NO_BUILD  the solution is built already
 # The last line is "N passed, N failed". A bug has passed if it was found.
@@ -10,13 +11,24 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
 
 fail() { echo "$1"; echo "0 passed, 1 failed"; exit 1; }
 
-[ $# -gt 0 ] || fail "usage: tests/Mutation/SeededBugs/run.sh NAME...    .ci/mutation runs all bugs."
+if [ "$*" = --list ]; then
+  printf '| Name | Bug | Made before by | Breaks | Found by | After |\n|---|---|---|---|---|---|\n'
+  for file in tests/Mutation/SeededBugs/*.bug; do
+    awk -F ': ' -v OFS=' | ' -v name="$(basename "$file" .bug)" '
+      { header[$1] = substr($0, length($1) + 3) }
+      /^(Options|Simulator|Scenario|Spec|Campaign): / { finder = $0; sub(/^Options/, "Model checker", finder) }
+      END { print "| " name, header["Mistake"], header["Source"], header["Breaks"], finder, header["Found"] " |" }' "$file"
+  done | sort -k 2n
+  exit
+fi
+
+[ $# -gt 0 ] || fail "usage: tests/Mutation/SeededBugs/run.sh NAME... | --list    .ci/mutation runs all bugs."
 files=()
 for name in "$@"; do
   start=$(basename -- "$name" .bug)
   [[ ! $start =~ ^[0-9]+$ ]] || start=$(printf '%02d-' "$((10#$start))")
   matches=(tests/Mutation/SeededBugs/"$start"*.bug)
-  [[ -n $start && -e ${matches[0]} ]] || fail "No seeded bug has the number or name '$name'. tests/Mutation/SeededBugs/README.md lists them."
+  [[ -n $start && -e ${matches[0]} ]] || fail "No seeded bug has the number or name '$name'. --list prints them."
   files+=("${matches[@]}")
 done
 [ -n "${NO_BUILD:-}" ] || dotnet build --nologo -v q || fail "The build failed."

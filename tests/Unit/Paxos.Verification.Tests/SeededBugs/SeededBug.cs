@@ -10,7 +10,6 @@ namespace Paxos.Verification.Tests.SeededBugs;
 /// <param name="Spec">The spec that finds it, as CLASS.METHOD.</param>
 /// <param name="Scenario">The built-in scenario that finds it.</param>
 /// <param name="Source">Who has made this mistake before, or the rule that it violates.</param>
-/// <param name="Found">How many states the model checker needs.</param>
 internal sealed record SeededBug(
     string Name,
     IReadOnlyList<Edit> Edits,
@@ -20,8 +19,7 @@ internal sealed record SeededBug(
     string? Simulator,
     string? Spec,
     string? Scenario,
-    string Source,
-    string Found)
+    string Source)
 {
     public static string Folder => Path.Combine(Repository.Root, "tests", "Mutation", "SeededBugs");
 
@@ -72,8 +70,7 @@ internal sealed record SeededBug(
             simulator,
             spec,
             scenario,
-            Find(lines, "Source") ?? "",
-            Find(lines, "Found") ?? "")
+            Find(lines, "Source") ?? "")
         {
             IsForCampaign = campaign is not null,
         };
