@@ -13,7 +13,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
 support=$PWD/tests/Support
-sources="$PWD/tests/System/Compatibility/Recorder.cs;$support/Ports/*.cs;$support/Paths/HoconPath.cs"
+sources="$PWD/tests/System/Compatibility/Recorder.cs;$support/Ports/*.cs;$support/Programs/*.cs;$support/Paths/HoconPath.cs"
 sources+=";$tests/Processes/NodeProcess.cs;$tests/Processes/Eventually.cs"
 shared=(ProgramSurface NodeSurface SampleApp SampleData) protocols=(paxos) journals=(journal sqlite-journal) symbols=
 if [ -d "$release/src/Paxos.ZooKeeper" ]; then
@@ -43,7 +43,7 @@ cat >"$release/recorder/recorder.csproj" <<PROJECT
     <ProjectReference Include="../src/Paxos.Node/Paxos.Node.csproj" />
     <ProjectReference Include="../src/Paxos.TestKit/Paxos.TestKit.csproj" />
     <PackageReference Include="xunit" />
-    <Using Include="Xunit;Paxos.Paths;Paxos.Ports" />
+    <Using Include="Xunit;Paxos.Paths;Paxos.Ports;Paxos.Programs" />
     <Compile Include="$sources" />
   </ItemGroup>
 </Project>

@@ -47,10 +47,10 @@ public sealed class Packages : IAsyncLifetime
     public async Task<string> RunAsync(string folder, params string[] arguments)
     {
         await using var run = Start("dotnet", folder, arguments);
-        Assert.True(await run.ExitAsync() == 0, $"dotnet {string.Join(' ', arguments)} ended with an error:\n{run.Printed}");
+        await run.SucceedAsync();
         return run.Printed;
     }
 
     internal RunningProgram Start(string program, string folder, params string[] arguments) =>
-        new(program, folder, new Dictionary<string, string> { ["NUGET_PACKAGES"] = Path.Combine(Folder, "extracted") }, arguments);
+        new([program, .. arguments], folder, ("NUGET_PACKAGES", Path.Combine(Folder, "extracted")));
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Reflection;
 
@@ -15,23 +14,8 @@ internal static class SampleProgram
         var name = program.GetName().Name!;
         var folder = Path.Combine(Repository.Root, "src", "Samples", CultureInfo.InvariantCulture.TextInfo.ToTitleCase(name));
         var built = Path.Combine(folder, "bin", tests.Parent!.Name, tests.Name, $"{name}.dll");
-        using var process = Process.Start(new ProcessStartInfo("dotnet", ["exec", built, .. arguments])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        try
-        {
-            var output = process.StandardOutput.ReadToEndAsync();
-            var error = process.StandardError.ReadToEndAsync();
-            await process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(5));
-            Assert.True(process.ExitCode == 0, $"It ended with {process.ExitCode}:\n{await output}\n{await error}");
-            return await output;
-        }
-        finally
-        {
-            if (!process.HasExited)
-                process.Kill(entireProcessTree: true);
-        }
+        await using var sample = new RunningProgram(["dotnet", "exec", built, .. arguments]) { ExitTimeout = TimeSpan.FromMinutes(5) };
+        await sample.SucceedAsync();
+        return $"{sample.Output}\n";
     }
 }

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Paxos.Node.Tests.Processes;
 
 /// <summary>An earlier version of the program, built from the repository's history and kept for the next run.</summary>
@@ -23,15 +21,9 @@ internal sealed record EarlierVersion(string Commit, int LogRules)
     /// <summary>Returns the path of paxos.dll. The compatibility gate uses the same build.</summary>
     public async Task<string> BuildAsync()
     {
-        var start = new ProcessStartInfo("bash", [Path.Combine(Gate, "build.sh"), Commit]) { RedirectStandardOutput = true, RedirectStandardError = true };
-        // The environment of the test run's own MSBuild must not affect this build.
-        foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("MSBUILD", StringComparison.OrdinalIgnoreCase)).ToList())
-            start.Environment.Remove(name);
-        using var process = Process.Start(start)!;
-        var printed = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == 0, $"build.sh {Commit} exited with {process.ExitCode}.\n{printed[1]}");
-        var output = Directory.GetDirectories(Path.Combine(printed[0].Trim(), "src", "Paxos.Node", "bin", "Debug")).Single();
+        await using var build = new RunningProgram(["bash", Path.Combine(Gate, "build.sh"), Commit]);
+        await build.SucceedAsync();
+        var output = Directory.GetDirectories(Path.Combine(build.Output, "src", "Paxos.Node", "bin", "Debug")).Single();
         return Path.Combine(output, "paxos.dll");
     }
 }

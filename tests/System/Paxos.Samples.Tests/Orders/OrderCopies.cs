@@ -14,15 +14,15 @@ internal sealed class OrderCopies : IAsyncDisposable
     private static readonly TimeSpan Bound = TimeSpan.FromMinutes(2);
 
     private readonly int[] ports = FreePorts.Take(6);
-    private readonly Dictionary<string, Process> running = [];
-    private readonly ConcurrentQueue<string> log = [];
+    private readonly Dictionary<string, RunningProgram> running = [];
+    private readonly ConcurrentQueue<(string Node, RunningProgram Copy)> started = [];
     private readonly TemporaryDirectory directory = new();
 
     public string Folder => directory.Path;
 
     public HttpClient Http { get; } = new();
 
-    public string Log => string.Join('\n', log);
+    public string Log => string.Join('\n', from each in started from line in each.Copy.Printed.Split('\n') select $"{each.Node}: {line}");
 
     public string Url(string node) => $"http://127.0.0.1:{ports[3 + Array.IndexOf(Names, node)]}";
 
@@ -36,29 +36,21 @@ internal sealed class OrderCopies : IAsyncDisposable
     {
         var members = Names.Select((name, i) => $"--Paxos:Members:{name}=127.0.0.1:{ports[i]}");
         string[] own = [$"--Paxos:Node={node}", $"--Paxos:DataDirectory={node}", $"--urls={Url(node)}", $"--OperatorToken={Token}"];
-        var process = running[node] = Process.Start(Command("orders.dll", [.. members, .. own, .. options]))!;
-        process.OutputDataReceived += (_, line) => log.Enqueue($"{node}: {line.Data}");
-        process.ErrorDataReceived += (_, line) => log.Enqueue($"{node}: {line.Data}");
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
+        started.Enqueue((node, running[node] = Run("orders.dll", [.. members, .. own, .. options])));
     }
 
     public Task ReadyAsync(string node) => UntilAsync(async () => await Http.GetStringAsync($"{Url(node)}/ready") == "Healthy");
 
     public async Task TerminateAsync(string node)
     {
-        using var kill = Process.Start("sh", ["-c", $"kill {running[node].Id}"]);
-        await running[node].WaitForExitAsync().WaitAsync(Bound);
-        Assert.True(running[node].ExitCode == 0, Log);
+        Assert.True(await running[node].SignalAsync("TERM") == 0, Log);
         await KillAsync(node);
     }
 
     public async Task KillAsync(string node)
     {
-        using var process = running[node];
+        await running[node].DisposeAsync();
         running.Remove(node);
-        process.Kill();
-        await process.WaitForExitAsync();
     }
 
     public async Task<string> ClaimAsync(string node, string order, string worker)
@@ -73,14 +65,11 @@ internal sealed class OrderCopies : IAsyncDisposable
     /// <summary>Runs the CLI against all copies, and returns what it has printed.</summary>
     public async Task<string> PaxosAsync(string arguments, int exitCode = 0, string token = Token)
     {
-        var command = Command("paxos.dll", arguments.Split(' '));
-        command.Environment["PAXOS_ENDPOINTS"] = string.Join(',', Names.Select(node => $"{Url(node)}/paxos"));
-        command.Environment["PAXOS_TOKEN"] = token;
-        using var process = Process.Start(command)!;
-        var printed = string.Concat(await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync()));
-        await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == exitCode, $"paxos {arguments} exited with {process.ExitCode}: {printed}\n{Log}");
-        return printed;
+        var endpoints = string.Join(',', Names.Select(node => $"{Url(node)}/paxos"));
+        await using var cli = Run("paxos.dll", arguments.Split(' '), ("PAXOS_ENDPOINTS", endpoints), ("PAXOS_TOKEN", token));
+        var exited = await cli.ExitAsync();
+        Assert.True(exited == exitCode, $"paxos {arguments} exited with {exited}: {cli.Printed}\n{Log}");
+        return cli.Printed;
     }
 
     public async Task UntilAsync(Func<Task<bool>> condition)
@@ -109,11 +98,6 @@ internal sealed class OrderCopies : IAsyncDisposable
         directory.Dispose();
     }
 
-    private ProcessStartInfo Command(string program, string[] arguments) =>
-        new("dotnet", [Path.Combine(AppContext.BaseDirectory, program), .. arguments])
-        {
-            WorkingDirectory = Folder,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+    private RunningProgram Run(string program, string[] arguments, params IEnumerable<(string, string?)> environment) =>
+        new(["dotnet", Path.Combine(AppContext.BaseDirectory, program), .. arguments], Folder, environment) { ExitTimeout = Bound };
 }
