@@ -79,8 +79,7 @@ class Retire:
 
     def disturb(self, node: Node, replaces: bool) -> None:
         other = next(each for each in self.nodes if each is not node)
-        node.process.kill()
-        node.process.wait()
+        node.process.crash()
         time.sleep(self.random.uniform(0, 2))
         if replaces:
             shutil.rmtree(node.data)
@@ -100,8 +99,7 @@ class Retire:
         return answers == expected, f'on node {node.name}, {self.sent} names are retired, and {self.count - self.sent} have their values'
 
     def examine(self, node: Node) -> tuple[bool, str]:
-        node.process.terminate()
-        node.process.wait()
+        node.process.stop()
         report = json.loads(node.run('doctor', node.data, '--json').stdout)
         is_whole = not report['problems'] and report['retired'] == [{'prefix': 'order/', 'below': name_of(self.sent)}]
         return is_whole, f'the store of {node.name} is intact, and has the range {report["problems"] or ""}'

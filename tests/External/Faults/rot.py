@@ -15,6 +15,8 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+from programs import Program, holds_within
+
 HOST, PORT = '127.0.0.1', 24700
 IDS = 'abc'
 CLIENTS = 24
@@ -36,8 +38,7 @@ class Node:
     def start(self, mode: str) -> None:
         members = ','.join(f'{name}={HOST}:{PORT + i}' for i, name in enumerate(IDS))
         command = ['node', '--id', self.name, '--data', self.data, '--members', members, '--http', f'{HOST}:{self.port}', mode]
-        with open(f'{self.data}.log', 'a') as log:
-            self.process = subprocess.Popen([*self.program, *command], env=os.environ | SETTINGS, stdout=log, stderr=subprocess.STDOUT)
+        self.process = Program([*self.program, *command], f'{self.data}.log', SETTINGS)
 
     def connect(self) -> http.client.HTTPConnection:
         return http.client.HTTPConnection(HOST, self.port, timeout=30)
@@ -62,11 +63,8 @@ class Node:
 
 
 def until(condition: Callable[[], object], what: str) -> None:
-    end = time.monotonic() + PATIENCE
-    while not condition():
-        if time.monotonic() > end:
-            raise SystemExit(f'FAILED: not within {PATIENCE} s: {what}')
-        time.sleep(0.3)
+    if not holds_within(PATIENCE, condition):
+        raise SystemExit(f'FAILED: not within {PATIENCE} s: {what}')
 
 
 def value_of(name: str) -> str:
@@ -122,8 +120,7 @@ class Rot:
     def replace(self, node: Node) -> None:
         other = next(each for each in self.nodes if each is not node)
         self.counts['repairs'] += int(node.metric('paxos_storage_repairs_total'))
-        node.process.kill()
-        node.process.wait()
+        node.process.crash()
         shutil.rmtree(node.data)
         node.start('--join')
         until(
@@ -184,8 +181,7 @@ class Rot:
         verdicts = [(not self.wrong, 'each call has returned its own value')]
         verdicts += [verdict for node in self.nodes for verdict in self.verify(node)]
         for node in self.nodes:
-            node.process.terminate()
-            node.process.wait()
+            node.process.stop()
         verdicts += [self.examine(node) for node in self.nodes]
         print(self.counts['nodes that have stopped'], 'nodes have stopped because of damage')
         kinds = ('flipped bits', 'repairs', 'backups', 'replacements')

@@ -7,4 +7,5 @@ faults=$(cd "$(dirname "$0")" && pwd)
 . "$faults/../../Benchmarks/cluster.sh"
 
 command -v python3 >/dev/null || { skipped "rotting bits" "python3 is missing"; exit 0; }
+export PYTHONPATH=$faults/..
 python3 -B "$faults/rot.py" "$(number "${1:-100000}" DECISIONS)" "$(number "${2:-1}" SEED)" "$work" "${paxos[@]}"

@@ -8,7 +8,8 @@ import socket
 import ssl
 import subprocess
 import tempfile
-import time
+
+from programs import Program, holds_within, read_log
 
 NODES = 'abc'
 TIMEOUT = 20
@@ -62,8 +63,7 @@ class Cluster:
         return ','.join(f'{node}=127.0.0.1:{self.remoting(node)}' for node in NODES)
 
     def log(self, name):
-        with open(self.path(f'{name}.log'), errors='replace') as log:
-            return log.read()
+        return read_log(self.path(f'{name}.log'))
 
     def start(self, name, *options, node=None, http='https://127.0.0.1', settings=''):
         """Starts a node. Its name differs from its id if it pretends to be another one."""
@@ -71,11 +71,10 @@ class Cluster:
         config = self.path(f'{name}.conf')
         with open(config, 'w') as file:
             file.write('paxos.limits.http.max-requests-per-second = 1000\n' + settings)
-        with open(self.path(f'{name}.log'), 'a') as log:
-            self.processes[name] = subprocess.Popen(
-                [*self.program, 'node', '--config', config, '--id', node, '--data', self.path(f'data-{name}'), '--members', self.members(),
-                 '--http', f'{http}:{self.http(name)}', *options],
-                stdout=log, stderr=subprocess.STDOUT)
+        self.processes[name] = Program(
+            [*self.program, 'node', '--config', config, '--id', node, '--data', self.path(f'data-{name}'), '--members', self.members(),
+             '--http', f'{http}:{self.http(name)}', *options],
+            self.path(f'{name}.log'))
 
     def start_node(self, node):
         self.start(
@@ -83,9 +82,7 @@ class Cluster:
             '--zookeeper', f'127.0.0.1:{self.zookeeper(node)}')
 
     def stop(self, name):
-        process = self.processes.pop(name)
-        process.kill()
-        process.wait()
+        self.processes.pop(name).crash()
 
     def is_ready(self, node):
         with contextlib.suppress(OSError):
@@ -151,11 +148,8 @@ class Cluster:
 
 
 def until(holds, what, seconds=60):
-    end = time.monotonic() + seconds
-    while not holds():
-        if time.monotonic() > end:
-            raise RuntimeError(f'After {seconds} s, {what}.')
-        time.sleep(0.2)
+    if not holds_within(seconds, holds):
+        raise RuntimeError(f'After {seconds} s, {what}.')
 
 
 def status(answer):

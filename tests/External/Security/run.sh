@@ -15,4 +15,4 @@ else
 fi
 # The floods open more connections than the usual limit permits.
 ulimit -n "$(ulimit -Hn)" 2>/dev/null || true
-PYTHONDONTWRITEBYTECODE=1 python3 -W ignore::DeprecationWarning tests/External/Security/attempts.py "${paxos[@]}"
+PYTHONPATH=tests/External PYTHONDONTWRITEBYTECODE=1 python3 -W ignore::DeprecationWarning tests/External/Security/attempts.py "${paxos[@]}"

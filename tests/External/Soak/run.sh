@@ -22,4 +22,5 @@ else
   paxos=(src/Paxos.Node/bin/Debug/net10.0/paxos)
 fi
 command -v "${paxos[0]}" >/dev/null || fail "PAXOS is '${paxos[0]}', which is not a program."
-PYTHONPATH=tests/External/ZooKeeper exec python3 -B -u tests/External/Soak/soak.py "$seconds" "$heaps" "$port" "${paxos[@]}"
+export PYTHONPATH=tests/External:tests/External/ZooKeeper
+exec python3 -B -u tests/External/Soak/soak.py "$seconds" "$heaps" "$port" "${paxos[@]}"

@@ -3,7 +3,8 @@ import collections
 import http.client
 import os
 import re
-import subprocess
+
+from programs import Program, read_log
 
 HEAP_BYTES = 384 << 20
 GROUPS = 16
@@ -39,13 +40,11 @@ class Node:
         self.process = None
 
     def start(self):
-        with open(self.log, 'a') as log:
-            self.process = subprocess.Popen(self.command, env=os.environ | SETTINGS, stdout=log, stderr=subprocess.STDOUT)
+        self.process = Program(self.command, self.log, SETTINGS)
 
     def kill(self):
         if self.process:
-            self.process.kill()
-            self.process.wait()
+            self.process.crash()
             self.process = None
 
     def exit_code(self):
@@ -53,8 +52,7 @@ class Node:
         return self.process and self.process.poll()
 
     def lines(self):
-        with open(self.log, errors='replace') as log:
-            return log.read().splitlines()
+        return read_log(self.log).splitlines()
 
     def memory_errors(self):
         return [line for line in self.lines() if re.search('OutOfMemory|Out of memory', line)]
