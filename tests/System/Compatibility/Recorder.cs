@@ -1,5 +1,5 @@
 // record.sh compiles this program with an earlier release. SERVICES is defined if the release has backups, leases, users and ZooKeeper,
-// TRANSACTIONS if it has log rules 6, and RULES9 if it has log rules 9.
+// TRANSACTIONS if it has log rules 6, and RULES9 and RULES11 if it has those rules.
 using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
@@ -19,6 +19,9 @@ ISampleData[] kinds =
 #if RULES9
     new SampleRules9(),
 #endif
+#if RULES11
+    new SampleRules11(),
+#endif
 ];
 
 switch (args)
@@ -33,6 +36,17 @@ switch (args)
         Save($"{folder}/node.txt", await NodeSurface.ListAsync(scratch, Paths(), hasServices: false));
 #endif
         break;
+
+    case ["bootstrap", var data, var settings]:
+        await SampleApp.StartAsync(data, settings, kinds);
+        break;
+
+#if RULES11
+    case ["client", var data, var settings, var stage]:
+        var withoutUsers = await SampleApp.StartAsync(data, settings, [.. kinds.Where(kind => kind is not SampleUsers)]);
+        await SampleRules11.WriteAsClientAsync(withoutUsers.Paxos, stage);
+        break;
+#endif
 
     case [SampleApp.InSnapshot, var data, var settings]:
         {

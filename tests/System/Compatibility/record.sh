@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Records the commands, flags, settings, routes and metrics of an earlier commit, and lets it write data directories and backups.
-# usage: tests/System/Compatibility/record.sh COMMIT
+# usage: tests/System/Compatibility/record.sh COMMIT [--data-only]
+# --data-only is for a commit that was not a release, but whose data must open.
 # Replaces the folder tests/System/Compatibility/releases/COMMIT. See docs/internals/compatibility-gate.md.
 set -euo pipefail
 trap 'echo "record.sh: line $LINENO failed: $BASH_COMMAND" >&2' ERR
-[ $# -eq 1 ] || { echo "usage: tests/System/Compatibility/record.sh COMMIT" >&2; exit 2; }
+[[ $# -eq 1 || ${*:2} = --data-only ]] || { echo "usage: tests/System/Compatibility/record.sh COMMIT [--data-only]" >&2; exit 2; }
 cd "$(dirname "$0")/../../.."
 
 release=$(tests/System/Compatibility/build.sh "$1")
@@ -24,6 +25,9 @@ if grep -q segment-journal "$release/src/Paxos.Actors/reference.conf"; then
 fi
 if grep -q TransactionsMayBeLong "$release/src/Paxos.Protocol/Log/LogRules.cs" 2>/dev/null; then
   shared+=(SampleRules9) symbols+=';RULES9'
+fi
+if grep -q DecisionsCanBeRetired "$release/src/Paxos.Protocol/Log/LogRules.cs" 2>/dev/null; then
+  shared+=(SampleRules11) symbols+=';RULES11'
 fi
 for name in "${shared[@]}"; do sources+=";$tests/Compatibility/$name.cs"; done
 
@@ -53,13 +57,17 @@ record() { dotnet "$release"/recorder/bin/Debug/*/Paxos.Node.Tests.dll "$@"; }
 
 recorded=$scratch/recorded
 mkdir "$recorded" "$scratch/surface"
-record surface "$scratch/surface" "$recorded"
+[ $# -eq 2 ] || record surface "$scratch/surface" "$recorded"
 for protocol in "${protocols[@]}"; do
   for journal in "${journals[@]}"; do
     settings="paxos { protocol = $protocol, journal-plugin = \"paxos.$journal\" }"
     # One fixture has many small segments, and the other one has segments of the default size.
     [ "$protocol.$journal" != raft.segment-journal ] || settings+=$'\npaxos.segment-journal.segment-bytes = 4096'
+    # Only a cluster that began with log rules below 10 has the file assumed-settings. The fixtures of Raft begin with the newest rules.
+    [[ $protocol != paxos || $symbols != *RULES11* ]] || record bootstrap "$scratch/data" "$settings"$'\npaxos.log.newest-rules = 9'
+    [[ $symbols != *RULES11* ]] || record client "$scratch/data" "$settings" snapshot
     record snapshot "$scratch/data" "$settings"
+    [[ $symbols != *RULES11* ]] || record client "$scratch/data" "$settings" journal
     record journal "$scratch/data" "$settings" "$recorded/$protocol.$journal"
     tar -C "$scratch" --sort=name --owner=0 --group=0 --numeric-owner -czf "$recorded/$protocol.$journal.tar.gz" data
     rm -r "$scratch/data"

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # The compatibility gate, see docs/internals/compatibility-gate.md. Run dotnet build first.
-# usage: tests/System/Compatibility/run.sh [--api-only]
-# --api-only leaves out the tests with the trait Gate=compatibility. The last line is "N passed, N failed".
+# usage: tests/System/Compatibility/run.sh [--api-only | --older-apis]
+#   --api-only    leaves out the tests with the trait Gate=compatibility
+#   --older-apis  only compares the packages with the releases before the last one
+# The last line is "N passed, N failed".
 set -uo pipefail
 cd "$(dirname "$0")/../../.." || exit 1
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
@@ -12,7 +14,7 @@ fail() { echo "FAIL  $1"; failed=$((failed + 1)); }
 finish() { echo "$passed passed, $failed failed"; exit $((failed > 0)); }
 abort() { fail "$1"; finish; }
 
-[ $# -eq 0 ] || [ "$*" = --api-only ] || abort "usage: tests/System/Compatibility/run.sh [--api-only]"
+[[ $# -eq 0 || $* = --api-only || $* = --older-apis ]] || abort "usage: tests/System/Compatibility/run.sh [--api-only | --older-apis]"
 command -v dotnet >/dev/null || abort "The .NET SDK is missing. Install the version in global.json."
 command -v jq >/dev/null || { apt-get update -qq && apt-get install -y -qq --no-install-recommends jq >/dev/null; } || abort "jq is missing."
 
@@ -60,8 +62,12 @@ check() { # ID PROJECT-OF-THE-RELEASE
   fi
 }
 
-# Apps of aca5d01 must be recompiled, so ReleasedAppTests checks that release.
-for commit in $({ cut -c1-7 tests/System/Compatibility/release; ls tests/System/Compatibility/releases; } | sort -u | grep -vx aca5d01); do
+commits=$(cut -c1-7 tests/System/Compatibility/release)
+if [ "$*" = --older-apis ]; then
+  # A folder without commands.txt has only data. Apps of aca5d01 must be recompiled, so ReleasedAppTests checks that release.
+  commits=$(printf '%s\n' tests/System/Compatibility/releases/*/commands.txt | cut -d/ -f5 | grep -vx -e aca5d01 -e "$commits")
+fi
+for commit in $commits; do
   release=$(tests/System/Compatibility/build.sh "$commit") || abort "The release $commit cannot be built."
   checked=$((passed + failed))
   while read -r project; do

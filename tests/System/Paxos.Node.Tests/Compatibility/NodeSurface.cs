@@ -76,8 +76,9 @@ internal static partial class NodeSurface
                 var status = await SendAsync(http, method, path);
                 if (status is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed)
                     continue;
-                // Any other status would not show that the request has reached a route.
-                Assert.True((int)status is (>= 200 and < 300) or 400 or 409, $"{method} {path} was answered with {status}.");
+                // Any other status would not show that the request has reached a route. An intact node refuses a last copy with 503.
+                var isRouted = path == "/v1/last-copy" ? (int)status is 503 : (int)status is (>= 200 and < 300) or 400 or 409;
+                Assert.True(isRouted, $"{method} {path} was answered with {status}.");
                 lines.Add($"route {method} {path}");
             }
         }

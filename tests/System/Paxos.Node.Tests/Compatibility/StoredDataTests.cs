@@ -41,6 +41,7 @@ public sealed class StoredDataTests : IDisposable
     [InlineData("16777b7/paxos.journal.tar.gz", "segments sqlite")]
     [InlineData("aab5db6/raft.segment-journal.tar.gz", "sqlite segments")]
     [InlineData("1b2f68b/paxos.segment-journal.tar.gz", "sqlite segments")]
+    [InlineData("982eab7/raft.journal.tar.gz", "segments")]
     public async Task A_data_directory_of_a_release_is_whole_after_its_logs_have_moved(string fixture, string targets)
     {
         await ExtractAsync(fixture);
@@ -65,6 +66,18 @@ public sealed class StoredDataTests : IDisposable
         await CheckAsync(fixture);
     }
 
+    [Fact]
+    public async Task The_assumed_settings_of_a_release_outlast_a_start_with_other_settings()
+    {
+        await ExtractAsync("982eab7/paxos.segment-journal.tar.gz");
+        var file = Path.Combine(Data, "assumed-settings");
+        var recorded = await File.ReadAllTextAsync(file);
+
+        await CheckAsync("982eab7/paxos.segment-journal.tar.gz", "paxos.log.digest-interval = 7");
+
+        Assert.Equal(recorded, await File.ReadAllTextAsync(file));
+    }
+
     // The program of that release used Akka.Persistence.Sql by default.
     [Fact]
     public async Task The_program_opens_the_oldest_data_directory_with_its_default_journal()
@@ -83,15 +96,16 @@ public sealed class StoredDataTests : IDisposable
         Assert.Equal("written", await ProcessCluster.RunAsync(endpoint, "get", Later));
     }
 
-    private async Task CheckAsync(string fixture)
+    private async Task CheckAsync(string fixture, string moreSettings = "")
     {
         // RELEASE/PROTOCOL.JOURNAL.EXTENSION
         var name = Path.GetFileName(fixture).Split('.');
-        var settings = $"paxos.protocol = {name[0]}\npaxos.journal-plugin = \"paxos.{name[1]}\"";
+        var settings = $"paxos.protocol = {name[0]}\npaxos.journal-plugin = \"paxos.{name[1]}\"\n{moreSettings}";
         var expected = await File.ReadAllLinesAsync(Path.Combine(Releases.Folder, Path.GetDirectoryName(fixture)!, $"{name[0]}.{name[1]}.txt"));
         var hasLeases = expected.Any(line => line.StartsWith("lease ", StringComparison.Ordinal));
         var hasTransactions = expected.Any(line => line.StartsWith("transaction ", StringComparison.Ordinal));
         var hasRules9 = expected.Any(line => line.StartsWith("long transaction ", StringComparison.Ordinal));
+        var hasRules11 = expected.Any(line => line.StartsWith("machine version ", StringComparison.Ordinal));
 
         List<string> later;
         await using (var app = await SampleApp.StartAsync(Data, settings, AllKinds()))
@@ -123,6 +137,7 @@ public sealed class StoredDataTests : IDisposable
             .. hasLeases ? (ISampleData[])[new SampleLeases(), new SampleUsers(), new SampleTree()] : [],
             .. hasTransactions ? (ISampleData[])[new SampleTransactions()] : [],
             .. hasRules9 ? (ISampleData[])[new SampleRules9()] : [],
+            .. hasRules11 ? (ISampleData[])[new SampleRules11()] : [],
         ];
     }
 

@@ -15,10 +15,10 @@ public sealed class ChangedSettingsTests
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(4);
 
     [Fact]
-    [Trait("Tier", "ci")]
+    [Trait("Tier", "nightly")]
     public async Task Every_acknowledged_write_is_there_after_an_upgrade_a_changed_setting_and_a_new_member()
     {
-        await using var cluster = new ProcessCluster(Before) { Program = await EarlierVersion.Release.BuildAsync() };
+        await using var cluster = new ProcessCluster(Before) { Program = await EarlierVersion.WithLogRules9.BuildAsync() };
         var changed = cluster.DataOf("changed.conf");
         await File.WriteAllTextAsync(changed, After);
         await cluster.InitializeAsync();

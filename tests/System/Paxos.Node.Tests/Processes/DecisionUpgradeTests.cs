@@ -4,7 +4,7 @@ namespace Paxos.Node.Tests.Processes;
 
 [Collection(OneClusterAtATime.Name)]
 [Trait("Protocol", "paxos")]
-[Trait("Tier", "ci")]
+[Trait("Tier", "nightly")]
 public sealed class DecisionUpgradeTests
 {
     [Fact]

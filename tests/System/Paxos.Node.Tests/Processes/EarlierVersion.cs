@@ -7,16 +7,16 @@ internal sealed record EarlierVersion(string Commit, int LogRules)
     private static readonly string Gate = Path.Combine(Repository.Root, "tests", "System", "Compatibility");
 
     /// <summary>The release that this build must stay compatible with.</summary>
-    public static EarlierVersion Release => new(File.ReadAllText(Path.Combine(Gate, "release")).Trim(), LogRules: 9);
+    public static EarlierVersion Release => new(File.ReadAllText(Path.Combine(Gate, "release")).Trim(), LogRules: 11);
 
-    /// <summary>The release before <see cref="Release"/>. It has no store of decisions.</summary>
+    /// <summary>The last release whose log does not record its settings. Only nightly tests use this and the older releases.</summary>
+    public static EarlierVersion WithLogRules9 => new("1b2f68bd3b587446f502b58a1436b712c5a48760", LogRules: 9);
+
+    /// <summary>The release before <see cref="WithLogRules9"/>. It has no store of decisions.</summary>
     public static EarlierVersion WithLogRules6 => new("aab5db67b86597aebfa461b47bf85e0a5c143dd2", LogRules: 6);
 
     /// <summary>The release before <see cref="WithLogRules6"/>.</summary>
     public static EarlierVersion WithLogRules4 => new("16777b726d647912f17e450322dbd9f29f13eb5d", LogRules: 4);
-
-    /// <summary>The last commit before the log rules 4.</summary>
-    public static EarlierVersion WithLogRules3 => new("ec831aaeee6960649709bbbbe0993ea8c90dc750", LogRules: 3);
 
     /// <summary>Returns the path of paxos.dll. The compatibility gate uses the same build.</summary>
     public async Task<string> BuildAsync()

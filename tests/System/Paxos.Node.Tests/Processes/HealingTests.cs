@@ -56,7 +56,7 @@ public sealed class HealingTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [UnixFact]
-    [Trait("Tier", "ci")]
+    [Trait("Tier", "nightly")]
     public async Task Old_and_new_nodes_heal_in_one_cluster_and_a_late_volume_joins_again()
     {
         programs["a"] = programs["b"] = await EarlierVersion.WithLogRules6.BuildAsync();

@@ -4,13 +4,20 @@ namespace Paxos.Node.Tests.Processes;
 
 [Collection(OneClusterAtATime.Name)]
 [Trait("Protocol", "paxos")]
-[Trait("Tier", "ci")]
 public sealed class StoreDowngradeTests
 {
     [Fact]
-    public async Task The_last_release_and_this_version_take_turns_with_one_store_also_after_a_rewrite()
+    [Trait("Tier", "ci")]
+    public Task The_last_release_and_this_version_take_turns_with_one_store_also_after_a_rewrite() =>
+        TakeTurnsAsync(EarlierVersion.Release);
+
+    [Fact]
+    [Trait("Tier", "nightly")]
+    public Task The_first_release_with_a_store_and_this_version_take_turns_too() => TakeTurnsAsync(EarlierVersion.WithLogRules9);
+
+    private static async Task TakeTurnsAsync(EarlierVersion version)
     {
-        var release = await EarlierVersion.Release.BuildAsync();
+        var release = await version.BuildAsync();
         await using var cluster = new ProcessCluster("paxos.decisions.max-loaded-bytes = 4000") { Program = release };
         await cluster.InitializeAsync();
         var names = new List<string>();

@@ -26,6 +26,11 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Tier", "nightly")]
+    public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_from_log_rules_9_node_by_node_and_back_and_again() =>
+        UpgradeAsync(EarlierVersion.WithLogRules9);
+
+    [Fact]
+    [Trait("Tier", "nightly")]
     public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_from_log_rules_6_node_by_node_and_back_and_again() =>
         UpgradeAsync(EarlierVersion.WithLogRules6);
 
@@ -33,11 +38,6 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     [Trait("Tier", "nightly")]
     public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_from_log_rules_4_node_by_node_and_back_and_again() =>
         UpgradeAsync(EarlierVersion.WithLogRules4);
-
-    [Fact]
-    [Trait("Tier", "nightly")]
-    public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_from_log_rules_3_node_by_node_and_back_and_again() =>
-        UpgradeAsync(EarlierVersion.WithLogRules3);
 
     private async Task UpgradeAsync(EarlierVersion version)
     {
