@@ -34,7 +34,7 @@ internal sealed class AcceptorActor(GroupContext group, KnownValues known)
     // If the learner cannot keep up or has no room, this node is like a slow one for new names. Its open instances still close.
     private bool MayOpen => instances.ChosenBytes < Node.Settings.Buffers.DecisionsOpen && !Node.Board.Decisions.Store.IsFull;
 
-    public static Props Props(GroupContext group, KnownValues known) => Akka.Actor.Props.Create(() => new AcceptorActor(group, known));
+    public static Props Props(GroupContext group, KnownValues known) => JournaledProps.Create(() => new AcceptorActor(group, known));
 
     protected override void Recover(Event @event)
     {

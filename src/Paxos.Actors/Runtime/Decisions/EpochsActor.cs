@@ -121,5 +121,5 @@ internal sealed class EpochsActor(GroupContext group, DataDirectory directory)
     }
 
     public static Props Props(GroupContext group, DataDirectory directory) =>
-        Akka.Actor.Props.Create(() => new EpochsActor(group, directory));
+        JournaledProps.Create(() => new EpochsActor(group, directory));
 }

@@ -51,7 +51,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         peer.Stored is { } head && head.Position > Math.Max(known.Marked, known.State.CursorOf(head.Source)) + FarBehindRows);
 
     public static Props Props(GroupContext group, DataDirectory directory, ChosenStore store, KnownValues known) =>
-        Akka.Actor.Props.Create(() => new LearnerActor(group, directory, store, known)).WithDispatcher("paxos.journal-dispatcher");
+        JournaledProps.Create(() => new LearnerActor(group, directory, store, known)).WithDispatcher("paxos.journal-dispatcher");
 
     protected override void Recover(Event @event) => learner.Recover(@event);
 

@@ -178,5 +178,5 @@ internal sealed class ProposerActor(GroupContext group) : CompactingRoleActor(gr
         }
     }
 
-    public static Props Props(GroupContext group) => Akka.Actor.Props.Create(() => new ProposerActor(group));
+    public static Props Props(GroupContext group) => JournaledProps.Create(() => new ProposerActor(group));
 }

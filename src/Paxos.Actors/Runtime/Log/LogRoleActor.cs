@@ -306,5 +306,5 @@ internal sealed class LogRoleActor : RoleActor, IHost
         public static readonly TryToWrite Instance = new();
     }
 
-    public static Props Props(LogContext log, Role role) => Akka.Actor.Props.Create(() => new LogRoleActor(log, role));
+    public static Props Props(LogContext log, Role role) => JournaledProps.Create(() => new LogRoleActor(log, role));
 }

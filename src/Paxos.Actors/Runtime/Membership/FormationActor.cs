@@ -468,5 +468,5 @@ internal sealed class FormationActor : JournaledActor
         public static readonly Beat Instance = new();
     }
 
-    public static Props Props(NodeContext node, DataDirectory directory) => Akka.Actor.Props.Create(() => new FormationActor(node, directory));
+    public static Props Props(NodeContext node, DataDirectory directory) => JournaledProps.Create(() => new FormationActor(node, directory));
 }

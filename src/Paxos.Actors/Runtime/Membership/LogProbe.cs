@@ -29,5 +29,5 @@ internal sealed class LogProbe(NodeContext node, string group, ILogProtocol prot
 
     /// <summary>The settings do not say which protocol a group had that this node does not host any more.</summary>
     public static IEnumerable<Props> PropsOfAllProtocols(NodeContext node, string group) =>
-        ((ILogProtocol[])[new MultiPaxosProtocol(), new RaftProtocol()]).Select(protocol => Props.Create(() => new LogProbe(node, group, protocol)));
+        ((ILogProtocol[])[new MultiPaxosProtocol(), new RaftProtocol()]).Select(protocol => JournaledProps.Create(() => new LogProbe(node, group, protocol)));
 }

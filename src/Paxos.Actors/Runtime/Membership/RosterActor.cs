@@ -179,5 +179,5 @@ internal sealed class RosterActor(NodeContext node, DataDirectory directory, Log
     private static bool IsMachine(string group) => !PaxosSettings.IsRegisterGroup(group);
 
     public static Props Props(NodeContext node, DataDirectory directory, LogGroups logs) =>
-        Akka.Actor.Props.Create(() => new RosterActor(node, directory, logs));
+        JournaledProps.Create(() => new RosterActor(node, directory, logs));
 }

@@ -47,10 +47,14 @@ internal static class VirtualSettings
         """;
 
     /// <summary>Returns the settings of an actor system, with all its dispatchers on the loop.</summary>
-    public static Config Apply(Config settings) =>
-        ConfigurationFactory.ParseString($"{Required}\n{string.Join('\n', DispatchersIn(settings.Root, "").Select(OnLoop))}")
+    public static Config Apply(Config settings)
+    {
+        var merged = ConfigurationFactory.ParseString($"{Required}\n{string.Join('\n', DispatchersIn(settings.Root, "").Select(OnLoop))}")
             .WithFallback(settings)
             .WithFallback(ConfigurationFactory.ParseString(Defaults));
+        // The root has all values. Akka would merge the chain of fallbacks again for each section that it reads.
+        return merged.Root.ToConfig();
+    }
 
     private static IEnumerable<string> DispatchersIn(HoconValue? section, string path)
     {

@@ -42,7 +42,7 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
 
     private PageWanted NextPage => new(Node.Self.Id, Epoch: 0, Opened: null, unread[0].After);
 
-    public static Props Props(GroupContext group, KnownValues known) => Akka.Actor.Props.Create(() => new ImportActor(group, known));
+    public static Props Props(GroupContext group, KnownValues known) => JournaledProps.Create(() => new ImportActor(group, known));
 
     // The next tick starts another reader.
     protected override SupervisorStrategy SupervisorStrategy() => Akka.Actor.SupervisorStrategy.StoppingStrategy;

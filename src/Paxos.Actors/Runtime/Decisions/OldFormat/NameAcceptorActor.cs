@@ -103,7 +103,7 @@ internal sealed class NameAcceptorActor(GroupContext group, string name)
             answered.To.Tell(answered.Answer);
     }
 
-    public static Props Props(GroupContext group, string name) => Akka.Actor.Props.Create(() => new NameAcceptorActor(group, name));
+    public static Props Props(GroupContext group, string name) => JournaledProps.Create(() => new NameAcceptorActor(group, name));
 }
 
 /// <summary>Tells <see cref="OldFormatSupervisor"/> the size of the value that the sender keeps in memory.</summary>

@@ -72,5 +72,5 @@ internal sealed class NameLearnerActor(GroupContext group, string name) : RoleAc
 
     private sealed record GiveUp(ulong Call) : INoSerializationVerificationNeeded;
 
-    public static Props Props(GroupContext group, string name) => Akka.Actor.Props.Create(() => new NameLearnerActor(group, name));
+    public static Props Props(GroupContext group, string name) => JournaledProps.Create(() => new NameLearnerActor(group, name));
 }

@@ -40,7 +40,7 @@ internal sealed class NamesActor(GroupContext group) : JournaledActor(group.Node
 
     protected override void Written(Event @event) => waiting.Dequeue().Tell(Named.Instance);
 
-    public static Props Props(GroupContext group) => Akka.Actor.Props.Create(() => new NamesActor(group));
+    public static Props Props(GroupContext group) => JournaledProps.Create(() => new NamesActor(group));
 }
 
 /// <summary>Reads one page of the names. If the page cannot be read, there is no answer.</summary>

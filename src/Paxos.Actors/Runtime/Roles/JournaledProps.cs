@@ -1,0 +1,12 @@
+using System.Linq.Expressions;
+using Akka.Actor;
+
+namespace Paxos.Actors.Roles;
+
+/// <summary>Creates the <see cref="Props"/> of a <see cref="JournaledActor"/>.</summary>
+internal static class JournaledProps
+{
+    // Unbounded, as by default. Without an explicit capacity, Akka looks it up by merging all fallbacks of the system's settings again.
+    public static Props Create<TActor>(Expression<Func<TActor>> create)
+        where TActor : JournaledActor => Props.Create(create).WithStashCapacity(int.MaxValue);
+}
