@@ -203,8 +203,8 @@ class RealTableTest(unittest.TestCase):
         return [step.name for step in self.table.with_prerequisites(self.table.affected("ci", paths))]
 
     def test_a_change_of_a_page_does_not_build_the_solution(self):
-        self.assertEqual(["conventions"], self.chosen("docs/internals/design.md", ".github/CONTRIBUTING.md"))
-        self.assertEqual(["conventions", "examples"], self.chosen("docs/guide/app.md"))
+        self.assertEqual(["conventions"], self.chosen(".github/CONTRIBUTING.md"))
+        self.assertEqual(["conventions", "examples"], self.chosen("docs/guide/app.md", "docs/internals/design.md"))
         self.assertNotIn("first-tier", self.chosen(*(str(page.relative_to(ROOT)) for page in ROOT.glob("src/*/README.md"))))
 
     def test_a_change_of_the_build_or_of_the_runner_chooses_all_steps(self):

@@ -6,6 +6,16 @@ namespace Paxos.Examples.Tests;
 /// <summary>Compiles source text as a console app that references all assemblies of this test project.</summary>
 internal static class Compiler
 {
+    /// <summary>The usings that the SDK for web apps adds to a project.</summary>
+    public const string WebUsings = """
+        global using Microsoft.AspNetCore.Builder;
+        global using Microsoft.AspNetCore.Http;
+        global using Microsoft.Extensions.Configuration;
+        global using Microsoft.Extensions.DependencyInjection;
+        global using Microsoft.Extensions.Hosting;
+        global using Microsoft.Extensions.Logging;
+        """;
+
     // The setting ImplicitUsings adds these lines to a project.
     private const string ImplicitUsings = """
         global using System;
@@ -21,6 +31,12 @@ internal static class Compiler
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
             .Select(path => MetadataReference.CreateFromFile(path)),
     ];
+
+    public static void AssertCompiles(params string[] sources)
+    {
+        var errors = Compile(sources).GetDiagnostics().Where(found => found.Severity == DiagnosticSeverity.Error).ToList();
+        Assert.True(errors.Count == 0, string.Join('\n', errors));
+    }
 
     public static CSharpCompilation Compile(params string[] sources) => CSharpCompilation.Create(
         "example",

@@ -1,0 +1,84 @@
+using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace Paxos.Examples.Tests;
+
+/// <summary>Every C# block of the manual compiles, with the global usings of the guide and the types that its page declares.</summary>
+public sealed partial class BlockTests
+{
+    // The variables that an example may use without declaring them.
+    private const string Given = """
+        public partial class Program
+        {
+            static IPaxos paxos; static ActorSystem system; static CancellationToken ct; static Akka.Configuration.Config config;
+            static WebApplicationBuilder builder; static AkkaConfigurationBuilder akka; static WebApplication app;
+            static IServiceCollection services; static string host;
+        }
+        """;
+
+    public static TheoryData<string> Pages => [.. Manual.Pages.Where(page => Manual.Blocks(page).Length > 0)];
+
+    // As source, because its types are internal.
+    private static IEnumerable<string> OrderService => Manual.FilesIn("src/Samples/Orders", "*.cs")
+        .Where(file => Path.GetFileName(file) != "Program.cs")
+        .Select(Manual.Read);
+
+    // An excerpt of the product names its file in a comment.
+    [GeneratedRegex(@" // (\w+\.cs)$", RegexOptions.Multiline)]
+    private static partial Regex SourceOfExcerpt { get; }
+
+    [Theory]
+    [MemberData(nameof(Pages))]
+    public void Each_block_compiles(string page)
+    {
+        var isExcerpt = Manual.Blocks(page).Except([ReadmeTests.GlobalUsings]).ToLookup(SourceOfExcerpt.IsMatch);
+        Assert.All(isExcerpt[true], AssertIsInItsFile);
+
+        var hasStatements = isExcerpt[false].Select(InClassIfSpec).ToLookup(HasStatements);
+        string[] context = [Compiler.WebUsings, ReadmeTests.GlobalUsings, Given, .. ContextOf(page), .. hasStatements[false]];
+        Assert.All(hasStatements[true].DefaultIfEmpty("return;"), statements => Compiler.AssertCompiles([statements, .. context]));
+    }
+
+    [Theory]
+    [InlineData("```csharp\nclass A { }\n```", true)]
+    [InlineData("```cs\nclass A { }\n```", true)]
+    [InlineData("~~~C# title\nclass A { }\n~~~", true)]
+    [InlineData("1. Run it.\n\n   ```\n   app.Run(); // blocks\n   ```", true)]
+    [InlineData("```text\napp.Run();\n```", true)]
+    [InlineData("    app.Run();", true)]
+    [InlineData("```java\nclient.start();\n```", false)]
+    [InlineData("```\ndotnet test\n```", false)]
+    public void A_block_is_found_whatever_its_fence_says(string markdown, bool isCSharp) =>
+        Assert.Equal(isCSharp ? 1 : 0, Manual.BlocksIn(markdown).Length);
+
+    // The code that a page leaves to its reader, or to another page.
+    private static string[] ContextOf(string page) => page switch
+    {
+        "README.md" => ["global using Xunit; global using Paxos.Protocol.SingleDecree; global using Paxos.TestKit.Clusters;"],
+        "docs/guide/hosting.md" => [Manual.Blocks("docs/guide/app.md").Single(block => block.Contains("class Stock "))],
+        "docs/guide/changes.md" => ["global using Xunit;", Manual.Read("tests/Integration/Paxos.TestKit.Tests/Changes/Old/Stock.cs")],
+        "docs/guide/testkit.md" => ["global using Xunit;", .. OrderService],
+        "docs/guide/test-akka-cluster.md" or "src/Paxos.TestKit/README.md" => ["global using Xunit;"],
+        "src/Paxos.TestKit.Hosting/README.md" => ["global using Paxos.Samples.Orders;", .. OrderService],
+        "src/Paxos.Coordination/README.md" =>
+            ["partial class Program { static Task WriteReportsAsync(ulong token, CancellationToken lost) => Task.CompletedTask; }"],
+        _ => [],
+    };
+
+    private static string InClassIfSpec(string block) =>
+        block.StartsWith("[Fact]", StringComparison.Ordinal) ? $"public partial class Spec {{\n{block}\n}}" : block;
+
+    private static bool HasStatements(string block) =>
+        CSharpSyntaxTree.ParseText(block).GetCompilationUnitRoot().Members.Any(member => member is GlobalStatementSyntax);
+
+    // The build has compiled that file.
+    private static void AssertIsInItsFile(string excerpt)
+    {
+        Assert.Contains(
+            Manual.FilesIn("src", SourceOfExcerpt.Match(excerpt).Groups[1].Value),
+            file => Tokens(Manual.Read(file)).Contains(Tokens(excerpt), StringComparison.Ordinal));
+
+        static string Tokens(string code) => string.Join(' ', SyntaxFactory.ParseTokens(code)).TrimEnd();
+    }
+}
