@@ -1,10 +1,14 @@
 """Runs steps side by side, as far as their lanes and prerequisites allow."""
 import contextlib
+import ctypes
 import os
+import resource
 import signal
 import subprocess
+import sys
 import time
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 
 from results import Result, judge
@@ -12,6 +16,25 @@ from table import Step
 
 GRACE_SECONDS = 30
 POLL_SECONDS = 0.1
+PR_SET_CHILD_SUBREAPER = 36
+
+# The shell of a step outlives its command, also after SIGTERM, and gives the orphans two seconds to exit.
+PROLOGUE = """
+trap 'exit 143' TERM
+trap 'for _ in {1..10}; do pgrep -P $$ &>/dev/null || break; sleep 0.2; done' EXIT
+"""
+
+
+def adopt_orphans() -> None:
+    """MSBuild does not wait for its workers, so their CPU time would count for no step."""
+    if sys.platform == "linux":
+        ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+
+
+def cpu_seconds_of_children() -> float:
+    """Returns the CPU time of all descendants that have ended. That leaves out the servers that a build keeps for the next one."""
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
 
 
 class Running:
@@ -20,13 +43,14 @@ class Running:
     def __init__(self, step: Step, seed: int, log: Path) -> None:
         self.step, self.log, self.began = step, log, time.monotonic()
         self.problem = ""
+        self.cpu_seconds = 0
         self.kill_at = float("inf")
         priority = ["nice", "-n", "19"] if step.lane == "idle" else []
         with log.open("wb") as output:
             # A process group, and not a session, because Linux may share the CPU among sessions whatever their niceness is.
             self.process = subprocess.Popen(
-                [*priority, "bash", "-c", step.run], env=os.environ | {"SEED": str(seed)},
-                stdin=subprocess.DEVNULL, stdout=output, stderr=output, process_group=0)
+                [*priority, "bash", "-c", PROLOGUE + step.run], env=os.environ | {"SEED": str(seed)},
+                stdin=subprocess.DEVNULL, stdout=output, stderr=output, process_group=0, preexec_fn=adopt_orphans)
 
     def stop(self, problem: str) -> None:
         if not self.problem:
@@ -34,7 +58,9 @@ class Running:
             self._signal(signal.SIGTERM)
 
     def has_ended(self) -> bool:
+        before = cpu_seconds_of_children()
         if self.process.poll() is not None:
+            self.cpu_seconds = round(cpu_seconds_of_children() - before)
             # Only after a stop, because a build leaves its compiler's server behind for the next one.
             if self.problem:
                 self._signal(signal.SIGKILL)
@@ -50,7 +76,7 @@ class Running:
         result = judge(output, self.process.returncode, round(time.monotonic() - self.began), self.problem)
         print(f"\n===== {self.step.name}: {self.step.run}\n{output.rstrip()}")
         print(f"===== {self.step.name} {'failed' if result.problem else 'passed'} in {result.seconds} s")
-        return result
+        return replace(result, cpu_seconds=self.cpu_seconds)
 
     def _signal(self, number: int) -> None:
         with contextlib.suppress(ProcessLookupError):

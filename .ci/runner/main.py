@@ -103,10 +103,10 @@ def print_list(steps: list[Step], record: Record) -> None:
 
 
 def print_summary(tier: str, results: dict[str, Result], seconds: int) -> None:
-    print("\npassed failed seconds")
+    print("\npassed failed seconds   CPU s")
     for name, result in results.items():
         skipped = f" ({result.skipped} skipped)" if result.skipped else ""
-        print(f"{result.passed:6} {result.failed:6} {result.seconds:7}  {name}{skipped}")
+        print(f"{result.passed:6} {result.failed:6} {result.seconds:7} {result.cpu_seconds:7}  {name}{skipped}")
     for name, result in results.items():
         if result.problem:
             print(f"{name} failed, because {result.problem}.")

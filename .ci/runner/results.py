@@ -18,6 +18,7 @@ class Result:
     # The tier whose script has run the step, and the seed that it has used.
     tier: str = ""
     seed: int = 0
+    cpu_seconds: int = 0
 
 
 def judge(output: str, exit_code: int, seconds: int, problem: str = "") -> Result:

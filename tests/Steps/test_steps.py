@@ -85,6 +85,11 @@ class RunnerTest(unittest.TestCase):
         self.assertTrue(self.expect("build unit format").endswith("\n3 passed, 0 failed\n"))
         self.expect("build soak", script="nightly")
 
+    def test_the_table_has_the_cpu_time_of_each_step_with_its_orphans(self):
+        self.write("busy.py", "import time\nwhile time.process_time() < 1: pass")
+        self.write_table(TABLE, unit="(python3 busy.py &) | cat")
+        self.assertRegex(self.expect("build unit format"), r" 0  build\n.* [1-9]  unit\n.* 0  format\n")
+
     def test_a_name_runs_its_step_with_the_prerequisites(self):
         self.expect("build soak", "soak")
         self.expect("pages format", "format", "pages")
