@@ -23,6 +23,7 @@ class Step:
     tier: str = ""
     lane: str = "main"
     part_of: str = ""
+    also_in: str = ""
     needs: Sequence[str] = ()
     after: Sequence[str] = ()
     inputs: Sequence[str] = ()
@@ -45,7 +46,7 @@ class Table:
     def _problem(self, step: Step, rows: list[Step]) -> str:
         if step.name in self.steps:
             return "occurs twice"
-        if step.tier not in ("", *TIERS) or step.lane not in LANES:
+        if not {step.tier, step.also_in} <= {"", *TIERS} or step.lane not in LANES:
             return "has an unknown tier or lane"
         if unknown := [name for name in (*step.needs, *step.after) if name not in self.steps]:
             return f"waits for '{unknown[0]}', which is not an earlier step"
@@ -90,10 +91,10 @@ class Table:
 
     def affected(self, tier: str, paths: Sequence[str]) -> list[str]:
         """Returns the steps of a tier that a change of these paths selects."""
-        if self.unclaimed(paths):
-            return self.of_tier(tier)
-        chosen = [step for step in self.steps.values()
-                  if self.tier_of(step) == tier and any(self.claims(step.inputs, path) for path in paths)]
+        whole = self.of_tier(tier) if self.unclaimed(paths) else []
+        changed = [step.name for step in self.steps.values()
+                   if tier in (self.tier_of(step), step.also_in) and any(self.claims(step.inputs, path) for path in paths)]
+        chosen = [step for step in self.steps.values() if step.name in whole + changed]
         names = {step.name for step in chosen}
         return [step.name for step in chosen if step.part_of not in names]
 

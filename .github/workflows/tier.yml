@@ -7,6 +7,10 @@ on:
       script:
         type: string
         required: true
+      steps:
+        description: The names of the steps to run. Without any, the whole tier runs.
+        type: string
+        default: ""
       minutes:
         type: number
         required: true
@@ -44,6 +48,7 @@ jobs:
         with:
           init-shell: none
           generate-run-shell: false
-      - run: bash "$SCRIPT"
+      - run: echo "$STEPS" | xargs bash "$SCRIPT"
         env:
           SCRIPT: ${{ inputs.script }}
+          STEPS: ${{ inputs.steps }}

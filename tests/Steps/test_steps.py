@@ -149,6 +149,13 @@ class RunnerTest(unittest.TestCase):
                 self.expect(ran, "--changed", "HEAD")
                 (self.folder / path).unlink()
 
+    def test_changed_also_chooses_a_step_of_another_tier_that_asks_for_it(self):
+        self.write_table(TABLE + 'also_in = "ci"')
+        self.expect("build unit format", "--changed", "HEAD")
+        self.write("soak/run")
+        self.expect("build unit format soak", "--changed", "HEAD")
+        self.expect("build unit format")
+
     def test_a_part_does_not_run_beside_the_step_that_includes_it(self):
         self.write("README.md")
         self.write("src/a.conf")

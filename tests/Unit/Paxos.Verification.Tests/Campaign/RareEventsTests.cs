@@ -6,7 +6,7 @@ namespace Paxos.Verification.Tests.Campaign;
 public sealed class RareEventsTests
 {
     [Fact]
-    [Trait("Tier", "ci")]
+    [Trait("Tier", "nightly")]
     public Task A_short_campaign_of_whole_nodes_breaks_no_invariant() => CheckInvariantsAsync(firstSeed: 81, runs: 20);
 
     [Fact]

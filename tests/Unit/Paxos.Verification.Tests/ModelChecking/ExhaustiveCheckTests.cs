@@ -12,9 +12,7 @@ public sealed class ExhaustiveCheckTests(ITestOutputHelper output)
     public static TheoryData<CheckOptions, int, int> Approved => new()
     {
         { new CheckOptions { Acceptors = 1, Proposers = 1, Crashes = 2 }, 102, 12 },
-        { new CheckOptions(), 1_869_403, 43 },
         { new CheckOptions { Proposers = 1, Readers = 1 }, 146_854, 37 },
-        { new CheckOptions { Readers = 1, Rounds = 1 }, 556_673, 33 },
         { new CheckOptions { Learners = 1, Rounds = 1 }, 19_542, 25 },
     };
 
@@ -29,6 +27,17 @@ public sealed class ExhaustiveCheckTests(ITestOutputHelper output)
         Assert.True(result.IsComplete);
         Assert.Equal((states, depth), (result.States, result.Depth));
     }
+
+    [Fact]
+    [Trait("Tier", "nightly")]
+    [Trait("Size", "large")]
+    public void Every_invariant_holds_with_the_default_bounds() => Every_invariant_holds_in_every_state(new(), 1_869_403, 43);
+
+    [Fact]
+    [Trait("Tier", "nightly")]
+    [Trait("Size", "large")]
+    public void Every_invariant_holds_with_two_proposers_and_a_reader() =>
+        Every_invariant_holds_in_every_state(new() { Readers = 1, Rounds = 1 }, 556_673, 33);
 
     [Fact]
     public void A_check_that_hits_its_cap_shows_nothing()

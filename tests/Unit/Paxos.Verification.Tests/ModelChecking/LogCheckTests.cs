@@ -12,7 +12,6 @@ public sealed class LogCheckTests(ITestOutputHelper output)
 {
     public static TheoryData<LogCheckOptions, int, int> Approved => new()
     {
-        { new LogCheckOptions { Commands = 0 }, 586_314, 25 },
         { new LogCheckOptions { Crashes = 0 }, 84_894, 21 },
         { new LogCheckOptions { Slots = 1, Commands = 0 }, 35_560, 20 },
         { new LogCheckOptions { Proposers = 1, Ballots = 2 }, 76_633, 24 },
@@ -32,6 +31,12 @@ public sealed class LogCheckTests(ITestOutputHelper output)
         Assert.True(result.IsComplete);
         Assert.Equal((states, depth), (result.States, result.Depth));
     }
+
+    [Fact]
+    [Trait("Tier", "nightly")]
+    [Trait("Size", "large")]
+    public void Every_invariant_holds_with_two_proposers_and_a_crash() =>
+        Every_invariant_holds_in_every_state_of_the_log(new() { Commands = 0 }, 586_314, 25);
 
     [Theory]
     [InlineData(2, 1, 78_090, 25)]

@@ -4,50 +4,66 @@ using Xunit.Abstractions;
 namespace Paxos.Verification.Tests.ModelChecking;
 
 /// <summary>Checks the store of decisions. The numbers are approved, as in <see cref="ExhaustiveCheckTests"/>.</summary>
-[Trait("Tier", "ci")]
 public sealed class StoreCheckTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Tier", "ci")]
     public void No_hand_over_forgets_a_vote() => Check(new() { Crashes = 1, Sweeps = 1, Checkpoints = 1 }, 220_271, 17);
 
     [Fact]
+    [Trait("Tier", "nightly")]
+    [Trait("Size", "large")]
     public void A_voter_that_stays_gets_every_decision() => Check(new() { Nodes = 2, Learns = 2, Crashes = 1, Delays = 1 }, 488_063, 54);
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void A_new_voter_gets_every_decision() => Check(new() { Nodes = 3 }, 52_474, 62);
 
     [Fact]
+    [Trait("Tier", "nightly")]
+    [Trait("Size", "large")]
     public void Rows_reach_a_new_voter_through_another_one() => Check(new() { Nodes = 3, Relays = 1, Learns = 2 }, 480_213, 69);
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void No_late_page_completes_a_restarted_copy() =>
         Check(new() { Nodes = 3, Relays = 1, Crashes = 1, Delays = 1 }, 77_667, 55);
 
     [Fact]
+    [Trait("Tier", "nightly")]
+    [Trait("Size", "large")]
     public void No_cursor_passes_a_missing_row() =>
         Check(new() { Nodes = 3, Changes = 0, Learns = 2, Heartbeats = 5 }, 408_853, 27);
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void No_hole_looks_like_an_undecided_name() => Check(new() { Crashes = 1, Sweeps = 1, Rots = 1 }, 28_418, 15);
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void A_voter_that_stays_gets_every_decision_despite_holes() => Check(new() { Nodes = 2, Learns = 3, Rots = 2 }, 172_763, 39);
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void No_cursor_passes_a_hole() =>
         Check(new() { Nodes = 3, Changes = 0, Learns = 3, Heartbeats = 2, Rots = 1 }, 220_687, 19);
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void No_retired_name_looks_undecided() => Check(new() { Crashes = 1, Sweeps = 1, Retires = 1 }, 116_257, 17);
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void A_voter_that_stays_gets_each_row_or_its_range() =>
         Check(new() { Nodes = 2, Learns = 1, Retires = 1, Crashes = 1 }, 24_479, 45);
 
     [Fact]
+    [Trait("Tier", "nightly")]
+    [Trait("Size", "large")]
     public void A_new_voter_gets_each_row_or_its_range() => Check(new() { Nodes = 3, Relays = 1, Learns = 1, Retires = 1 }, 449_269, 67);
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void No_cursor_passes_a_missing_range() =>
         Check(new() { Nodes = 3, Changes = 0, Learns = 2, Heartbeats = 2, Retires = 1 }, 179_622, 21);
 
