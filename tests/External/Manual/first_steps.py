@@ -1,0 +1,104 @@
+"""Follows the pages from the README to a web app on three nodes."""
+import re
+import shutil
+import socket
+from pathlib import Path
+
+from account import PACKED, Account
+from pages import Command, Mismatch, Page
+from terminal import Terminal
+
+# Those of `paxos up` and of the web app.
+PORTS = (*range(8080, 8084), *range(18080, 18083), *range(4053, 4056))
+
+# The step "first-tier" runs dotnet test. A Verb-Noun is a command of PowerShell.
+SKIPPED = re.compile(r'dotnet test *(#|$)|[A-Z][a-z]+-[A-Z]')
+UP = re.compile(r'(paxos|--) up\b')
+
+
+def follow(account: Account, terminal: Terminal) -> None:
+    if not account.commit:
+        shutil.rmtree(PACKED, ignore_errors=True)
+    for name, follow_page in [('README.md', readme), ('docs/guide/getting-started.md', getting_started),
+                              ('docs/guide/packages.md', packages), ('docs/guide/hosting.md', hosting)]:
+        print(f'== {name}')
+        require_free_ports()
+        terminal.open(account.clone)
+        follow_page(account.page(name), account, terminal)
+        terminal.stop_servers()
+        # The answers on each page are those of a new cluster.
+        shutil.rmtree(account.clone / 'paxos-data', ignore_errors=True)
+
+
+def require_free_ports() -> None:
+    """Otherwise the commands would write to somebody else's cluster."""
+    for port in PORTS:
+        with socket.socket() as probe:
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            try:
+                probe.bind(('127.0.0.1', port))
+            except OSError as error:
+                raise Mismatch(f'The manual needs port {port}, so stop the program that uses it. {error}') from error
+
+
+def enter(terminal: Terminal, command: Command) -> None:
+    if SKIPPED.match(command.line):
+        print(f'--  skipped: {command.line}')
+    elif UP.search(command.line):
+        terminal.start(command, ready='3 nodes are ready')
+    else:
+        terminal.run(command)
+
+
+def readme(page: Page, _: Account, terminal: Terminal) -> None:
+    for command in page.without('Run nodes on several machines').commands():
+        enter(terminal, command)
+    terminal.check('<html' in terminal.run(Command(f'curl {page.quote("http://127.0.0.1:8080")}')), 'the node serves the web UI')
+
+
+def getting_started(page: Page, _: Account, terminal: Terminal) -> None:
+    for command in page.commands():
+        enter(terminal, command)
+
+    # The sentences of the page. Node b is dead by now.
+    terminal.run(Command('paxos set door ajar'))
+    terminal.run(Command('paxos get door', answer='ajar'))
+    terminal.start(page.inline('paxos watch door'), ready='ajar')
+    terminal.check('t-shirt/color' in terminal.run(page.inline('paxos list decisions')), 'the list has the decision')
+    terminal.run(page.inline('paxos scenario'))
+    terminal.run(page.inline(r'paxos scenario \d+'))
+    up, restart = terminal.servers[0], re.compile(r'\S*paxos node --id b .*')
+    terminal.until(lambda: restart.search(up.printed), 'up prints the command that starts the node again')
+    terminal.start(Command(restart.findall(up.printed)[0]), ready='ready:')
+
+
+def packages(page: Page, account: Account, terminal: Terminal) -> None:
+    feed, first_pack = account.clone / 'packages', set()
+    for command in page.commands():
+        enter(terminal, command)
+        first_pack = first_pack or libraries_in(feed)
+    terminal.check(first_pack == libraries_in(feed), 'the first pack has all libraries')
+    terminal.run(Command('command -v paxos', answer=str(account.home / '.dotnet/tools/paxos')))
+    terminal.run(Command('paxos set lamp on', answer='1'))
+    if not account.commit:
+        shutil.copytree(feed, PACKED)
+
+
+def libraries_in(feed: Path) -> set[Path]:
+    return set(feed.glob('*.nupkg')) - set(feed.glob('Paxos.Tool.*'))
+
+
+def hosting(page: Page, account: Account, terminal: Terminal) -> None:
+    terminal.open(account.home)
+    urls = []
+    for command in page.commands():
+        if not (url := re.search(r'--urls (\S+)', command.line)):
+            enter(terminal, command)
+            continue
+        if not urls:
+            (account.home / 'lamp' / page.quote('Program.cs')).write_text(page.blocks('csharp')[0], encoding='utf-8')
+        terminal.start(command, ready='Now listening on')
+        urls.append(url[1])
+        if len(urls) == 3:
+            terminal.until(lambda: all(terminal.succeeds(f'curl --fail {url}/lamp') for url in urls), 'the nodes form their cluster')
+    terminal.until(lambda: sum(job.process.poll() is None for job in terminal.servers) == 2, 'two copies have given the last answers')

@@ -1,0 +1,55 @@
+"""Follows one part of the manual. See run.sh."""
+import argparse
+import signal
+import sys
+import tempfile
+from pathlib import Path
+
+import first_steps
+import machines
+import specs
+from account import Account
+from pages import Mismatch
+from terminal import Terminal
+
+PARTS = {'first-steps': first_steps.follow, 'specs': specs.follow, 'machines': machines.follow}
+SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+
+
+def ignore_signals() -> None:
+    """A further signal must not interrupt the cleanup."""
+    for number in SIGNALS:
+        signal.signal(number, signal.SIG_IGN)
+
+
+def interrupt(*_: object) -> None:
+    ignore_signals()
+    raise Mismatch('The run was interrupted.')
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog='tests/External/Manual/run.sh')
+    parser.add_argument('part', choices=PARTS)
+    parser.add_argument('commit', nargs='?')
+    options = parser.parse_args()
+    for number in SIGNALS:
+        signal.signal(number, interrupt)
+    failed = 0
+    with tempfile.TemporaryDirectory(prefix='paxos-manual-') as home:
+        account = Account(Path(home), options.commit)
+        terminal = Terminal(account)
+        try:
+            account.create()
+            PARTS[options.part](account, terminal)
+        except Mismatch as mismatch:
+            print(f'{terminal.output_of_servers()}\nFAILED: {mismatch}')
+            failed = 1
+        finally:
+            ignore_signals()
+            terminal.close()
+    print(f'{terminal.passed} passed, {failed} failed')
+    return failed
+
+
+if __name__ == '__main__':
+    sys.exit(main())
