@@ -4,7 +4,7 @@ using System.Xml.Linq;
 
 namespace Paxos.Packages.Tests;
 
-/// <summary>Packs this build, and uses the packages as an application outside the repository does.</summary>
+/// <summary>Uses the packages as an application outside the repository does.</summary>
 [Trait("Tier", "ci")]
 [Collection(nameof(Packages))]
 public sealed class PackageTests(Packages packages)
@@ -16,13 +16,13 @@ public sealed class PackageTests(Packages packages)
     [Fact]
     public void Each_package_has_a_README_an_icon_and_symbols()
     {
-        var expected = PublicApiTests.Names.Append(Tool).Order(StringComparer.Ordinal);
+        var expected = PublicApiTests.Names.Concat([Tool, $"{Tool}.any", $"{Tool}.linux-x64"]).Order(StringComparer.Ordinal);
         Assert.Equal(expected, Directory.EnumerateFiles(packages.Feed, "*.nupkg").Select(NameOf).Order(StringComparer.Ordinal));
         foreach (var file in Directory.EnumerateFiles(packages.Feed, "*.nupkg"))
         {
             using var package = ZipFile.OpenRead(file);
             using var readme = new StreamReader(package.GetEntry("README.md")!.Open());
-            Assert.Equal($"# {NameOf(file)}", readme.ReadLine());
+            Assert.Equal($"# {(NameOf(file).StartsWith(Tool, StringComparison.Ordinal) ? Tool : NameOf(file))}", readme.ReadLine());
             Assert.NotNull(package.GetEntry("icon.png"));
             using var manifest = package.GetEntry($"{NameOf(file)}.nuspec")!.Open();
             var fields = XDocument.Load(manifest).Descendants().ToLookup(element => element.Name.LocalName, element => element.Value);
@@ -37,13 +37,28 @@ public sealed class PackageTests(Packages packages)
         }
     }
 
+    // The build suppresses NU5104, which would report this.
     [Fact]
-    public async Task The_application_in_the_README_runs_with_the_packages()
+    public void No_package_needs_a_prerelease() => Assert.All(Directory.GetFiles(packages.Feed, "*.nupkg"), file =>
+    {
+        using var package = ZipFile.OpenRead(file);
+        using var manifest = package.GetEntry($"{NameOf(file)}.nuspec")!.Open();
+        Assert.All(
+            XDocument.Load(manifest).Descendants().Where(element => element.Name.LocalName == "dependency"),
+            dependency => Assert.DoesNotContain('-', dependency.Attribute("version")!.Value.Split(',')[0]));
+    });
+
+    // The step "manual" runs this app as it is written, on segments.
+    [Fact]
+    public async Task The_application_in_the_README_survives_a_kill_with_the_default_journal()
     {
         var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, "lamp")).FullName;
         var ports = FreePorts.Take(6);
         var readme = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "README.md"));
         var code = readme.Split("```csharp\n")[1].Split("```")[0];
+        const string Journal = "options.Journal = PaxosJournal.Segments;";
+        Assert.Contains(Journal, code);
+        code = code.Replace(Journal, "");
         for (var node = 0; node < 3; node++)
         {
             Assert.Contains($"127.0.0.1:{4053 + node}", code);
@@ -78,10 +93,18 @@ public sealed class PackageTests(Packages packages)
         await using var b = Node("b", ports[4]);
         await using var c = Node("c", ports[5]);
         using var http = new HttpClient();
+        // A repeated write would get another version.
+        await AnswerAsync(() => http.GetAsync($"http://127.0.0.1:{ports[3]}/lamp"), a);
         var written = await AnswerAsync(() => http.PostAsync($"http://127.0.0.1:{ports[3]}/lamp/on", null), a);
         var read = await AnswerAsync(() => http.GetAsync($"http://127.0.0.1:{ports[4]}/lamp"), b);
         Assert.Equal("""{"value":"on","version":1}""", written);
         Assert.Equal(written, read);
+        Assert.Equal("ann", await AnswerAsync(() => http.PostAsync($"http://127.0.0.1:{ports[3]}/orders/17/claim/ann", null), a));
+
+        await a.KillAsync();
+        Assert.Equal(written, await AnswerAsync(() => http.GetAsync($"http://127.0.0.1:{ports[5]}/lamp"), c));
+        Assert.Equal("ann", await AnswerAsync(() => http.PostAsync($"http://127.0.0.1:{ports[5]}/orders/17/claim/bob", null), c));
+        Assert.DoesNotContain("segments", Directory.GetDirectories(Path.Combine(folder, "data-c")).Select(Path.GetFileName));
 
         RunningProgram Node(string id, int port) =>
             packages.Start("dotnet", folder, Path.Combine("out", "lamp.dll"), "--node", id, "--urls", $"http://127.0.0.1:{port}");
@@ -114,22 +137,23 @@ public sealed class PackageTests(Packages packages)
         Assert.Contains("350 cents", await packages.RunAsync(folder, "run"));
     }
 
+    // The step "manual" installs the tool, and gets the package for Linux on x64.
     [Fact]
-    public async Task The_tool_can_be_installed_and_runs_a_node()
+    public async Task The_tool_for_all_other_systems_runs_a_node()
     {
         var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, "tool")).FullName;
-        await packages.RunAsync(packages.Folder, "tool", "install", Tool, "--tool-path", folder, "--version", packages.Version);
-        var program = Path.Combine(folder, "paxos");
+        await ZipFile.ExtractToDirectoryAsync(Path.Combine(packages.Feed, $"{Tool}.any.{packages.Version}.nupkg"), folder);
+        var program = Assert.Single(Directory.GetFiles(folder, "paxos.dll", SearchOption.AllDirectories));
         var ports = FreePorts.Take(2);
         await using var node = packages.Start(
-            program, folder, "node", "--id", "a", "--members", $"a=127.0.0.1:{ports[0]}", "--http", $"127.0.0.1:{ports[1]}", "--data", "data", "--bootstrap");
+            "dotnet", folder, program, "node", "--id", "a",
+            "--members", $"a=127.0.0.1:{ports[0]}", "--http", $"127.0.0.1:{ports[1]}", "--data", "data", "--bootstrap");
         using var http = new HttpClient();
         await AnswerAsync(() => http.GetAsync($"http://127.0.0.1:{ports[1]}/health/ready"), node);
-        await using var write = packages.Start(program, folder, "set", "lamp", "on", "--endpoints", $"http://127.0.0.1:{ports[1]}");
-        Assert.True(await write.ExitAsync() == 0, write.Printed);
+        await packages.RunAsync(folder, program, "set", "lamp", "on", "--endpoints", $"http://127.0.0.1:{ports[1]}");
     }
 
-    private static string NameOf(string file) => Path.GetFileName(file).Split(".0.0.0-")[0];
+    private string NameOf(string file) => Path.GetFileName(file).Split($".{packages.Version}.")[0];
 
     private void AssertUses(string folder, params string[] names)
     {

@@ -1,28 +1,29 @@
 namespace Paxos.Packages.Tests;
 
-/// <summary>The packages of this build in a new folder outside the repository, with a version that no other source has.</summary>
+/// <summary>The packages that the manual's commands have made, and a folder outside the repository for the apps that use them.</summary>
 public sealed class Packages : IAsyncLifetime
 {
-#if DEBUG
-    private const string Configuration = "Debug";
-#else
-    private const string Configuration = "Release";
-#endif
-
     public string Folder { get; } = Directory.CreateTempSubdirectory("paxos-packages-").FullName;
 
-    public string Version { get; } = $"0.0.0-test{Environment.ProcessId}";
+    public string Version { get; } = typeof(Actors.IPaxos).Assembly.GetName().Version!.ToString(3);
 
-    public string Feed => Path.Combine(Folder, "feed");
+    public string Feed { get; } = Path.Combine(Repository.Root, "out", "packages");
 
     public async Task InitializeAsync()
     {
-        // Without RuntimeIdentifiers, the tool is not compiled ahead of time, which takes minutes.
-        await RunAsync(
-            Repository.Root, "pack", "--no-build", "--nologo", "-c", Configuration, "-o", Feed, $"-p:PackageVersion={Version}", "-p:RuntimeIdentifiers=");
+        await using var sources = Start("git", Repository.Root, "ls-files", "src", "Directory.*");
+        await sources.SucceedAsync();
+        var changed = sources.Output.Split('\n').Max(file => File.GetLastWriteTimeUtc(Path.Combine(Repository.Root, file)));
+        Assert.True(
+            File.GetLastWriteTimeUtc(Path.Combine(Feed, $"Paxos.Actors.{Version}.nupkg")) > changed,
+            $"The packages in {Feed} are missing, or older than the sources. Run .ci/run packages, which packs first.");
         // The packages of others come from the folder where this build has its own, so nothing is downloaded.
         var cache = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
             ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
+        // A cached package of ours would hide the fresh one of the same version.
+        var others = Directory.CreateDirectory(Path.Combine(Folder, "others")).FullName;
+        foreach (var package in Directory.GetDirectories(cache).Except(Directory.GetDirectories(cache, "paxos.*")))
+            Directory.CreateSymbolicLink(Path.Combine(others, Path.GetFileName(package)), package);
         await File.WriteAllTextAsync(Path.Combine(Folder, "nuget.config"), $"""
             <configuration>
               <packageSources>
@@ -31,7 +32,7 @@ public sealed class Packages : IAsyncLifetime
               </packageSources>
               <fallbackPackageFolders>
                 <clear />
-                <add key="cache" value="{cache}" />
+                <add key="cache" value="{others}" />
               </fallbackPackageFolders>
             </configuration>
             """);

@@ -1,5 +1,5 @@
 namespace Paxos.Packages.Tests;
 
-/// <summary>The test classes of this collection share one feed, so the build is packed once.</summary>
+/// <summary>The test classes of this collection share one folder, so each package is extracted once.</summary>
 [CollectionDefinition(nameof(Packages))]
 public sealed class PackagesDefinition : ICollectionFixture<Packages>;

@@ -16,7 +16,7 @@ public sealed class ReleasedApps(Packages packages) : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        // xUnit also starts this fixture if packing has failed. Without the file, NuGet would look for the packages in its default sources.
+        // xUnit also starts this fixture if the feed is empty. Without the file, NuGet would look for the packages in its default sources.
         Assert.True(File.Exists(Path.Combine(packages.Folder, "nuget.config")), "The packages were not packed.");
         await WriteBankAsync();
         await WriteExamplesAsync();
