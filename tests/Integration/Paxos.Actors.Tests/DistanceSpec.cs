@@ -13,6 +13,7 @@ public sealed class DistanceSpec
     [Theory]
     [InlineData("paxos", 3, 30)]
     [InlineData("raft", 3, 150)]
+    [Trait("Tier", "ci")]
     public Task A_call_takes_the_round_trips_that_the_protocol_needs(string protocol, int voters, int roundTripMs) =>
         MeasureAsync(protocol, voters, roundTripMs, load: 8);
 
@@ -52,6 +53,7 @@ public sealed class DistanceSpec
     [InlineData("paxos", "snapshot")]
     [InlineData("raft", "snapshot")]
     [InlineData("paxos", "decisions")]
+    [Trait("Tier", "ci")]
     public Task A_node_that_catches_up_gets_many_pages_in_a_round_trip(string protocol, string what) => VirtualTime.RunAsync(async () =>
     {
         const int Pages = 200;

@@ -93,6 +93,7 @@ public sealed class CallContractSpec
 
     [Theory]
     [MemberData(nameof(Callers))]
+    [Trait("Tier", "ci")]
     public Task While_it_is_cut_off_calls_time_out_and_waiting_ones_go_on(string caller) => RunAsync(caller, async (cluster, app) =>
     {
         await CutOffAsync(cluster, caller);

@@ -29,6 +29,7 @@ public sealed class LateAnswersSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "ci")]
     public Task An_observer_never_goes_back_to_an_earlier_leader(bool endsWithoutLeader) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();

@@ -11,6 +11,7 @@ public sealed class MemberWithoutLeasesSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "ci")]
     public Task A_lock_is_given_back_although_that_member_refuses_it(bool isCancelled) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create();

@@ -33,6 +33,7 @@ public sealed class OtherClusterSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task With_the_setting_a_client_follows_a_recovery_but_refuses_another_cluster() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(1);

@@ -88,6 +88,7 @@ public sealed class PaxosLeaseSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "ci")]
     public Task An_owner_that_is_cut_off_gives_up_before_another_one_can_get_the_lease(bool holderLeads) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(settings: Settings);

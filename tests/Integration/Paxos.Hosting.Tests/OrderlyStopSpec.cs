@@ -74,6 +74,7 @@ public sealed class OrderlyStopSpec : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Tier", "ci")]
     public async Task A_task_is_told_to_stop_and_keeps_what_it_does_not_dispose(bool disposes)
     {
         var app = Build(isClient: false, disposes ? Patient : Patient.Replace("60s", "300ms"));

@@ -53,6 +53,7 @@ public sealed class StartSpec : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_single_node_refuses_the_directory_of_a_larger_cluster()
     {
         await RunPairAsync(null);
@@ -93,6 +94,7 @@ public sealed class StartSpec : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_start_without_a_quorum_ends_with_the_hosts_timeout()
     {
         using var host = Build(startupTimeout: TimeSpan.FromSeconds(1));

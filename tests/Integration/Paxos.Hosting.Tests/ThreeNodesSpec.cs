@@ -57,6 +57,7 @@ public sealed class ThreeNodesSpec : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task An_app_that_stops_first_lets_another_node_lead()
     {
         await Task.WhenAll(Names.Select(StartNodeAsync));

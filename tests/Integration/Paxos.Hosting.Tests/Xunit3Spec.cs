@@ -22,6 +22,7 @@ public sealed class Xunit3Spec(ITestOutputHelper output) : PaxosSpec(output)
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_simulation_writes_its_coverage_to_the_output()
     {
         await SimulateAsync(seeds: 1, async () =>

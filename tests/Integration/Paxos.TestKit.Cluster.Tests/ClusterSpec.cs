@@ -72,6 +72,7 @@ public sealed class ClusterSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_node_that_was_removed_during_its_pause_does_not_form_a_second_cluster() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync();
@@ -92,6 +93,7 @@ public sealed class ClusterSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "ci")]
     public Task Remoting_alone_reports_the_death_of_a_watched_actor(bool losesPower) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await HostedCluster.StartAsync(

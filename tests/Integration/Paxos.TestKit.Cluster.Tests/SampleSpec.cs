@@ -8,6 +8,7 @@ public sealed class SampleSpec(ITestOutputHelper output)
     private const int Seeds = 30;
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task The_fenced_sample_survives_all_faults() =>
         VirtualTime.RunAsync(new VirtualTimeOptions { Output = _ => { } }, () => new SampleRun(isFenced: true).ExploreAsync());
 

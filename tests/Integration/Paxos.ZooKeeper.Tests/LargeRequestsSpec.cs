@@ -10,6 +10,7 @@ public sealed class LargeRequestsSpec
     private static readonly byte[] Data = [.. Enumerable.Range(0, 3_500_000).Select(at => (byte)(at % 251))];
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_request_of_several_MiB_is_applied_in_order_with_the_others()
     {
         var port = FreePorts.Take(1)[0];

@@ -16,6 +16,7 @@ public sealed class BackupSpec : IDisposable
     [Theory]
     [InlineData("paxos.decisions.max-loaded = 1")]
     [InlineData("paxos.decisions.max-loaded-bytes = 1")]
+    [Trait("Tier", "ci")]
     public Task A_backup_has_the_decisions_that_are_only_in_the_journals(string limit) => VirtualTime.RunAsync(async () =>
     {
         await using (var old = await Simulated.StartAsync($"{Simulated.OldFormat}\n{limit}\npaxos.decisions.page-names = 7"))

@@ -97,6 +97,7 @@ public sealed class FailedCommandSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task Segments_that_a_move_has_left_damaged_do_not_stop_the_node() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync(SpecJournal.Sqlite);

@@ -30,6 +30,7 @@ public sealed class RestoredClusterSpec : IDisposable
     [InlineData(true, true, NodeState.Refused)]
     [InlineData(false, true, NodeState.Running)]
     [InlineData(false, false, NodeState.Refused)]
+    [Trait("Tier", "ci")]
     public Task A_cluster_that_was_restored_twice_stops_only_its_ancestors_if_its_backup_can_tell(
         bool isAncestor, bool canTell, NodeState expected) => VirtualTime.RunAsync(async () =>
     {

@@ -60,6 +60,7 @@ public sealed class ClientFailoverSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task A_write_whose_answer_is_lost_gets_its_first_result(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"{protocol}\npaxos.registers.groups = 2", setup: Setup);

@@ -20,6 +20,7 @@ public sealed class ReceptionistBytesSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "ci")]
     public async Task Large_reads_are_refused_until_the_waiting_replies_are_sent(bool isRemote)
     {
         await using var app = new Party();

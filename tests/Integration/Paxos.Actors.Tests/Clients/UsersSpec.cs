@@ -103,6 +103,7 @@ public sealed class UsersSpec : IAsyncLifetime, IDisposable
     public void Dispose() => files.Dispose();
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task Only_users_with_the_permission_may_make_a_call()
     {
         await PaxosExtension.For(system).DecideAsync("a/decided", "blue");

@@ -40,6 +40,7 @@ public sealed class FullVoterSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task No_change_makes_the_quorum_need_a_full_voter() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();

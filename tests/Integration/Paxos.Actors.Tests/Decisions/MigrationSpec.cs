@@ -13,6 +13,7 @@ public sealed class MigrationSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task No_node_changes_its_format_before_all_are_upgraded(string journal) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"{Old}\n{journal}");
@@ -149,6 +150,7 @@ public sealed class MigrationSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_voter_that_has_missed_the_switch_waits_for_room_too() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"{Old}\n{StoredDecisions.SmallReserve}");

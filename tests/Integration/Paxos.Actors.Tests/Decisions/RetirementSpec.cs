@@ -46,6 +46,7 @@ public sealed class RetirementSpec
     [InlineData("orders/", "orders/20", "No decision has the prefix")]
     [InlineData("order/", null, "Without a bound")]
     [InlineData("random/", "random/8000", "may not grow with time")]
+    [Trait("Tier", "ci")]
     public Task A_slip_is_refused_unless_it_is_forced(string prefix, string? below, string words) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync();
@@ -119,6 +120,7 @@ public sealed class RetirementSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_voter_that_has_sealed_its_epoch_does_not_count() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync();
@@ -145,6 +147,7 @@ public sealed class RetirementSpec
     [Theory]
     [InlineData("paxos")]
     [InlineData("raft")]
+    [Trait("Tier", "ci")]
     public Task New_voters_get_the_ranges_and_only_the_kept_rows(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync($"paxos.protocol = {protocol}");
@@ -164,6 +167,7 @@ public sealed class RetirementSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "ci")]
     public Task A_new_cluster_from_a_backup_or_a_disk_keeps_the_names_retired(bool recovers) => VirtualTime.RunAsync(async () =>
     {
         using var folder = new TemporaryDirectory();

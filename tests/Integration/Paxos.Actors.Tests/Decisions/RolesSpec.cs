@@ -27,6 +27,7 @@ public sealed class RolesSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task The_voters_propose_when_the_only_proposer_is_removed(string format) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"{Mixed}\n{format}", nodes: 4);
@@ -67,6 +68,7 @@ public sealed class RolesSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task Instances_are_let_go_and_come_back_as_they_were() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(Simulated.OldFormat + "\npaxos.decisions.max-loaded = 3");
@@ -79,6 +81,7 @@ public sealed class RolesSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task Idle_instances_are_let_go() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(Simulated.OldFormat);
@@ -111,6 +114,7 @@ public sealed class RolesSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task The_longest_name_and_value_fit() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();

@@ -101,6 +101,7 @@ public sealed class StoreFaultSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_node_whose_store_fails_takes_only_its_share_of_new_names_and_catches_up_later() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync("paxos.memory-bytes = 128MiB");
@@ -203,6 +204,7 @@ public sealed class StoreFaultSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task Without_a_quorum_with_room_only_new_decisions_are_refused(string format) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(format);

@@ -21,6 +21,7 @@ public sealed class StoreRepairSpec
     [InlineData("DELETE FROM chosen WHERE position = 3", 1)]
     [InlineData("DELETE FROM buckets", 0)]
     [InlineData("UPDATE buckets SET content = substr(content, 1, 2)", 0)]
+    [Trait("Tier", "ci")]
     public Task A_node_is_silent_about_what_it_has_lost_until_it_is_told(string damage, int lost) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(SmallIndex + NoScrub);
@@ -53,6 +54,7 @@ public sealed class StoreRepairSpec
     [InlineData("DELETE FROM buckets")]
     [InlineData("UPDATE names SET checksum = 1")]
     [InlineData("UPDATE state SET checksum = 1")]
+    [Trait("Tier", "ci")]
     public Task The_scrub_finds_damage_that_no_reader_meets(string damage) => VirtualTime.RunAsync(async () =>
     {
         using var folder = new TemporaryDirectory();
@@ -133,6 +135,7 @@ public sealed class StoreRepairSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_power_loss_at_any_sync_of_a_rewrite_loses_nothing() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync("paxos.decisions.max-loaded-bytes = 20000", nodes: 1);

@@ -49,6 +49,7 @@ public sealed class WaitForDecisionSpec
     [Theory]
     [InlineData("c")]
     [InlineData("app")]
+    [Trait("Tier", "ci")]
     public Task A_wait_ends_when_it_is_canceled_or_its_name_is_retired(string at) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();
@@ -82,6 +83,7 @@ public sealed class WaitForDecisionSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_member_forgets_the_waits_of_a_dead_client() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();
@@ -110,6 +112,7 @@ public sealed class WaitForDecisionSpec
     [Theory]
     [InlineData("c")]
     [InlineData("app")]
+    [Trait("Tier", "ci")]
     public Task Waits_beyond_the_budget_are_refused_and_the_others_go_on(string at) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync("paxos.memory-bytes = 4MiB");

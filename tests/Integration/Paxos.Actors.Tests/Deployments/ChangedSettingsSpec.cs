@@ -17,6 +17,7 @@ public sealed class ChangedSettingsSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task A_setting_that_is_changed_node_by_node_takes_effect_and_loses_no_write(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(protocol, setup: App.Setup);
@@ -54,6 +55,7 @@ public sealed class ChangedSettingsSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task After_an_upgrade_and_a_change_a_new_member_replays_the_old_entries_with_the_old_settings(string protocol) =>
         VirtualTime.RunAsync(async () =>
     {
@@ -77,6 +79,7 @@ public sealed class ChangedSettingsSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task Under_older_log_rules_a_changed_setting_waits_with_a_warning() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartWithOldRulesAsync("", App);
@@ -131,6 +134,7 @@ public sealed class ChangedSettingsSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Tier", "ci")]
     public Task A_setting_that_was_changed_with_the_upgrade_is_reported_and_can_be_taken_back(bool copiesFile) =>
         VirtualTime.RunAsync(async () =>
     {

@@ -11,6 +11,7 @@ public sealed class DifferenceAdviceSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task If_all_replicas_differ_a_restart_with_the_fix_heals_them(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await AllDifferAsync(protocol);
@@ -27,6 +28,7 @@ public sealed class DifferenceAdviceSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task Nodes_without_any_snapshot_say_so_and_one_node_with_its_snapshots_heals_them(string protocol) =>
         VirtualTime.RunAsync(async () =>
     {
@@ -144,6 +146,7 @@ public sealed class DifferenceAdviceSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_hash_that_is_missing_or_throws_is_not_compared() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync("paxos.log.digest-interval = 10", setup: Fixed.Setup);

@@ -33,6 +33,7 @@ public sealed class MachineVersionsSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_command_is_refused_on_every_path_until_its_version_is_in_force() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(setup: Plain.Setup);
@@ -57,6 +58,7 @@ public sealed class MachineVersionsSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task The_status_names_the_member_that_holds_a_version_back(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(protocol, setup: One.Setup);
@@ -96,6 +98,7 @@ public sealed class MachineVersionsSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_member_without_the_machine_holds_no_version_back() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(setup: Plain.Setup);
@@ -121,6 +124,7 @@ public sealed class MachineVersionsSpec
     [InlineData("paxos", "own snapshot")]
     [InlineData("paxos", "other snapshot")]
     [InlineData("raft", "other snapshot")]
+    [Trait("Tier", "ci")]
     public Task A_node_that_is_rolled_back_too_far_stops_and_continues_with_the_newer_release(string protocol, string meets) =>
         VirtualTime.RunAsync(async () =>
     {
@@ -163,6 +167,7 @@ public sealed class MachineVersionsSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_migration_that_throws_stops_the_nodes_until_a_release_fixes_it() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(setup: Plain.Setup);
@@ -180,6 +185,7 @@ public sealed class MachineVersionsSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Tier", "ci")]
     public Task A_release_that_cannot_read_a_snapshot_stops_until_another_one_can(bool isOwnSnapshot) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(ShopCalls.Compacting, setup: Plain.Setup);

@@ -59,6 +59,7 @@ public sealed class UndecodableCommandSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task The_last_resort_loses_the_command_for_good(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(protocol, setup: New.Setup);

@@ -36,6 +36,7 @@ public sealed class DiscoverySpec
     [InlineData("late")]
     [InlineData("partial")]
     [InlineData("flaky")]
+    [Trait("Tier", "ci")]
     public Task A_cluster_forms_with_the_answers_of_real_resolvers(string service) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create(Heals + Discovers("paxos", service));

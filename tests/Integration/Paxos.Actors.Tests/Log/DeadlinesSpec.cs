@@ -28,6 +28,7 @@ public sealed class DeadlinesSpec
     [InlineData("paxos", Change.RestartOfAll)]
     [InlineData("raft", Change.Pause)]
     [InlineData("raft", Change.RestartOfAll)]
+    [Trait("Tier", "ci")]
     public Task A_failover_delays_a_time_to_live_by_at_most_two_seconds_and_the_election(string protocol, Change change) =>
         VirtualTime.RunAsync(async () =>
         {
@@ -40,6 +41,7 @@ public sealed class DeadlinesSpec
     [Theory]
     [InlineData("paxos")]
     [InlineData("raft")]
+    [Trait("Tier", "ci")]
     public Task The_session_of_a_dead_app_ends_while_leaders_change(string protocol) => VirtualTime.RunAsync(async () =>
     {
         // The app asks for the timeout that the nodes' own sessions have, and each restart restores it from a snapshot.
@@ -54,6 +56,7 @@ public sealed class DeadlinesSpec
     [Theory]
     [InlineData("paxos")]
     [InlineData("raft")]
+    [Trait("Tier", "ci")]
     public Task A_state_machines_deadline_comes_although_no_leader_lasts_for_a_second(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync(protocol, setup: Setup);

@@ -81,6 +81,7 @@ public sealed class ElectionTurnsSpec() : Akka.TestKit.Xunit2.TestKit(Eventually
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_group_that_gets_nowhere_keeps_no_other_from_its_leader() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create($"paxos.registers.groups = {Many}\npaxos.election.max-standing = 1");
@@ -95,6 +96,7 @@ public sealed class ElectionTurnsSpec() : Akka.TestKit.Xunit2.TestKit(Eventually
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task The_groups_of_a_node_that_is_gone_take_turns_too() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"paxos.registers.groups = {Many}\npaxos.election.max-standing = 1");

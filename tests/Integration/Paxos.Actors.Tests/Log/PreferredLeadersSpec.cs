@@ -28,6 +28,7 @@ public sealed class PreferredLeadersSpec
     [Theory]
     [InlineData("b", "Node b is not preferred, because its own")]
     [InlineData("B", "has no effect, because it names no voter: B")]
+    [Trait("Tier", "ci")]
     public Task A_list_without_effect_is_in_the_status(string list, string notice) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();

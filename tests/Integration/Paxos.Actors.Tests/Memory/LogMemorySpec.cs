@@ -18,6 +18,7 @@ public sealed class LogMemorySpec
 
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task The_logs_of_many_groups_stay_within_one_limit(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"{Small}{protocol}\npaxos.registers.groups = 8", nodes: 1);
@@ -70,6 +71,7 @@ public sealed class LogMemorySpec
 
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task A_follower_with_slow_snapshots_falls_behind_and_catches_up(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(Small + protocol);

@@ -14,6 +14,7 @@ public sealed class GatewayOrderSpec
     private static readonly PaxosSetup Setup = PaxosSetup.Empty.WithMachine("count", () => new Counter());
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_member_that_hangs_cannot_apply_the_calls_of_an_app_later() => VirtualTime.RunAsync(async () =>
     {
         // With later rules, the app would repeat the calls, and not give them up.
@@ -37,6 +38,7 @@ public sealed class GatewayOrderSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "ci")]
     public Task A_late_message_of_a_member_takes_no_effect_after_a_read(bool hasKeys) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync("paxos.election.spread-leaders = off", setup: Setup);

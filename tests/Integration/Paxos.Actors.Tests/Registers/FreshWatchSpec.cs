@@ -14,6 +14,7 @@ public sealed class FreshWatchSpec
     [InlineData("paxos", false)]
     [InlineData("paxos", true)]
     [InlineData("raft", true)]
+    [Trait("Tier", "ci")]
     public Task The_first_value_waits_for_a_quorum(string protocol, bool restarts) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartBehindAsync($"paxos.protocol = {protocol}");

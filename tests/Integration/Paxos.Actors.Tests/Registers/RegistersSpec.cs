@@ -85,6 +85,7 @@ public sealed class RegistersSpec
     [InlineData($"paxos.protocol = raft\n{SpecJournal.Sqlite}")]
     [InlineData($"paxos.protocol = paxos\n{Simulated.OnSqlJournal}")]
     [InlineData($"paxos.protocol = raft\n{Simulated.OnSqlJournal}")]
+    [Trait("Tier", "ci")]
     public Task After_a_restart_of_all_everything_is_there_though_the_journals_have_shrunk(string settings) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"{settings}\npaxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2");
@@ -103,6 +104,7 @@ public sealed class RegistersSpec
     [InlineData("paxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2", "a snapshot")]
     [InlineData("paxos.protocol = raft", "entries")]
     [InlineData("paxos.protocol = raft\npaxos.log.snapshot-every-slots = 5\npaxos.log.retain-slots = 2", "a snapshot")]
+    [Trait("Tier", "ci")]
     public Task A_node_that_was_away_catches_up(string settings, string by) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(settings);

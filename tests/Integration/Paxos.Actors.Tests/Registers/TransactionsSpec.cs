@@ -53,6 +53,7 @@ public sealed class TransactionsSpec
     [Theory]
     [InlineData("")]
     [InlineData("paxos.registers.groups = 3")]
+    [Trait("Tier", "ci")]
     public Task Keys_outlive_a_failover_but_not_their_owner(string settings) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(settings);
@@ -96,6 +97,7 @@ public sealed class TransactionsSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_restore_keeps_tokens_and_the_layout_and_lets_sessions_run_out() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(Grouped, nodes: 1);
@@ -142,6 +144,7 @@ public sealed class TransactionsSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task A_long_transaction_waits_for_the_upgrade_of_the_last_member(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"{protocol}\npaxos.log.newest-rules = 8");

@@ -42,6 +42,7 @@ public sealed class WatchesSpec : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void Who_begins_while_the_learner_is_down_is_asked_for_when_it_is_back()
     {
         watches.Tell(new WatchesBegin(0));

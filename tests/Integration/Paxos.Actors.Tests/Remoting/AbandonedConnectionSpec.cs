@@ -7,6 +7,7 @@ namespace Paxos.Actors.Tests.Remoting;
 public sealed class AbandonedConnectionSpec
 {
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_peer_that_restarts_and_calls_while_it_is_being_called_gets_later_messages()
     {
         // The peer announces this port before and after its restart, so the spec decides when a connection reaches the peer.

@@ -72,6 +72,7 @@ public sealed class CredentialsTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "ci")]
     public void An_intermediate_can_be_trusted_without_its_root_and_the_others_of_that_root(bool sendsRoot)
     {
         Write("ca.crt", Pem(issuing));
@@ -105,6 +106,7 @@ public sealed class CredentialsTests : IDisposable
     [InlineData("no intermediate", "add the intermediate")]
     [InlineData("expired intermediate", "has the authority CN=late in its chain")]
     [InlineData("another CA", "is from another authority")]
+    [Trait("Tier", "ci")]
     public void A_certificate_that_peers_would_refuse_is_named_at_the_start_and_replaces_no_good_one(string mistake, string says)
     {
         var credentials = Open("a.pem");
@@ -138,6 +140,7 @@ public sealed class CredentialsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_renewal_that_is_staged_in_a_directory_is_used_when_it_becomes_valid_and_a_damaged_one_is_named()
     {
         Write("tls/old.pem", Pem(leaf, issuing) + Key(leaf));

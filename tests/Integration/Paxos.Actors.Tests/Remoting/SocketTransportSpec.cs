@@ -85,6 +85,7 @@ public sealed class SocketTransportSpec
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_second_connection_that_ends_at_once_does_not_make_the_system_deaf()
     {
         await using var one = new Party();

@@ -25,6 +25,7 @@ public sealed class ChosenStoreTests : IDisposable
     [Theory]
     [InlineData(8)]
     [InlineData(128)]
+    [Trait("Tier", "ci")]
     public void Lookups_and_pages_match_a_sorted_set_through_merges_and_restarts(int maxLetters)
     {
         using var store = Open();
@@ -62,6 +63,7 @@ public sealed class ChosenStoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void Each_zeroed_page_is_repaired_except_the_header_and_the_state()
     {
         var intact = Fill()[^1];
@@ -160,6 +162,7 @@ public sealed class ChosenStoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void More_holes_than_the_store_notes_at_once_are_all_found()
     {
         using (var store = Open())

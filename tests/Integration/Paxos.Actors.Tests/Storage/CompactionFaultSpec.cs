@@ -23,6 +23,7 @@ public sealed class CompactionFaultSpec
     [InlineData("message", "does not have record")]
     [InlineData("cut", "does not have record")]
     [InlineData("unreadable", "cannot be read")]
+    [Trait("Tier", "ci")]
     public Task A_node_whose_compaction_finds_damage_stops_voting(string damage, string cause) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(Settings, nodes: 1);

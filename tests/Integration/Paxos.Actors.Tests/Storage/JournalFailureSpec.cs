@@ -115,6 +115,7 @@ public sealed class JournalFailureSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_node_that_cannot_write_a_change_of_the_members_says_why_it_is_silent() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(FailingWrites.OnTestJournal);
@@ -166,6 +167,7 @@ public sealed class JournalFailureSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task A_missing_record_stops_the_node(string journal) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{journal}");
@@ -191,6 +193,7 @@ public sealed class JournalFailureSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task A_record_of_another_instance_stops_the_node(string journal) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{journal}");
@@ -204,6 +207,7 @@ public sealed class JournalFailureSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task A_formed_node_without_its_journal_does_not_start(string journal) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(journal);

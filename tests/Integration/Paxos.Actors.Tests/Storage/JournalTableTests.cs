@@ -28,6 +28,7 @@ public sealed class JournalTableTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void A_crash_after_any_commit_keeps_all_records()
     {
         using var table = Open();
@@ -40,6 +41,7 @@ public sealed class JournalTableTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void A_full_disk_at_any_write_fails_the_commit_and_loses_no_other_record()
     {
         using var table = Open();

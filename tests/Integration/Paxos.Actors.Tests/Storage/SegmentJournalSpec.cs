@@ -63,6 +63,7 @@ public sealed class SegmentJournalSpec
     // The peers would refuse a node whose number of records has fallen.
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task The_logs_move_to_segments_and_back_node_by_node(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"{Trimming}{SpecJournal.Sqlite}\n{protocol}");
@@ -87,6 +88,7 @@ public sealed class SegmentJournalSpec
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Tier", "ci")]
     public Task A_move_that_fails_at_any_sync_loses_nothing(bool toSegments) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(Trimming + (toSegments ? SpecJournal.Sqlite : OnSegments), nodes: 1);

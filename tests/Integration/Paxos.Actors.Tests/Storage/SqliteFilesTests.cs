@@ -146,6 +146,7 @@ public sealed class SqliteFilesTests : IDisposable
     [InlineData(20)]
     [InlineData(SqliteFiles.PageBytes + 1000)]
     [InlineData(20000)]
+    [Trait("Tier", "ci")]
     public void A_damaged_file_is_refused(int at)
     {
         SqliteFiles.Prepare(file, mayCreate: true);

@@ -57,6 +57,7 @@ public sealed class SqliteJournalSpec : IClassFixture<CompiledSqlJournal>, IDisp
 
     [Theory]
     [MemberData(nameof(Changes))]
+    [Trait("Tier", "ci")]
     public async Task One_plugin_must_go_on_with_what_the_other_wrote_and_deleted(string first, string second)
     {
         await using (var host = new JournalHost(first, file))

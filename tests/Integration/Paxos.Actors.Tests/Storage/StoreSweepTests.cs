@@ -24,6 +24,7 @@ public sealed class StoreSweepTests : IDisposable
     [Theory]
     [InlineData(3_000)]
     [InlineData(10_000_000)]
+    [Trait("Tier", "ci")]
     public void Sweeps_that_meet_commits_and_restarts_leave_exactly_the_kept_names(int recentBytes)
     {
         using var store = Open(recentBytes);
@@ -78,6 +79,7 @@ public sealed class StoreSweepTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "ci")]
     public void Each_zeroed_page_is_repaired_except_the_header_and_the_state(bool isHalfSwept)
     {
         var intact = Fill(isHalfSwept)[^1];
@@ -87,6 +89,7 @@ public sealed class StoreSweepTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void No_stale_page_loses_a_name_or_reopens_one()
     {
         var versions = Fill(isHalfSwept: false);

@@ -17,6 +17,7 @@ public sealed class ExploreSpec
     [InlineData(FaultKinds.All, 12)]
     [InlineData(FaultKinds.Pause | FaultKinds.Stop, 0.3)]
     [InlineData(FaultKinds.Crash, 0.004)]
+    [Trait("Tier", "ci")]
     public Task Faults_have_the_named_kinds_overlap_at_most_in_pairs_and_end_in_time(FaultKinds kinds, double seconds) =>
         VirtualTime.RunAsync(Quiet(seeds: 3), async () =>
         {
@@ -37,6 +38,7 @@ public sealed class ExploreSpec
         });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task The_outcomes_of_the_load_are_true_and_calls_time_out() => VirtualTime.RunAsync(Quiet(seeds: 2), async () =>
     {
         await using var cluster = await SimulatedCluster.StartAsync();
@@ -174,6 +176,7 @@ public sealed class ExploreSpec
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task The_listed_faults_repeat_the_run_that_drew_them_step_by_step()
     {
         HashSet<Moment> moments = [];
@@ -212,6 +215,7 @@ public sealed class ExploreSpec
     [InlineData("Partition", "CallSent", false, false)]
     [InlineData("Partition", "CallSent", true, true)]
     [InlineData("Partition", "CallSent", true, false)]
+    [Trait("Tier", "ci")]
     public async Task A_fault_at_a_call_takes_its_answer_but_not_its_effect(string kind, string moment, bool isOnApp, bool isDecision)
     {
         var caller = isOnApp ? "app" : "b";

@@ -18,6 +18,7 @@ public sealed class FaultCountTests
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_fault_that_happened_too_seldom_is_named_and_each_kind_of_promise_is_counted_apart()
     {
         await using var cluster = await PaxosCluster.StartAsync(nodes: 3);

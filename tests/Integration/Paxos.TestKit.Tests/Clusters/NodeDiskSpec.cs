@@ -39,6 +39,7 @@ public sealed class NodeDiskSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_full_disk_fails_writes_until_it_is_healed() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync();

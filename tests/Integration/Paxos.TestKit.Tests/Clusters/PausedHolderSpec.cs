@@ -6,6 +6,7 @@ namespace Paxos.TestKit.Tests.Clusters;
 public sealed class PausedHolderSpec
 {
     [Fact]
+    [Trait("Tier", "ci")]
     public Task A_former_holder_never_overwrites_a_newer_report() => VirtualTime.RunAsync(seeds: 20, PauseTheHolderAsync<FencedReportWriter>);
 
     internal static async Task PauseTheHolderAsync<TWriter>()

@@ -65,6 +65,7 @@ public sealed class PaxosClusterTests
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_cut_in_one_direction_lets_the_other_one_pass()
     {
         await using var cluster = await PaxosCluster.StartAsync(nodes: 3);

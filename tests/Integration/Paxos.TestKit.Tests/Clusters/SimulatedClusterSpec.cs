@@ -26,6 +26,7 @@ public sealed class SimulatedClusterSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
     public Task An_app_follows_the_leader_and_loses_its_lock_if_it_is_cut_off() => VirtualTime.RunAsync(seeds: 3, async () =>
     {
         await using var cluster = await SimulatedCluster.StartAsync();

@@ -45,6 +45,7 @@ public sealed class OptionFormsTests
 
     [Theory]
     [MemberData(nameof(Commands))]
+    [Trait("Tier", "ci")]
     public void Every_form_of_every_option_gives_the_value_of_the_clean_one(string name)
     {
         var (root, path) = (CommandLine.Root(), name.Split(' '));

@@ -29,6 +29,7 @@ public sealed class RepeatedRequestTests(RepeatedRequestTests.ForgetfulNode node
     [InlineData("delete --prefix k/")]
     [InlineData("delete k/1", true)]
     [InlineData("delete --prefix k/", true)]
+    [Trait("Tier", "ci")]
     public async Task A_command_is_not_applied_again_if_its_answer_is_lost_and_its_key_is_forgotten(
         string command, bool closesInOrder = false)
     {

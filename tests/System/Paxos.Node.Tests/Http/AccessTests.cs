@@ -125,6 +125,7 @@ public sealed class AccessTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [MemberData(nameof(Requests))]
+    [Trait("Tier", "ci")]
     public async Task Only_users_with_the_permission_may_send_a_request(string method, string target, string allowed)
     {
         // The users with fewer permissions come first, because an allowed request may remove a user.

@@ -72,6 +72,7 @@ public sealed class ClientLimitsTests : IAsyncLifetime
     [Theory]
     [InlineData("max-header-bytes = 1024", "max-header-bytes", "431")]
     [InlineData("header-timeout = 1s", "header-timeout", "408")]
+    [Trait("Tier", "ci")]
     public async Task Headers_have_a_maximum_size_and_time(string setting, string limit, string status)
     {
         await StartAsync(setting);

@@ -97,6 +97,7 @@ public sealed class RegisterWatchHttpTests : RegisterServer
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task A_client_that_goes_ends_its_watch()
     {
         var stream = await WatchAsync("/v1/registers/color?watch=true", lastEventId: 0);

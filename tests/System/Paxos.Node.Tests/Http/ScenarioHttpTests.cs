@@ -60,6 +60,7 @@ public sealed class ScenarioHttpTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task Both_protocols_play_the_same_faults()
     {
         const string text = "log a b c sessions=off\nstand a\nrun\ncrash c\nsubmit a x=1\nrun\ncrash a\nrestart a";

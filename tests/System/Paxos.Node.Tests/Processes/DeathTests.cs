@@ -6,8 +6,23 @@ namespace Paxos.Node.Tests.Processes;
 [Collection(OneClusterAtATime.Name)]
 public sealed class DeathTests(ProcessCluster cluster) : IClassFixture<ProcessCluster>
 {
+    [Fact]
+    public async Task A_decision_and_a_register_outlive_the_node_that_has_acknowledged_them()
+    {
+        Assert.Equal("blue", await ProcessCluster.RunAsync(cluster.Endpoint("a"), "decide", "color", "blue"));
+        await ProcessCluster.RunAsync(cluster.Endpoint("a"), "set", "lamp", "on");
+
+        await cluster.KillAsync("a");
+
+        Assert.Equal((HttpStatusCode.OK, "blue"), await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync("b", "color", "red")));
+        Assert.Equal("on", await ProcessCluster.RunAsync(cluster.Endpoint("c"), "get", "lamp"));
+        cluster.Start("a");
+        await cluster.ReadyAsync("a");
+        Assert.Equal("on", await ProcessCluster.RunAsync(cluster.Endpoint("a"), "get", "lamp"));
+    }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public async Task Each_name_has_one_value_for_ever_while_each_node_and_then_all_are_killed()
     {
         await using var clients = new Clients(cluster, "killed");

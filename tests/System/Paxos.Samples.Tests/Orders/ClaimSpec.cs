@@ -10,6 +10,7 @@ namespace Paxos.Samples.Tests.Orders;
 public sealed class ClaimSpec
 {
     [Fact]
+    [Trait("Tier", "ci")]
     public Task An_order_has_one_worker_through_any_fault() => VirtualTime.RunAsync(seeds: 5, async () =>
     {
         await using var cluster = await HostedCluster.StartAsync(nodes: 3, app => app.Services.AddOrders(app.Configuration));

@@ -70,6 +70,7 @@ public sealed class LeaderPreferenceTests
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void The_groups_come_to_rest_whatever_list_each_node_has()
     {
         foreach (var lists in from a in Lists from b in Lists from c in Lists select (string[])[a, b, c])

@@ -9,6 +9,7 @@ public sealed class ReplicaLimitsTests
     private static readonly Command Rules = new Command.UseRules(LogRules.Newest);
 
     [Fact]
+    [Trait("Tier", "ci")]
     public void A_key_outlives_100000_other_keys()
     {
         var rig = new ReplicaRig();

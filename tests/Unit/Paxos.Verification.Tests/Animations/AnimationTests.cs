@@ -12,6 +12,7 @@ public sealed class AnimationTests
     /// <summary>A visitor who takes part in the middle of a scenario continues from such lines.</summary>
     [Theory]
     [MemberData(nameof(BuiltIn))]
+    [Trait("Tier", "ci")]
     public void The_lines_of_all_frames_are_a_scenario_with_the_same_end(string name)
     {
         var scenario = ScenarioLibrary.Open(name)!;
