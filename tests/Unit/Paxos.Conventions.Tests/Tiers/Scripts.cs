@@ -69,7 +69,9 @@ internal sealed partial class Scripts(IReadOnlyDictionary<string, string> texts)
         for (var folder = script.Split('/')[..^1]; ; folder = folder[..^1])
         {
             var pattern = string.Join('/', [.. folder, path]);
-            var found = texts.Keys.Where(file => file == pattern + ".py" || Matches(pattern, file)).ToList();
+            List<string> found = pattern.Contains('*')
+                ? [.. texts.Keys.Where(file => Matches(pattern, file))]
+                : [.. ((string[])[pattern, $"{pattern}.py"]).Where(texts.ContainsKey)];
             if (found.Count > 0 || folder.Length == 0)
                 return found;
         }
