@@ -10,7 +10,22 @@ permissions:
 
 jobs:
   ci:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      # TierTests checks that each step of the tier is in one job.
+      matrix:
+        include:
+          - name: quick
+            steps: audit first-tier lint runner alerts format structure recorded-bugs protocol models simulators
+          - name: specs
+            steps: actors coordination hosting testkit testkit-cluster dotnet-11 zookeeper quick-specs-on-raft main-specs-on-sql
+          - name: processes
+            steps: node public-api security generated-clients zookeeper-clients web-ui
+          - name: apps
+            steps: manual packages samples fixed-campaign
     uses: ./.github/workflows/tier.yml
     with:
       script: .ci/run
-      minutes: 60
+      steps: ${{ matrix.steps }}
+      minutes: 75

@@ -23,6 +23,10 @@ internal static class Steps
         .Where(input => !input.StartsWith('@'))
         .Select(input => input.TrimStart('!'));
 
-    public static IEnumerable<string> CommandsOf(string tier) =>
-        Rows.Where(step => step.TryGetValue("tier", out var its) && tier.Equals(its)).Select(step => (string)step["run"]);
+    public static IEnumerable<string> CommandsOf(string tier) => RowsOf(tier).Select(step => (string)step["run"]);
+
+    public static IEnumerable<string> NamesOf(string tier) => RowsOf(tier).Select(step => (string)step["name"]);
+
+    private static IEnumerable<TomlTable> RowsOf(string tier) =>
+        Rows.Where(step => step.TryGetValue("tier", out var its) && tier.Equals(its));
 }

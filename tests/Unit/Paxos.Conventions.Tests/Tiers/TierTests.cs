@@ -16,6 +16,9 @@ public sealed partial class TierTests
     [GeneratedRegex("""Trait\("Tier", "(?!ci"|nightly"|mutation")""")]
     private static partial Regex UnknownTier { get; }
 
+    [GeneratedRegex(@"^ +steps:( (?<name>[\w-]+))+$", RegexOptions.Multiline)]
+    private static partial Regex StepsOfJob { get; }
+
     [Fact]
     public void Every_script_is_run_by_a_tier()
     {
@@ -55,6 +58,12 @@ public sealed partial class TierTests
     [InlineData(".ci/mutation")]
     public void A_workflow_runs_each_tier(string script) =>
         Assert.Contains(Scripts.FilesIn(".github/workflows"), file => Scripts.Read(file).Split('\n').Contains($"      script: {script}"));
+
+    [Fact]
+    public void Each_step_of_the_second_tier_is_in_one_job_of_its_workflow() => Assert.Equal(
+        Steps.NamesOf("ci").Order(),
+        StepsOfJob.Matches(Scripts.Read(".github/workflows/ci.yml"))
+            .SelectMany(job => job.Groups["name"].Captures).Select(name => name.Value).Order());
 
     [Fact]
     public void Every_input_of_a_step_exists() => Assert.All(
