@@ -50,7 +50,7 @@ public sealed class PackageTests(Packages packages)
 
     // The step "manual" runs this app as it is written, on segments.
     [Fact]
-    public async Task The_application_in_the_README_survives_a_kill_with_the_default_journal()
+    public async Task The_application_in_the_README_survives_a_kill_with_the_default_journal_and_real_cultures()
     {
         var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, "lamp")).FullName;
         var ports = FreePorts.Take(6);
@@ -58,7 +58,7 @@ public sealed class PackageTests(Packages packages)
         var code = readme.Split("```csharp\n")[1].Split("```")[0];
         const string Journal = "options.Journal = PaxosJournal.Segments;";
         Assert.Contains(Journal, code);
-        code = code.Replace(Journal, "");
+        code = code.Replace(Journal, """Console.WriteLine($"culture {Thread.CurrentThread.CurrentCulture}");""");
         for (var node = 0; node < 3; node++)
         {
             Assert.Contains($"127.0.0.1:{4053 + node}", code);
@@ -89,9 +89,10 @@ public sealed class PackageTests(Packages packages)
         await packages.RunAsync(folder, "build", "--nologo", "-v", "q", "-o", "out");
         AssertUses(folder, "Paxos.Hosting", "Paxos.Coordination", "Paxos.Actors", "Paxos.Protocol", "Paxos.Remoting");
 
-        await using var a = Node("a", ports[3]);
-        await using var b = Node("b", ports[4]);
-        await using var c = Node("c", ports[5]);
+        // This repository is built with the invariant culture. These have a dotless i, another minus sign, and another calendar.
+        await using var a = Node("a", ports[3], "tr_TR");
+        await using var b = Node("b", ports[4], "sv_SE");
+        await using var c = Node("c", ports[5], "fa_IR");
         using var http = new HttpClient();
         // A repeated write would get another version.
         await AnswerAsync(() => http.GetAsync($"http://127.0.0.1:{ports[3]}/lamp"), a);
@@ -105,9 +106,10 @@ public sealed class PackageTests(Packages packages)
         Assert.Equal(written, await AnswerAsync(() => http.GetAsync($"http://127.0.0.1:{ports[5]}/lamp"), c));
         Assert.Equal("ann", await AnswerAsync(() => http.PostAsync($"http://127.0.0.1:{ports[5]}/orders/17/claim/bob", null), c));
         Assert.DoesNotContain("segments", Directory.GetDirectories(Path.Combine(folder, "data-c")).Select(Path.GetFileName));
+        Assert.Contains("culture tr-TR", a.Printed);
 
-        RunningProgram Node(string id, int port) =>
-            packages.Start("dotnet", folder, Path.Combine("out", "lamp.dll"), "--node", id, "--urls", $"http://127.0.0.1:{port}");
+        RunningProgram Node(string id, int port, string culture) => new(
+            ["dotnet", Path.Combine("out", "lamp.dll"), "--node", id, "--urls", $"http://127.0.0.1:{port}"], folder, ("LC_ALL", culture));
     }
 
     [Fact]
