@@ -22,7 +22,7 @@ def follow(account: Account, terminal: Terminal) -> None:
     for name, follow_page in [('README.md', readme), ('docs/guide/getting-started.md', getting_started),
                               ('docs/guide/packages.md', packages), ('docs/guide/hosting.md', hosting)]:
         print(f'== {name}')
-        require_free_ports()
+        require_free_ports(PORTS)
         terminal.open(account.clone)
         follow_page(account.page(name), account, terminal)
         terminal.stop_servers()
@@ -30,9 +30,9 @@ def follow(account: Account, terminal: Terminal) -> None:
         shutil.rmtree(account.clone / 'paxos-data', ignore_errors=True)
 
 
-def require_free_ports() -> None:
+def require_free_ports(ports: tuple[int, ...]) -> None:
     """Otherwise the commands would write to somebody else's cluster."""
-    for port in PORTS:
+    for port in ports:
         with socket.socket() as probe:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             try:
@@ -101,4 +101,4 @@ def hosting(page: Page, account: Account, terminal: Terminal) -> None:
         urls.append(url[1])
         if len(urls) == 3:
             terminal.until(lambda: all(terminal.succeeds(f'curl --fail {url}/lamp') for url in urls), 'the nodes form their cluster')
-    terminal.until(lambda: sum(job.process.poll() is None for job in terminal.servers) == 2, 'two copies have given the last answers')
+    terminal.until(lambda: sum(job.process.poll() is None for job in terminal.servers) == 2, 'exactly two copies still run')

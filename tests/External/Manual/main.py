@@ -7,12 +7,13 @@ from pathlib import Path
 
 import first_steps
 import machines
+import other_apps
 import specs
 from account import Account
 from pages import Mismatch
 from terminal import Terminal
 
-PARTS = {'first-steps': first_steps.follow, 'specs': specs.follow, 'machines': machines.follow}
+PARTS = {'first-steps': first_steps.follow, 'specs': specs.follow, 'other-apps': other_apps.follow, 'machines': machines.follow}
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
@@ -42,7 +43,7 @@ def main() -> int:
             account.create()
             PARTS[options.part](account, terminal)
         except Mismatch as mismatch:
-            print(f'{terminal.output_of_servers()}\nFAILED: {mismatch}')
+            print(f'{terminal.last_output()}\nFAILED: {mismatch}')
             failed = 1
         finally:
             ignore_signals()

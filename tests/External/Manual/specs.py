@@ -12,13 +12,21 @@ NAMESPACE = 'namespace Paxos.TestKit.Tests.Clusters;'
 
 
 def follow(account: Account, terminal: Terminal) -> None:
+    add_packed_source(account, terminal)
+    run_specs(account.page('docs/guide/testkit.md'), account, terminal)
+    run_cluster_spec(account.page('docs/guide/test-akka-cluster.md'), account, terminal)
+    use_another_version(account.page('docs/guide/packages.md'), account, terminal)
+
+
+def add_packed_source(account: Account, terminal: Terminal) -> None:
+    """Continues where the part "first-steps" has packed."""
+    if account.commit:
+        raise Mismatch('This part uses the packages of the checkout, so it takes no commit.')
     if not PACKED.exists():
         raise Mismatch(f'{PACKED} is missing. Run .ci/run manual.')
     shutil.copytree(PACKED, account.clone / 'packages')
     packages = account.page('docs/guide/packages.md')
     terminal.run(next(command for command in packages.commands() if 'add source' in command.line))
-    run_specs(account.page('docs/guide/testkit.md'), account, terminal)
-    use_another_version(packages, account, terminal)
 
 
 def run_specs(page: Page, account: Account, terminal: Terminal) -> None:
@@ -43,12 +51,25 @@ def run_specs(page: Page, account: Account, terminal: Terminal) -> None:
     terminal.check(re.search(rf'Passed: +{count},', printed), f'all {count} tests pass with the fixes', printed)
 
 
+def run_cluster_spec(page: Page, account: Account, terminal: Terminal) -> None:
+    terminal.open(account.home)
+    terminal.run(Command('dotnet new xunit -o cluster-specs'))
+    terminal.open(account.home / 'cluster-specs')
+    for command in page.section('Test an Akka.Cluster app').commands():
+        terminal.run(command)
+    write(page.blocks('csharp'), terminal.folder)
+    printed = terminal.run(Command('dotnet test'))
+    terminal.check(re.search(r'Passed: +2,', printed), "the spec and the template's test pass", printed)
+
+
 def write(examples: list[str], project: Path) -> None:
     for number, example in enumerate(examples):
         (project / f'Example{number}.cs').write_text(example, encoding='utf-8')
 
 
 def use_another_version(page: Page, account: Account, terminal: Terminal) -> None:
+    # The Dockerfile also builds without the history, and so does a download of the sources.
+    shutil.rmtree(account.clone / '.git')
     terminal.open(account.clone)
     terminal.run(page.inline('dotnet pack [^`]*VersionSuffix[^`]*'))
     terminal.open(account.home)

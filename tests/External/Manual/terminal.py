@@ -100,8 +100,10 @@ class Terminal:
         self.until(lambda: all(job.process.poll() is not None for job in self.servers), 'Ctrl-C stops what still runs')
         self.servers.clear()
 
-    def output_of_servers(self) -> str:
-        return '\n'.join(f'--- {job.line}\n{job.printed[-4000:]}' for job in self.servers)
+    def last_output(self) -> str:
+        """Returns the end of the output of each server, and of any command that is stuck."""
+        jobs = [job for job in self._jobs if job in self.servers or job.process.poll() is None]
+        return '\n'.join(f'--- {job.line}\n{job.printed[-4000:]}' for job in jobs)
 
     def close(self) -> None:
         """Also ends the servers that the builds have left."""
