@@ -16,12 +16,14 @@ public sealed class RemoteSpec
     [Theory]
     [InlineData("remote")]
     [InlineData("cluster")]
-    public async Task Three_nodes_decide_over_remoting(string provider)
+    [InlineData("remote", "5s")] // Akka's default, which an app without RemotingConfig has
+    public async Task Three_nodes_decide_over_remoting(string provider, string retryGate = "200ms")
     {
+        var gate = ConfigurationFactory.ParseString($"akka.remote.retry-gate-closed-for = {retryGate}");
         using var directory = new TemporaryDirectory();
         var ports = FreePorts.Take(3);
         var systems = ((string[])["a", "b", "c"])
-            .Select((id, i) => ActorSystem.Create("paxos", Settings(provider, id, ports[i], ports, directory.Path)))
+            .Select((id, i) => ActorSystem.Create("paxos", gate.WithFallback(Settings(provider, id, ports[i], ports, directory.Path))))
             .ToArray();
         try
         {
