@@ -65,6 +65,16 @@ public sealed class ClusterPackageTests(Packages packages)
             .Replace("Assert.NotEqual(", $"{Record}\nAssert.NotEqual(", StringComparison.Ordinal);
         await File.WriteAllTextAsync(Path.Combine(app, "Program.cs"), App);
         await File.WriteAllTextAsync(Path.Combine(tests, "Spec.cs"), $"using Xunit;\n{spec}");
+        var kit = xunit == "xunit" ? "Paxos.TestKit.Xunit2" : "Paxos.TestKit.Xunit3";
+        await File.WriteAllTextAsync(Path.Combine(tests, "KitSpec.cs"), $$"""
+            public sealed class KitSpec({{(xunit == "xunit" ? "Xunit.Abstractions" : "Xunit")}}.ITestOutputHelper output)
+                : {{kit}}.PaxosSpec(output)
+            {
+                [Xunit.Fact]
+                public async Task A_node_decides() =>
+                    Xunit.Assert.Equal("blue", await (await StartClusterAsync(nodes: 1))["a"].DecideAsync("color", "blue"));
+            }
+            """);
         await WriteProjectAsync(app, $"""
             <PackageReference Include="Paxos.Hosting" Version="{packages.Version}" />
             <PackageReference Include="Akka.Cluster.Hosting" Version="{VersionOf("Akka.Cluster.Hosting")}" />
@@ -73,6 +83,7 @@ public sealed class ClusterPackageTests(Packages packages)
         await WriteProjectAsync(tests, $"""
             <ProjectReference Include="../App/App.csproj" />
             <PackageReference Include="Paxos.TestKit.Cluster" Version="{packages.Version}" />
+            <PackageReference Include="{kit}" Version="{packages.Version}" />
             <PackageReference Include="Microsoft.NET.Test.Sdk" Version="{VersionOf("Microsoft.NET.Test.Sdk")}" />
             <PackageReference Include="xunit.runner.visualstudio" Version="{VersionOf("xunit.runner.visualstudio")}" />
             <PackageReference Include="{xunit}" Version="{VersionOf(xunit)}" />
