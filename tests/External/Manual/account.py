@@ -42,6 +42,7 @@ class Account:
         (self.home / '.curlrc').write_text('no-progress-meter\n')
         self.environment |= {
             'HOME': str(self.home),
+            'TMPDIR': str(self.home),
             'DOTNET_CLI_HOME': str(self.home),
             'NUGET_PACKAGES': str(self._link_packages()),
             'NUGET_HTTP_CACHE_PATH': str(nuget_folder('http-cache')),
@@ -66,16 +67,18 @@ class Account:
                 shutil.copy(CHECKOUT / name, self.clone / name)
 
     def _copy_sources(self) -> None:
-        """Copies the user's NuGet settings, except the source that the user may have added by following the manual."""
+        """Copies the user's NuGet settings, except the sources with earlier packages of ours."""
         original = Path(os.environ.get('DOTNET_CLI_HOME') or Path.home()) / '.nuget/NuGet'
         for file in original.rglob('*.[Cc]onfig'):
             settings = ElementTree.parse(file)
-            for section in settings.getroot():
-                for source in section.findall("add[@key='paxos']"):
-                    section.remove(source)
-            for source in settings.findall('packageSources/add'):
-                if not re.match(r'\w+://|%', source.attrib['value']):
-                    source.set('value', str(file.parent / source.attrib['value']))
+            for sources in settings.findall('packageSources'):
+                for source in sources.findall('add'):
+                    if not re.match(r'\w+://|%', source.attrib['value']):
+                        source.set('value', str(file.parent / source.attrib['value']))
+                    if source.attrib['key'].lower() == 'paxos' or any(Path(source.attrib['value']).glob('[Pp]axos.*')):
+                        sources.remove(source)
+            for mapping in settings.findall('packageSourceMapping[packageSource]'):
+                mapping.append(ElementTree.fromstring('<packageSource key="paxos"><package pattern="Paxos.*" /></packageSource>'))
             copy = self.home / '.nuget/NuGet' / file.relative_to(original)
             # The settings may hold credentials.
             copy.parent.mkdir(mode=0o700, parents=True, exist_ok=True)

@@ -17,8 +17,6 @@ UP = re.compile(r'(paxos|--) up\b')
 
 
 def follow(account: Account, terminal: Terminal) -> None:
-    if not account.commit:
-        shutil.rmtree(PACKED, ignore_errors=True)
     for name, follow_page in [('README.md', readme), ('docs/guide/getting-started.md', getting_started),
                               ('docs/guide/packages.md', packages), ('docs/guide/hosting.md', hosting)]:
         print(f'== {name}')
@@ -81,6 +79,7 @@ def packages(page: Page, account: Account, terminal: Terminal) -> None:
     terminal.run(Command('command -v paxos', answer=str(account.home / '.dotnet/tools/paxos')))
     terminal.run(Command('paxos set lamp on', answer='1'))
     if not account.commit:
+        shutil.rmtree(PACKED, ignore_errors=True)
         shutil.copytree(feed, PACKED)
 
 

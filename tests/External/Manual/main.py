@@ -14,18 +14,6 @@ from pages import Mismatch
 from terminal import Terminal
 
 PARTS = {'first-steps': first_steps.follow, 'specs': specs.follow, 'other-apps': other_apps.follow, 'machines': machines.follow}
-SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-
-
-def ignore_signals() -> None:
-    """A further signal must not interrupt the cleanup."""
-    for number in SIGNALS:
-        signal.signal(number, signal.SIG_IGN)
-
-
-def interrupt(*_: object) -> None:
-    ignore_signals()
-    raise Mismatch('The run was interrupted.')
 
 
 def main() -> int:
@@ -33,12 +21,12 @@ def main() -> int:
     parser.add_argument('part', choices=PARTS)
     parser.add_argument('commit', nargs='?')
     options = parser.parse_args()
-    for number in SIGNALS:
-        signal.signal(number, interrupt)
     failed = 0
     with tempfile.TemporaryDirectory(prefix='paxos-manual-') as home:
         account = Account(Path(home), options.commit)
         terminal = Terminal(account)
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            signal.signal(number, terminal.interrupt)
         try:
             account.create()
             PARTS[options.part](account, terminal)
@@ -46,7 +34,6 @@ def main() -> int:
             print(f'{terminal.last_output()}\nFAILED: {mismatch}')
             failed = 1
         finally:
-            ignore_signals()
             terminal.close()
     print(f'{terminal.passed} passed, {failed} failed')
     return failed

@@ -52,6 +52,11 @@ class Terminal:
         # Each command gets a new shell, which first repeats the lines that have changed the state of the earlier ones.
         self._state: list[str] = []
         self._prefix: Sequence[str] = ()
+        self._is_interrupted = False
+
+    def interrupt(self, *_: object) -> None:
+        """Ends the next wait. An exception at any other moment could lose a process that has just started."""
+        self._is_interrupted = True
 
     def open(self, folder: Path, prefix: Sequence[str] = ()) -> None:
         """Continues in a new terminal. The prefix is a command that starts the shell, for example on another host."""
@@ -59,7 +64,7 @@ class Terminal:
 
     def run(self, command: Command, exit_code: int = 0) -> str:
         """Runs a command to its end, compares its answer, and returns what it has printed."""
-        if re.search(r'\b(p?kill|killall)\b', command.line):
+        if re.search(r'\b(p?kill|killall)\b', command.line.partition(' #')[0]):
             self._kill(command.line)
             return ''
         job = self._finish(command.line)
@@ -76,7 +81,7 @@ class Terminal:
         """Starts a command that keeps running, and waits until it has printed the words."""
         job = self._spawn(command.line)
         self.servers.append(job)
-        holds_within(BUILD_SECONDS, lambda: ready in job.printed or job.process.poll() is not None)
+        self._wait(BUILD_SECONDS, lambda: ready in job.printed or job.process.poll() is not None)
         if ready not in job.printed:
             raise Mismatch(f'`{command.line}` has not printed {ready!r}.')
         self._count(job)
@@ -92,7 +97,7 @@ class Terminal:
         print(f'ok  {claim}')
 
     def until(self, condition: Callable[[], object], claim: str) -> None:
-        self.check(holds_within(WAIT_SECONDS, condition), claim)
+        self.check(self._wait(WAIT_SECONDS, condition), claim)
 
     def stop_servers(self) -> None:
         for job in self.servers:
@@ -121,9 +126,15 @@ class Terminal:
         os.kill(own[0], signal.SIGKILL)
         self.until(lambda: not Path(f'/proc/{own[0]}/exe').exists(), 'kill -9 has ended it')
 
+    def _wait(self, seconds: int, condition: Callable[[], object]) -> bool:
+        holds = holds_within(seconds, lambda: self._is_interrupted or condition())
+        if self._is_interrupted:
+            raise Mismatch('The run was interrupted.')
+        return holds
+
     def _finish(self, line: str) -> Job:
         job = self._spawn(line)
-        if not holds_within(BUILD_SECONDS, lambda: job.process.poll() is not None):
+        if not self._wait(BUILD_SECONDS, lambda: job.process.poll() is not None):
             raise Mismatch(f'`{line}` does not end:\n{job.printed}')
         return job
 
@@ -132,7 +143,8 @@ class Terminal:
             job.signal(0)
         # From a file, because pgrep would find the line among the arguments of the shell.
         script = self.account.home / f'.command-{len(self._jobs)}'
-        script.write_text('\n'.join(['shopt -s expand_aliases', f'cd "{self.folder}" || exit', *self._state, line, '']), encoding='utf-8')
+        lines = ['set -eo pipefail', 'shopt -s expand_aliases', f'cd "{self.folder}"', *self._state, line, '']
+        script.write_text('\n'.join(lines), encoding='utf-8')
         log = script.with_suffix('.log')
         with log.open('w') as output:
             process = subprocess.Popen(
