@@ -111,6 +111,11 @@ internal interface IJournaledRole : ILogRole
 
     /// <summary>Called once, after the whole journal was read.</summary>
     void Start(Now now, Effects effects);
+
+    /// <summary>
+    /// Returns one event that replaces all earlier ones except entries. Null: the role has no such event before its first trimming.
+    /// </summary>
+    Event? Checkpoint();
 }
 
 /// <summary>

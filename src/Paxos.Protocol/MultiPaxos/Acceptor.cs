@@ -328,6 +328,8 @@ internal sealed class Acceptor(NodeId self, LogOptions options) : IJournaledRole
 
     ulong IStoredLog.Detached(ulong slot) => lastSlot > slot ? lastSlot : 0;
 
+    public Event? Checkpoint() => trimmedThrough == 0 ? null : new LogTrimmed(trimmedThrough, promised, chosenThrough);
+
     public void Recover(Event @event)
     {
         switch (@event)

@@ -336,6 +336,8 @@ internal sealed class Proposer : ILeadingRole
         effects.SendNow(self, new LeaderIs(toldLeader, Ballot));
     }
 
+    public Event? Checkpoint() => rounds.Reservation;
+
     public void Recover(Event @event)
     {
         if (@event is RoundsReserved reserved)

@@ -23,6 +23,8 @@ internal sealed class Rounds
         this.block = (ulong)block;
     }
 
+    public RoundsReserved Reservation => new(reserved);
+
     /// <summary>
     /// Returns a round that is higher than all issued ones and than <paramref name="above"/>. Use the round only when the earlier effects
     /// are durable.

@@ -271,6 +271,8 @@ internal sealed class Server : ILeadingRole, IStoredLog
         effects.SendNow(self, new LeaderIs(toldLeader, Ballot));
     }
 
+    public Event? Checkpoint() => log.TrimmedThrough == 0 ? null : log.Trimmed(voting.Term, voting.Vote);
+
     public void Recover(Event @event)
     {
         switch (@event)

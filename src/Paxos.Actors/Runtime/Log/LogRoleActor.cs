@@ -29,6 +29,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
     private string stage = "";
     private bool triesToWrite;
     private bool holdsTime;
+    private bool isRenewing;
 
     public LogRoleActor(LogContext log, Role role)
         : base(log.Group.Node, log.Group.PersistenceId(RoleNames.OfLog(role), ""))
@@ -118,6 +119,10 @@ internal sealed class LogRoleActor : RoleActor, IHost
                 if (log.Board.Readiness.JournalTrouble is not null)
                     Write(new JournalKept(KeptFrom));
                 return;
+            case RenewRecords when role.Checkpoint() is { } checkpoint:
+                isRenewing = checkpoint is RoundsReserved;
+                Effects.Persist(checkpoint);
+                break;
             case DeleteMessagesSuccess success:
                 trimming.OnDeleted((ulong)success.ToSequenceNr);
                 return;
@@ -245,6 +250,10 @@ internal sealed class LogRoleActor : RoleActor, IHost
         intake?.OnWritten(@event);
         NoteEntry(@event);
         trimming.Add((ulong)LastSequenceNr, @event);
+        // The last reservation is the whole state of a proposer.
+        if (isRenewing)
+            Write(new JournalKept((ulong)LastSequenceNr));
+        isRenewing = false;
         if (log.Protocol.TrimmedThrough(@event) is not { } through)
             return;
         Log.Debug("Group {0}: the log up to slot {1} is in a snapshot and is deleted.", log.Group.Group, through);

@@ -90,8 +90,14 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
                 log.Group.Node.Board.Reported.Damage.Report(
                     found.Path, $"The snapshot {found.Path} is damaged or missing. Replace the node.", logger);
                 break;
-            case LocalQuery or BeginWatch or AskProgress or SnapshotDamaged or RenewRecords:
+            case LocalQuery or BeginWatch or AskProgress or SnapshotDamaged:
                 Learner.Tell(message);
+                break;
+            case RenewRecords { Of.Role: var name }:
+                children.FirstOrDefault(child => RoleNames.OfLog(child.Key) == name).Value?.Child?.Tell(message);
+                // Only a snapshot can replace entries.
+                if (name == RoleNames.OfLog(log.Protocol.Storing))
+                    Learner.Tell(message);
                 break;
             case Watch watch when life.State.Fault is { } fault:
                 watch.Watcher.End(new NotAppliedException(NotAppliedReason.NotMember, fault));

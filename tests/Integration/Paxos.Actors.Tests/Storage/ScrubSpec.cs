@@ -1,3 +1,4 @@
+using System.Text;
 using Paxos.Actors.Storage;
 using Paxos.TestKit.Clusters;
 
@@ -31,6 +32,35 @@ public sealed class ScrubSpec
         await cluster.RepairedAsync("a");
     });
 
+    [Theory]
+    [InlineData("paxos", "log-proposer")]
+    [InlineData("paxos", "log-acceptor")]
+    [InlineData("raft", "log-server")]
+    [InlineData("paxos", "acceptor")]
+    [InlineData("paxos", "learner")]
+    public Task An_idle_node_repairs_the_records_of_each_role(string protocol, string role) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(
+            $"{SpecJournal.Segments}\npaxos.protocol = {protocol}\npaxos.scrub.pause = 1s", nodes: 1);
+        await cluster["a"].Register<string>("lamp").WriteAsync("on");
+        await cluster["a"].DecideAsync("color", "blue");
+
+        // The second time, the damage is in the records that the first repair has written.
+        for (var repairs = 1; repairs <= 2; repairs++)
+        {
+            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(3));
+            var before = cluster.CountLines("a", "is repaired");
+            DamageRecordsOf(role, Path.Combine(cluster.DirectoryOf("a"), DataDirectory.Segments));
+            await cluster.UntilAsync(
+                () => cluster.CountLines("a", "is repaired") > before && cluster["a"].Status.Notices is [], $"repair {repairs} is done");
+        }
+
+        await cluster.RestartAsync("a");
+        await cluster.ReadyAsync();
+        Assert.Equal("on", (await cluster["a"].Register<string>("lamp").ReadAsync())?.Value);
+        Assert.Equal("blue", await cluster["a"].DecideAsync("color", "red"));
+    });
+
     [Fact]
     public Task Damage_that_the_node_cannot_repair_stays_in_its_status_with_the_remedy() => VirtualTime.RunAsync(async () =>
     {
@@ -46,4 +76,25 @@ public sealed class ScrubSpec
         await File.WriteAllBytesAsync(file, intact);
         await cluster.RepairedAsync("a");
     });
+
+    // Flips a bit in each frame that names the role.
+    private static void DamageRecordsOf(string role, string folder)
+    {
+        var flipped = 0;
+        foreach (var path in Directory.GetFiles(folder, $"*{SegmentFiles.Extension}"))
+        {
+            using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+            var bytes = new byte[RandomAccess.GetLength(file)];
+            RandomAccess.Read(file, bytes, 0);
+            var header = SegmentHeader.Unchecked(bytes);
+            for (var at = SegmentHeader.Bytes; Frames.IntactAt(bytes, at, header) is { } length; at += Frames.Padded(length))
+            {
+                if (bytes.AsSpan(at, length).IndexOf(Encoding.UTF8.GetBytes($"/{role}")) < 0)
+                    continue;
+                RandomAccess.Write(file, [(byte)(bytes[at + length - 2] ^ 1)], at + length - 2);
+                flipped++;
+            }
+        }
+        Assert.True(flipped > 0, $"The segments have no record of the {role}.");
+    }
 }
