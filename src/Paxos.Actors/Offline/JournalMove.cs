@@ -29,6 +29,7 @@ internal static class JournalMove
         if (!File.Exists(file))
             throw new PaxosConfigurationException($"There is no file {file}. Only a node whose journal is in its data directory can use segments.");
         using var held = DirectoryLock.Take(directory);
+        RefuseOldCopy(directory);
         Own(held, directory, toSegments);
         SqliteFiles.Prepare(file, mayCreate: false);
         SqliteEnd.Check(file, owner);
@@ -54,6 +55,13 @@ internal static class JournalMove
         {
             throw SqliteFiles.Explain(file, e);
         }
+    }
+
+    /// <summary>A move may raise the node's <see cref="JournalNumber"/>, which would lift the refusal.</summary>
+    public static void RefuseOldCopy(string directory)
+    {
+        if (OldCopyMark.In(directory) is { } refusal)
+            throw new PaxosConfigurationException($"{refusal} Start it with that data first, or replace it.");
     }
 
     // A move to SQLite only reads segments behind a link, so it also works in a copy of the directory.

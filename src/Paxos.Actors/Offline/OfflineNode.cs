@@ -125,6 +125,8 @@ internal sealed class OfflineNode : IDisposable
             Add($"The journal {folder} belongs to another node", StorageFault.WayBack("that directory"), "everything that is newer than the snapshots");
         if (isReadable && journal!.Loss(journalFile, Identity.Incarnation) is { } loss)
             Add(loss, StorageFault.WayBack("the journal"), "the newest records of that file");
+        if (OldCopyMark.In(directory) is { } refusal)
+            Add(refusal, "Start the node with its newest data, or replace it. For 'paxos recover', prefer the directory of another node.");
         ReadMembers(journal);
         ReadSettings(ids.Values);
         ReadLogs(segments ?? journal, ids.Values);

@@ -176,6 +176,12 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case Damaged damaged:
                 StopTakingPart(NodeState.Failed, damaged.Reason);
                 break;
+            case OldCopyFound found:
+                directory.OldCopy.Set(found);
+                // After a failure, the formation warns and tries again.
+                CleanUp.Try(directory.OldCopy.Save);
+                StopTakingPart(NodeState.Refused, found.Reason);
+                break;
             case Quarantined quarantined when node.Board.State is not (NodeState.Refused or NodeState.Failed):
                 StopTakingPart(NodeState.Failed, quarantined.Reason);
                 node.Board.Quarantined.TrySetResult(quarantined.Reason);

@@ -69,6 +69,8 @@ internal sealed class DataDirectory : IDisposable
 
     public AssumedSettingsFile AssumedSettings { get; }
 
+    public OldCopyMark OldCopy { get; private set; } = null!;
+
     public SetAside Aside => new(path, files);
 
     /// <summary>The protocol of each group that this node hosts.</summary>
@@ -235,6 +237,7 @@ internal sealed class DataDirectory : IDisposable
         else
             throw NoIdentity(node);
         AssumedSettings.Read();
+        OldCopy = new OldCopyMark(path, Identity, files);
         HasSeenCluster = File.Exists(Path.Combine(path, ClusterSeenName));
         held.Own(LinkedPart.In(path));
     }

@@ -19,6 +19,9 @@ internal sealed class JournalNumber(string name, ulong? start, PostgresSchema? s
     private readonly ConcurrentDictionary<string, long> failed = new(StringComparer.Ordinal);
     private ulong written = start ?? 0;
 
+    // The number of writes that this process has begun. It is negative after Freeze.
+    private long begun;
+
     public string Name { get; } = name;
 
     /// <summary>The path of the plugin's section.</summary>
@@ -44,6 +47,12 @@ internal sealed class JournalNumber(string name, ulong? start, PostgresSchema? s
 
     /// <summary>Returns <see cref="Began"/> as an earlier process of this node would count it.</summary>
     public ulong BeganAsCountedBy(ulong process) => Schema is null || (process & ExactProcess) != 0 ? Began : Math.Max(Began, Schema.HighestOrdering);
+
+    /// <summary>Returns false if no record may be written any more.</summary>
+    public bool TryBeginWrite() => Interlocked.Increment(ref begun) > 0;
+
+    /// <summary>Stops all further writes. Returns the most events that the journal can have, or null if they are not counted.</summary>
+    public ulong? Freeze() => start + (ulong)Math.Max(0, Interlocked.Exchange(ref begun, long.MinValue));
 
     public void Increment()
     {

@@ -40,6 +40,8 @@ internal static class FormationFormat
             AssumedSettings = UnsafeByteOperations.UnsafeWrap(heartbeat.AssumedSettings.Bytes),
             Obstacle = heartbeat.Obstacle ?? "",
             IsPreferred = heartbeat.IsPreferred,
+            CursorSource = heartbeat.Cursor is { } cursor ? BasicFormat.ToProto(cursor.Source) : null,
+            CursorPosition = heartbeat.Cursor?.Position ?? 0,
             Current = hello.Current is { } current ? UnsafeByteOperations.UnsafeWrap(current.Encode().Bytes) : ByteString.Empty,
         };
         if (heartbeat.StoredThrough is { } position)
@@ -80,7 +82,8 @@ internal static class FormationFormat
         proto.Removed.IsEmpty ? null : proto.Removed.ToIncarnation(),
         new Value(proto.AssumedSettings.Memory),
         proto.Obstacle is "" ? null : proto.Obstacle,
-        proto.IsPreferred);
+        proto.IsPreferred,
+        proto.CursorSource is { } source ? new(BasicFormat.FromProto(source), proto.CursorPosition) : null);
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {

@@ -19,6 +19,7 @@ namespace Paxos.Actors.Wire;
 /// <param name="AssumedSettings">The content of the sender's file of that name, for a new member. Empty: it has none.</param>
 /// <param name="Obstacle">See <see cref="Protocol.SingleDecree.StoreCondition.Obstacle"/>.</param>
 /// <param name="IsPreferred">True if the sender's own settings name it as a preferred leader.</param>
+/// <param name="Cursor">How far the sender has replicated the receiver's store. Null: it has no open store.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -39,4 +40,5 @@ internal sealed record Heartbeat(
     Incarnation? Removed = null,
     Value AssumedSettings = default,
     string? Obstacle = null,
-    bool IsPreferred = false) : Message;
+    bool IsPreferred = false,
+    Protocol.SingleDecree.Cursor? Cursor = null) : Message;

@@ -101,6 +101,9 @@ internal sealed class Formation
 
     public string? Reason { get; private set; }
 
+    /// <inheritdoc cref="JournalWitness.Required"/>
+    public ulong RequiredEvents => witness.Required;
+
     /// <summary>True if the node refuses its journal unless that belongs to a cluster of one.</summary>
     public bool MustBeAlone { get; init; }
 
@@ -285,6 +288,9 @@ internal sealed class Formation
         return Genesis is null ? OnBeforeGenesis(from, hello, journal) : OnSinceGenesis(from, hello, journal, Genesis);
     }
 
+    /// <summary>Keeps the first reason, because later ones are often only consequences. Null changes nothing.</summary>
+    public void Refuse(string? reason) => Reason ??= reason;
+
     private string? OnBeforeGenesis(Member from, Hello hello, ulong journal)
     {
         var isExpected = founding.IsFounder(from.Id);
@@ -358,7 +364,4 @@ internal sealed class Formation
         founding.Hear(from, hello);
         Refuse(witness.Hear(from, hello, journal));
     }
-
-    // The first reason is kept, because later ones are often only consequences.
-    private void Refuse(string? reason) => Reason ??= reason;
 }

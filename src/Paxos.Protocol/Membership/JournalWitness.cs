@@ -15,6 +15,9 @@ internal sealed class JournalWitness(Identity self, ulong process, ulong began, 
 
     public ulong Began => began;
 
+    /// <summary>The number of events that this node's journal must have, if a peer has shown that it has fewer. Otherwise 0.</summary>
+    public ulong Required { get; private set; }
+
     public IEnumerable<NodeId> Peers => heard.Keys;
 
     public Heard? Of(NodeId peer) => heard.TryGetValue(peer, out var last) ? last : null;
@@ -35,6 +38,7 @@ internal sealed class JournalWitness(Identity self, ulong process, ulong began, 
             return null;
         // If the peer heard the number from an earlier process, this process must have begun with at least that many events.
         var has = mine.Process == process ? journal : beganAsCountedBy?.Invoke(mine.Process) ?? began;
-        return mine.Journal > has ? new RefusalText(self).RestoredCopy(mine.Journal, has, from) : null;
+        Required = mine.Journal > has ? mine.Journal : 0;
+        return Required > 0 ? new RefusalText(self).RestoredCopy(Required, has, from) : null;
     }
 }

@@ -33,6 +33,16 @@ internal sealed class RefusalText(Identity self)
         + "directory is an older copy, or another copy of it is in use elsewhere. The node does not know what it has promised since, "
         + $"so it takes no part. Start it with its newest data directory, and in one place only. {IfItIsLost}";
 
+    public string StoreIsOlder(ulong copied, ulong head, Member from) =>
+        $"Node {from.Id} has copied the decisions of this node ({Name(self.Member)}) up to row {copied}, but they end with row {head}. "
+        + "The data directory is an older copy, for example from a snapshot of a VM or a volume. The node does not know what it has "
+        + $"promised since, so it takes no part. Start it with its newest data directory. {IfItIsLost}";
+
+    public string StillOldCopy(string file, string lack) =>
+        $"This node ({Name(self.Member)}) was refused as an older copy, and {lack} (file {file}). The node does not know what it has "
+        + "promised, so it takes no part. Start it with its newest data directory and database. "
+        + $"{IfItIsLost} If no majority can come back, 'paxos recover' begins a new cluster from the newest data that is left.";
+
     public string OtherIncarnation(Member known, Member from) =>
         $"Node {from.Id} knows this node ({self.Node}) by the incarnation {known.Incarnation}, but its data directory has the "
         + $"incarnation {self.Incarnation}. The directory is new, or it is not the one with which the cluster was formed. The node does "

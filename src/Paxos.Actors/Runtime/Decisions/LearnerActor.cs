@@ -61,6 +61,8 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         store.Open(mayCreate: LastSequenceNr == 0);
         isOpen = true;
         learner.Start(Effects);
+        if (!Effects.OfType<RowsLost>().Any())
+            RefuseOldCopy();
         if (store.Index.LacksNames)
             Self.Tell(new Due.Upgrade());
         if (Node.Settings.Scrub.IsOn)
@@ -74,6 +76,8 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
 
     protected override void On(object message)
     {
+        if (isOpen && message is StoreAnnounced)
+            RefuseOldCopy();
         if (isOpen)
             Run(() => Dispatch(message));
     }
@@ -147,6 +151,18 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
                 Effects.Tell(new Answered(Sender, take));
                 break;
         }
+    }
+
+    // A peer gets only durable rows, so its cursor is never beyond the end of an intact store, however late its heartbeat is.
+    private void RefuseOldCopy()
+    {
+        var head = store.State.Head;
+        if (Node.Board.Peers.LastOfAll.MaxBy(peer => (peer.CopiedThrough, peer.Member.Id)) is not { CopiedThrough: { } copied } peer
+            || copied <= head)
+            return;
+        isOpen = false;
+        Effects.Clear();
+        Context.Parent.Tell(new OldCopyFound(new RefusalText(directory.Identity).StoreIsOlder(copied, head, peer.Member), Rows: copied));
     }
 
     private void TakePage(NodeId from, Rows page)

@@ -164,7 +164,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
             case SupervisedRole down:
                 Start(down);
                 break;
-            case Damaged:
+            case Damaged or OldCopyFound:
                 Context.Parent.Forward(message);
                 break;
         }

@@ -78,6 +78,7 @@ internal sealed class FormationActor : JournaledActor
 
     protected override void Recovered()
     {
+        directory.OldCopy.Check(Node.Journal.Began);
         Timers.StartPeriodicTimer(Beat.Instance, Beat.Instance, TimeSpan.Zero, Node.Settings.HeartbeatInterval);
         if (formation.Genesis is { } genesis)
             AssumeSettings(genesis);
@@ -274,8 +275,14 @@ internal sealed class FormationActor : JournaledActor
             Groups = heartbeat.Protocols?.Keys ?? [],
             Obstacle = heartbeat.Obstacle,
             Stored = heartbeat.StoredThrough is { } position ? new(from, position) : Peers.LastOf(from.Id)?.Stored,
+            CopiedThrough = Peers.LastOf(from.Id)?.CopiedThrough ?? CopiedBy(from.Id, heartbeat),
         });
     }
+
+    // A process at another address may be a copy of the peer, which has replicated a copy of this node.
+    private ulong? CopiedBy(NodeId peer, Heartbeat heartbeat) =>
+        (whereabouts.LastAddressOf(peer) ?? heartbeat.Address) != heartbeat.Address ? 0
+        : heartbeat.Cursor?.Source == Node.Self ? heartbeat.Cursor.Value.Position : null;
 
     // A former member may keep asking, and must not stand in the way of an empty node with its id.
     private bool YieldsToEmptyTwin(Member from, Heartbeat heartbeat) =>
@@ -324,8 +331,18 @@ internal sealed class FormationActor : JournaledActor
         return true;
     }
 
+    private void KeepRefusal()
+    {
+        // The older copy may have grown since its start, and must not lift its own refusal.
+        if (formation.RequiredEvents > 0 && Node.Journal.Freeze() is { } most)
+            directory.OldCopy.Set(new OldCopyFound(formation.Reason!, Events: Math.Max(formation.RequiredEvents, most + 1)));
+        formation.Refuse(directory.OldCopy.Reason);
+        Save(directory.OldCopy.Save, "This node cannot note that it is an older copy, so do not start it again with this data");
+    }
+
     private void GoOn()
     {
+        KeepRefusal();
         // The directory is marked after the journal is durable, so a marked directory without a journal has lost it.
         if (isBorn && !directory.IsFormed)
             directory.MarkFormed();
@@ -461,7 +478,10 @@ internal sealed class FormationActor : JournaledActor
             : null,
         AssumedSettings: directory.AssumedSettings.Content,
         Obstacle: Node.Board.Decisions.Obstacle,
-        IsPreferred: Peers.Preferred.Includes(Node.Self.Id));
+        IsPreferred: Peers.Preferred.Includes(Node.Self.Id),
+        Cursor: formation.Newest?.FindOrEvicted(peer) is { } member && Node.Board.Decisions.Known is { } known
+            ? new(member, known.State.CursorOf(member))
+            : null);
 
     private sealed record Beat : INoSerializationVerificationNeeded
     {

@@ -66,6 +66,9 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     // Encodes the event first. Otherwise a serializer could reject it after the state has changed.
     protected void Write(Event @event)
     {
+        // The node is refused, and is about to stop its roles.
+        if (!Node.Journal.TryBeginWrite())
+            return;
         var since = Node.Meter.Time.GetTimestamp();
         writing++;
         PersistAsync(EventFormat.Encode(PersistenceId, @event), _ =>

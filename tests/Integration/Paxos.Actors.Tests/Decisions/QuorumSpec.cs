@@ -115,12 +115,7 @@ public sealed class QuorumSpec
         await using var cluster = await Simulated.StartAsync();
         await cluster.CrashAsync("c");
         var (data, older) = (cluster.DirectoryOf("c"), cluster.DirectoryOf("c") + "-older");
-        foreach (var file in Directory.GetFiles(data, "*", SearchOption.AllDirectories))
-        {
-            var copy = Path.Combine(older, Path.GetRelativePath(data, file));
-            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
-            File.Copy(file, copy);
-        }
+        Folders.Copy(data, older);
         var votes = cluster.Network.Watch<Accepted>(from: "c");
         cluster.Start("c");
         await cluster.ReadyAsync();

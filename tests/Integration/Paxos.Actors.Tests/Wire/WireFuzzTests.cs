@@ -51,7 +51,8 @@ public sealed class WireFuzzTests : IDisposable
             2,
             "b:4053",
             "localhost:4053",
-            new Dictionary<string, string> { ["default"] = "raft" }),
+            new Dictionary<string, string> { ["default"] = "raft" },
+            Cursor: new(B, 17)),
         new Heartbeat(new Hello(null, false, 0, null), null, 1, "", new Dictionary<NodeId, string>()),
         new Heartbeat(new Hello(null, false, 0, null) { Rules = 5 }, null, 1, "", new Dictionary<NodeId, string>()),
     ];
