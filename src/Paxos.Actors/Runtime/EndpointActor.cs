@@ -30,8 +30,9 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     private readonly HostedLogs hosted = new(node, directory, logs, Context);
     private IActorRef rosterKeeper = ActorRefs.Nobody;
 
-    // The logs open when both the genesis and the roster are known.
+    // The logs open when both the genesis and the roster are known, and the journal is audited.
     private Formed? waitsForRoster;
+    private bool isAudited = node.Journal.Ends is null;
     private IActorRef roles = ActorRefs.Nobody;
     private IActorRef detector = ActorRefs.Nobody;
     private IActorRef members = ActorRefs.Nobody;
@@ -50,6 +51,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         Context.ActorOf(QuarantineWatch.Props(node), "quarantine");
         if (node.Journal.Schema is { } schema)
             Context.ActorOf(JournalWatch.Props(node, schema), "journal");
+        if (node.Journal.Ends is { } ends)
+            Context.ActorOf(JournalAudit.Props(node, ends), "audit");
         Context.ActorOf(FileWatch.Props(node, directory), "files");
         if (node.Settings.Scrub.IsOn)
             Context.ActorOf(ScrubActor.Props(node, directory), "scrub");
@@ -123,11 +126,15 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case CollectNames or FindNames or StoreAnnounced:
                 roles.Tell(message);
                 break;
-            case Formed { Genesis: not null } formed when groups.Roster is null:
+            case Formed { Genesis: not null } formed when groups.Roster is null || !isAudited:
                 waitsForRoster = formed;
                 break;
             case Formed formed:
                 OnFormed(formed);
+                break;
+            case JournalAudited:
+                isAudited = true;
+                OpenIfWaiting();
                 break;
             case RosterIs now:
                 OnRoster(now);
@@ -293,12 +300,16 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     private void OnRoster(RosterIs now)
     {
         groups.OnRoster(now);
-        if (waitsForRoster is { } formed)
-        {
-            waitsForRoster = null;
-            OnFormed(formed);
-        }
+        OpenIfWaiting();
         AskForRoster();
+    }
+
+    private void OpenIfWaiting()
+    {
+        if (waitsForRoster is not { } formed || groups.Roster is null || !isAudited)
+            return;
+        waitsForRoster = null;
+        OnFormed(formed);
     }
 
     private void AskForRoster()

@@ -86,6 +86,8 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Returns a file that was deleted or replaced, or null. Each journal looks for its other files itself.</summary>
     public string? FindLostFile() => HeldFiles.IsGone(identityFile) ? identityFile : journal?.FindLost() ?? LostStore?.Invoke();
 
+    public JournalEnds OpenJournalEnds() => new(path, Identity.Incarnation);
+
     /// <summary>Called when the node has found its journal.</summary>
     public void NoteJournal(bool isHere)
     {

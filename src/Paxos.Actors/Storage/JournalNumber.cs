@@ -41,6 +41,9 @@ internal sealed class JournalNumber(string name, ulong? start, PostgresSchema? s
     /// <summary>Null: the journal is not in the data directory, or its plugin keeps the end itself.</summary>
     public SqliteEnd? End { get; init; }
 
+    /// <summary>Null: the journal has a guard of its own, or is in memory.</summary>
+    public JournalEnds? Ends { get; init; }
+
     public ulong Began => start ?? 0;
 
     public ulong Current => Interlocked.Read(ref written);
@@ -72,10 +75,15 @@ internal sealed class JournalNumber(string name, ulong? start, PostgresSchema? s
         return false;
     }
 
+    /// <summary>Returns why the node stops if the journal lacks this record, and what to do.</summary>
+    public string RefusalFor(JournalEnd lost) =>
+        $"{JournalEnds.Loss(Name, lost)} This node does not know what it promised, so it takes no part. {StorageFault.WayBackToDatabase}";
+
     public void Dispose()
     {
         Schema?.Dispose();
         Pool?.Dispose();
         End?.Dispose();
+        Ends?.Dispose();
     }
 }

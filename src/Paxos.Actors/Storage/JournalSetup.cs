@@ -2,6 +2,7 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
+using Akka.Persistence.Journal;
 using Akka.Persistence.Sql;
 using Akka.Persistence.Sql.Config;
 using LinqToDB;
@@ -44,7 +45,11 @@ internal static class JournalSetup
             var schema = PostgresSchema.Take(
                 new JournalConfig(plugin.WithFallback(SqlPersistence.DefaultJournalConfiguration)), directory.Identity, directory.IsFormed);
             var durable = ConfigurationFactory.ParseString($"connection-string = {Quoted(schema.DurableConnectionString)}").WithFallback(plugin);
-            return new JournalNumber(schema.Name, schema.Records, schema) { Plugin = AddCopy(system, DurablePostgres, durable) };
+            return new JournalNumber(schema.Name, schema.Records, schema)
+            {
+                Plugin = AddCopy(system, DurablePostgres, durable),
+                Ends = directory.OpenJournalEnds(),
+            };
         }
         var isPooled = !isOurPlugin && plugin.GetString("provider-name", "") == ProviderName.SQLiteMS;
         if (!isOurFile)
@@ -53,6 +58,7 @@ internal static class JournalSetup
             {
                 Plugin = path,
                 Pool = isPooled ? new PooledSqlite(plugin.GetString("connection-string"), file: null) : null,
+                Ends = IsInMemory(plugin) ? null : directory.OpenJournalEnds(),
             };
         }
         var file = directory.JournalFile;
@@ -87,11 +93,14 @@ internal static class JournalSetup
             OfLogs = inSegments is null ? null : (SegmentJournal.Section, directory.SegmentDirectory),
             Pool = isPooled ? new PooledSqlite(SqliteFiles.ConnectionString(file), file) : null,
             End = isDefaultTable && !isOurPlugin ? SqliteFiles.With(file, connection => SqliteEnd.Begin(file, owner, connection)) : null,
+            Ends = isDefaultTable ? null : directory.OpenJournalEnds(),
         };
     }
 
     public static bool HasDefaultTable(Config plugin) => plugin.GetString("table-mapping", "default") is "default"
         && plugin.GetString("default.journal.table-name", "journal") is "journal";
+
+    private static bool IsInMemory(Config plugin) => typeof(MemoryJournal).IsAssignableFrom(Type.GetType(plugin.GetString("class", "")));
 
     // A new section, because no fallback can change a setting of the app.
     private static string AddCopy(ActorSystem system, string path, Config plugin)

@@ -25,6 +25,12 @@ internal static class StorageFault
     private const int WouldBlockMac = 35;
     private const int SharingViolationWindows = unchecked((int)0x80070020);
 
+    public const string WayBackToDatabase =
+        "Start it with the database exactly as it was when the node last ran. A backup or a replica that lags does not help. If that "
+        + "database is lost and the other nodes serve, keep the old data, start the node with an empty data directory, an empty database "
+        + "and --join, and run 'paxos members replace'. If no quorum can come back, 'paxos recover' with --config begins a new cluster "
+        + "from one node. Choose the newest with 'paxos doctor'.";
+
     /// <param name="what">The file, with its article.</param>
     public static string WayBack(string what) =>
         "First start the node again, because the disk may have failed only for a moment. If the damage is still there, keep a copy of the "

@@ -19,6 +19,9 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     private readonly RecordSequence records = new();
     private readonly TagList role;
 
+    // The last record that was confirmed before this actor began to read.
+    private readonly JournalEnd? confirmed;
+
     // The number of the last record that the journal has confirmed.
     private long durable;
     private long writing;
@@ -30,6 +33,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         role = RoleOf(node.Meter, persistenceId);
         var isOfLog = Roles.PersistenceId.Parse(persistenceId) is { SharesJournalOfLogs: true };
         (JournalPluginId, JournalName) = (isOfLog ? node.Journal.OfLogs : null) ?? (node.Journal.Plugin, node.Journal.Name);
+        confirmed = Ends?.Of(persistenceId);
         // Roles that need snapshots have their own files.
         SnapshotPluginId = "akka.persistence.no-snapshot-store";
     }
@@ -42,6 +46,8 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
 
     /// <summary>Names the journal of this actor in messages.</summary>
     protected string JournalName { get; }
+
+    private JournalEnds? Ends => JournalPluginId == Node.Journal.Plugin ? Node.Journal.Ends : null;
 
     /// <summary>False if the actor only adds events.</summary>
     protected virtual bool ReadsBack => true;
@@ -71,6 +77,9 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
             return;
         var since = Node.Meter.Time.GetTimestamp();
         writing++;
+        // Even a write that fails may reach the journal, and the next actor then deletes these records.
+        if (@event is JournalKept kept)
+            Ends?.KeepFrom(PersistenceId, kept.First);
         PersistAsync(EventFormat.Encode(PersistenceId, @event), _ =>
         {
             Node.Meter.Persisted(since, role);
@@ -78,6 +87,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
             if (Node.Journal.End is { } end && JournalPluginId == Node.Journal.Plugin)
                 end.Increment();
             durable++;
+            Ends?.Advance(new JournalEnd(PersistenceId, durable));
             writing--;
             Written(@event);
         });
@@ -98,6 +108,10 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
                 if (records.Add(LastSequenceNr) is { } gap)
                     throw gap;
                 Recover(stored);
+                break;
+            case RecoveryCompleted when LastSequenceNr < confirmed?.Number:
+                Context.Parent.Tell(new Damaged(Node.Journal.RefusalFor(confirmed)));
+                Context.Stop(Self);
                 break;
             case RecoveryCompleted when Node.Journal.HasLost(PersistenceId, durable = LastSequenceNr):
                 Context.Parent.Tell(new Damaged(
