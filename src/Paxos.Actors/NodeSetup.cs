@@ -100,6 +100,8 @@ internal static class NodeSetup
             InheritedId = setup.InheritedId,
             Discovery = discovery,
         };
+        board.Reported.JournalWarnings = node.Journal.Warnings;
+        SettingWarnings.Log(system, node.Journal.Warnings);
         // Akka.NET runs the last registered callback first, and does not wait for the others. So this is one callback, registered after the
         // meter's. When it has run, a new actor system may open the directory.
         system.RegisterOnTermination(() =>

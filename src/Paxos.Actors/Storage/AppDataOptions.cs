@@ -1,5 +1,7 @@
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Event;
+using Akka.Persistence.Sql;
 using Akka.Persistence.Sql.Config;
 using LinqToDB;
 using Paxos.Actors.Exceptions;
@@ -54,6 +56,11 @@ internal static class AppDataOptions
             + $"contains '{directory.Identity.Incarnation}' into the same table of this file, and start the node again. "
             + "docs/operations/earlier-builds.md has the statement.");
     }
+
+    /// <summary>Returns true if the plugin takes its connection from the app's setup, and not from its section.</summary>
+    public static bool Override(ActorSystem system, Config plugin) => IsSetUp(system)
+        || (system.Settings.Setup.Get<MultiDataOptionsSetup>() is { HasValue: true } setup
+            && setup.Value.TryGetDataOptionsFor(plugin.GetString("plugin-id", SqlPersistence.JournalConfigPath), out _));
 
     private static bool IsSetUp(ActorSystem system) => system.Settings.Setup.Get<DataOptionsSetup>().HasValue;
 }

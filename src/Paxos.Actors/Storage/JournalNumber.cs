@@ -44,12 +44,27 @@ internal sealed class JournalNumber(string name, ulong? start, PostgresSchema? s
     /// <summary>Null: the journal has a guard of its own, or is in memory.</summary>
     public JournalEnds? Ends { get; init; }
 
+    /// <summary>Why the journal may lose or refuse records. The node logs them at its start, and shows them in its status.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>Reads the number from the database. Null: the journal is not in MariaDB.</summary>
+    public Func<ulong>? CountInMariaDb { get; init; }
+
     public ulong Began => start ?? 0;
 
     public ulong Current => Interlocked.Read(ref written);
 
     /// <summary>Returns <see cref="Began"/> as an earlier process of this node would count it.</summary>
     public ulong BeganAsCountedBy(ulong process) => Schema is null || (process & ExactProcess) != 0 ? Began : Math.Max(Began, Schema.HighestOrdering);
+
+    /// <summary>Counts the events if the database did not answer at the start, and then returns true. Call it before any write.</summary>
+    public bool CountLate()
+    {
+        if (start is not null || CountInMariaDb is null)
+            return false;
+        start = written = CountInMariaDb();
+        return true;
+    }
 
     /// <summary>Returns false if no record may be written any more.</summary>
     public bool TryBeginWrite() => Interlocked.Increment(ref begun) > 0;

@@ -2,9 +2,6 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
-using Akka.Persistence.Journal;
-using Akka.Persistence.Sql;
-using Akka.Persistence.Sql.Config;
 using LinqToDB;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
@@ -14,7 +11,6 @@ namespace Paxos.Actors.Storage;
 /// <summary>Checks the journal before the plugin opens it. By default, the plugin gets a file in the data directory.</summary>
 internal static class JournalSetup
 {
-    private const string DurablePostgres = "paxos-postgres-journal";
     private const string InDataDirectory = "paxos-file-journal";
 
     public static JournalNumber Prepare(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
@@ -33,34 +29,8 @@ internal static class JournalSetup
         var isOurFile = (isOurPlugin || plugin.GetString("provider-name", "").StartsWith("SQLite", StringComparison.Ordinal))
             && string.IsNullOrEmpty(plugin.GetString("connection-string", ""));
         if (!isOurFile)
-        {
-            SegmentSetup.RefuseSegments(directory, path);
-            if (!File.Exists(directory.JournalFile)
-                && (!directory.IsFormed || !string.IsNullOrEmpty(plugin.GetString("connection-string", ""))))
-                directory.NoteJournal(isHere: false);
-        }
-        if (plugin.GetString("provider-name", "").StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal)
-            && !string.IsNullOrEmpty(plugin.GetString("connection-string", "")))
-        {
-            var schema = PostgresSchema.Take(
-                new JournalConfig(plugin.WithFallback(SqlPersistence.DefaultJournalConfiguration)), directory.Identity, directory.IsFormed);
-            var durable = ConfigurationFactory.ParseString($"connection-string = {Quoted(schema.DurableConnectionString)}").WithFallback(plugin);
-            return new JournalNumber(schema.Name, schema.Records, schema)
-            {
-                Plugin = AddCopy(system, DurablePostgres, durable),
-                Ends = directory.OpenJournalEnds(),
-            };
-        }
+            return new ExternalJournal(system, directory, plugin, path).Prepare(isOurPlugin);
         var isPooled = !isOurPlugin && plugin.GetString("provider-name", "") == ProviderName.SQLiteMS;
-        if (!isOurFile)
-        {
-            return new JournalNumber(path, start: null)
-            {
-                Plugin = path,
-                Pool = isPooled ? new PooledSqlite(plugin.GetString("connection-string"), file: null) : null,
-                Ends = IsInMemory(plugin) ? null : directory.OpenJournalEnds(),
-            };
-        }
         var file = directory.JournalFile;
         SqliteFiles.Prepare(file, mayCreate: !directory.IsFormed);
         directory.NoteJournal(isHere: true);
@@ -100,10 +70,8 @@ internal static class JournalSetup
     public static bool HasDefaultTable(Config plugin) => plugin.GetString("table-mapping", "default") is "default"
         && plugin.GetString("default.journal.table-name", "journal") is "journal";
 
-    private static bool IsInMemory(Config plugin) => typeof(MemoryJournal).IsAssignableFrom(Type.GetType(plugin.GetString("class", "")));
-
-    // A new section, because no fallback can change a setting of the app.
-    private static string AddCopy(ActorSystem system, string path, Config plugin)
+    /// <summary>Adds a section and returns its path, because no fallback can change a setting of the app.</summary>
+    public static string AddCopy(ActorSystem system, string path, Config plugin)
     {
         system.Settings.InjectTopLevelFallback(ConfigurationFactory.ParseString($"{path}.plugin-id = {path}").WithFallback(plugin.Root.AtKey(path)));
         return path;

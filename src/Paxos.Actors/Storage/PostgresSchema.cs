@@ -244,7 +244,7 @@ internal sealed class PostgresSchema : IDisposable
         {
             throw new PaxosConfigurationException(
                 $"The journal {Name} has lost records of this node. It was emptied, or replaced by an older copy. So this node does not know what it "
-                + $"promised, and takes no part. {StorageFault.WayBack("the database")}");
+                + $"promised, and takes no part. {StorageFault.WayBackToDatabase}");
         }
     }
 

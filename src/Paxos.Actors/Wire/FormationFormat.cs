@@ -48,6 +48,10 @@ internal static class FormationFormat
             proto.StoredThrough = position;
         if (heartbeat.RoomBytes is { } room)
             proto.RoomBytes = room;
+        if (hello.IsCountHidden)
+            (proto.HiddenJournal, proto.HiddenBegan, proto.Journal, proto.Began) = (hello.Journal, hello.Began, 0, 0);
+        if (hello.Heard is { IsCountHidden: true } hidden)
+            (proto.Heard!.HiddenJournal, proto.Heard.Journal) = (hidden.Journal, 0);
         return proto;
     }
 
@@ -55,12 +59,13 @@ internal static class FormationFormat
         new Hello(
             proto.Genesis is { } genesis ? FromProto(genesis) : null,
             proto.IsOpen,
-            proto.Journal,
-            proto.Heard is { } heard ? new Heard(heard.Incarnation.ToIncarnation(), heard.Journal, heard.Process) : null,
+            Math.Max(proto.Journal, proto.HiddenJournal),
+            proto.Heard is { } heard ? FromProto(heard) : null,
             proto.Current.IsEmpty ? null : Configuration.Decode(new Value(proto.Current.Memory)),
             proto.Process,
-            proto.Began)
+            Math.Max(proto.Began, proto.HiddenBegan))
         {
+            IsCountHidden = proto.HasHiddenJournal,
             Rules = proto.Rules,
             IsApplicant = proto.IsApplicant,
         },
@@ -121,6 +126,9 @@ internal static class FormationFormat
         }
             .WithJoining(proto.Joining.Select(node => new NodeId(node)))
             .WithAddresses(FromProto(proto.Addresses));
+
+    private static Heard FromProto(Proto.Heard proto) =>
+        new(proto.Incarnation.ToIncarnation(), Math.Max(proto.Journal, proto.HiddenJournal), proto.Process, proto.HasHiddenJournal);
 
     private static ByteString ToProto(HealingState healing)
     {

@@ -1,7 +1,8 @@
 namespace Paxos.Protocol;
 
 /// <param name="Journal">The number of events that the other node had durably written.</param>
-internal readonly record struct Heard(Incarnation Incarnation, ulong Journal, ulong Process = 0);
+/// <param name="IsCountHidden">See <see cref="Hello.IsCountHidden"/>.</param>
+internal readonly record struct Heard(Incarnation Incarnation, ulong Journal, ulong Process = 0, bool IsCountHidden = false);
 
 /// <summary>
 /// Tells another node who the sender is and what it knows about the members. The receiver handles it even if it was meant for another
@@ -20,6 +21,12 @@ internal sealed record Hello(
 
     /// <summary>True if the sender asks self-healing to make it a member.</summary>
     public bool IsApplicant { get; init; }
+
+    /// <summary>
+    /// True if releases before 0.2.0 must read the sender's numbers of events as 0. They do not count its kind of journal, so after a
+    /// rollback they would take it for an older copy.
+    /// </summary>
+    public bool IsCountHidden { get; init; }
 
     /// <summary>The newest configuration that names the sender, or null.</summary>
     public Configuration? Newest => Current ?? Genesis;

@@ -78,6 +78,12 @@ internal sealed class FormationActor : JournaledActor
 
     protected override void Recovered()
     {
+        // The next actor begins with the right number.
+        if (Node.Journal.CountLate())
+        {
+            Context.Stop(Self);
+            return;
+        }
         directory.OldCopy.Check(Node.Journal.Began);
         Timers.StartPeriodicTimer(Beat.Instance, Beat.Instance, TimeSpan.Zero, Node.Settings.HeartbeatInterval);
         if (formation.Genesis is { } genesis)
@@ -459,7 +465,7 @@ internal sealed class FormationActor : JournaledActor
         new(Node.Settings.Cluster, GroupId.Default, 0, Node.Self, new Member(peer, default), "", heartbeat);
 
     private Heartbeat HeartbeatFor(NodeId peer, Hello hello) => new(
-        hello,
+        hello with { IsCountHidden = Node.Journal.CountInMariaDb is not null },
         Node.Settings.HttpAddress,
         Node.Settings.KeyLayout,
         Node.Settings.Self.Address,

@@ -114,7 +114,8 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
         return new VersionObstacles(log, self.Id, board.Hearing).Notice() is { } version ? notices.All.Append(version) : notices.All;
     }
 
-    private IEnumerable<string> NoticesOfJournal() => board.Reported.UnwrittenMembers is { } notice ? [notice] : [];
+    private IEnumerable<string> NoticesOfJournal() =>
+        board.Reported.JournalWarnings.Concat(board.Reported.UnwrittenMembers is { } notice ? [notice] : []);
 
     private IEnumerable<string> NoticesOfDecisions() =>
         (board.Decisions.Reported.Notice ?? board.Disk.Notice) is { } notice ? [notice] : [];

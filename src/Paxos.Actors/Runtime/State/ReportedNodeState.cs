@@ -14,6 +14,9 @@ internal sealed class ReportedNodeState(TimeProvider time)
     /// <inheritdoc cref="NodeStatus.Notices"/>
     public IReadOnlyList<string> Notices { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
+    /// <inheritdoc cref="Storage.JournalNumber.Warnings"/>
+    public IReadOnlyList<string> JournalWarnings { get; set; } = [];
+
     /// <summary>Why the node cannot write the members to its journal. Null: it can.</summary>
     public string? UnwrittenMembers { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

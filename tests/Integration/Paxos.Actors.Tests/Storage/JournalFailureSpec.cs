@@ -130,7 +130,8 @@ public sealed class JournalFailureSpec
 
         await unwritten.StopAsync();
         await cluster.ReadyAsync();
-        await cluster.UntilAsync(() => cluster["b"].Status.Notices.Count == 0, "b has no notice");
+        await cluster.UntilAsync(() => cluster["b"].Status.Notices.Count == 1, "b has only the notice of the test journal");
+        Assert.Contains("is in memory", cluster["b"].Status.Notices[0], StringComparison.Ordinal);
     });
 
     [Fact]
