@@ -4,6 +4,7 @@ using System.Globalization;
 using Akka.Persistence.Sql.Config;
 using LinqToDB.Data;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.Storage;
@@ -43,6 +44,9 @@ internal sealed class PostgresSchema : IDisposable
     private readonly Identity identity;
     private readonly bool isFormed;
     private readonly string connectionString;
+
+    // Tells the connections of this process from those of a copy.
+    private readonly string application = $"paxos-{Platform.Real.UniqueName()}";
     private readonly Lock gate = new();
     private DbConnection? connection;
     private string database = "";
@@ -53,7 +57,10 @@ internal sealed class PostgresSchema : IDisposable
     private PostgresSchema(JournalConfig settings, Identity identity, bool isFormed)
     {
         (this.settings, this.identity, this.isFormed) = (settings, identity, isFormed);
-        DurableConnectionString = settings.ConnectionString;
+        var named = new DbConnectionStringBuilder { ConnectionString = settings.ConnectionString };
+        if (!named.ContainsKey("Application Name") && !named.ContainsKey("ApplicationName"))
+            named["Application Name"] = application;
+        DurableConnectionString = named.ConnectionString;
         // A pool would keep the connection open, and the lock with it.
         connectionString = new DbConnectionStringBuilder
         {
@@ -114,7 +121,11 @@ internal sealed class PostgresSchema : IDisposable
             try
             {
                 if (connection is not null)
+                {
                     CheckDurability();
+                    // A stalled write would block the next write of its role for ever.
+                    EndOwnConnections(application, "state = 'idle in transaction' AND state_change < now() - interval '15 s'");
+                }
             }
             catch (Exception e) when (e is not PaxosConfigurationException)
             {
@@ -141,6 +152,8 @@ internal sealed class PostgresSchema : IDisposable
             var since = Stopwatch.GetTimestamp();
             while (!isDisposed)
             {
+                // Behind a proxy, the server may still have a connection that this process has given up.
+                var hadOwn = EndOwnConnections($"{application}-lock", "pid <> pg_backend_pid()");
                 var isLocked = Ask($"SELECT pg_try_advisory_lock({key})") is true;
                 // Checked even without the lock, because the records show at once whether the schema belongs to another node.
                 CheckRecords(written);
@@ -148,6 +161,8 @@ internal sealed class PostgresSchema : IDisposable
                     return;
                 if (Stopwatch.GetElapsedTime(since) > MaxWait)
                 {
+                    if (hadOwn)
+                        throw new TimeoutException("an earlier connection of this node still has the lock");
                     throw new PaxosConfigurationException(
                         $"The journal {Name} is in use by another process. Stop that process, or give this node a database or a schema of its own "
                         + $"({settings.PluginId}.connection-string).");
@@ -163,13 +178,23 @@ internal sealed class PostgresSchema : IDisposable
         }
     }
 
+    // Returns true if there were any. Without them, the role needs no right to end a connection.
+    private bool EndOwnConnections(string name, string condition)
+    {
+        var connections = $"FROM pg_stat_activity WHERE application_name = '{name}' AND {condition}";
+        if (Ask($"SELECT count(*) {connections}") is 0L)
+            return false;
+        Ask($"SELECT pg_terminate_backend(pid) {connections}");
+        return true;
+    }
+
     // Returns the number of the schema.
     private uint Connect()
     {
         connection = NewConnection(connectionString);
         database = $"{connection.DataSource}/{connection.Database}";
         connection.Open();
-        Ask(NoticeFailedMachines);
+        Ask($"{NoticeFailedMachines}; SET application_name = '{application}-lock'");
         isCommitPinned ??= PinCommit();
         CheckDurability();
         schema = settings.TableConfig.SchemaName is { Length: > 0 } name ? name : Ask("SELECT current_schema()") as string;
@@ -202,7 +227,7 @@ internal sealed class PostgresSchema : IDisposable
         {
             return false;
         }
-        DurableConnectionString = Pinned(settings.ConnectionString);
+        DurableConnectionString = Pinned(DurableConnectionString);
         return true;
     }
 
