@@ -28,6 +28,7 @@ internal static class ClusterRecovery
     /// <param name="cluster">The name of the new cluster. Null: the old name.</param>
     /// <param name="isPartial">True: go on without the parts that are damaged.</param>
     /// <param name="leavesUndecided">True: the <see cref="OfflineNode.UnsureDecisions"/> are left out.</param>
+    /// <param name="database">The journal of the old node, if it is in a database. It does not change.</param>
     /// <param name="platform">Null: the real one.</param>
     /// <exception cref="PaxosConfigurationException">The directory of the old node cannot be used.</exception>
     /// <exception cref="InvalidDataException">A part of the old node's data is damaged.</exception>
@@ -41,6 +42,7 @@ internal static class ClusterRecovery
         RestoreOptions? options = null,
         Platform? platform = null,
         bool leavesUndecided = false,
+        JournalDatabase? database = null,
         CancellationToken ct = default)
     {
         if (IsInside(directory, survivor))
@@ -51,7 +53,13 @@ internal static class ClusterRecovery
         {
             var scratch = Path.Combine(unfinished, NewDirectory.Scratch);
             PrivateFiles.CreateDirectory(scratch);
-            using var old = OfflineNode.Open(survivor, scratch);
+            using var old = OfflineNode.Open(survivor, scratch, database);
+            if (!isPartial && old.IsJournalElsewhere)
+            {
+                throw new InvalidDataException(
+                    $"Node {old.Identity.Node} keeps its journal elsewhere, for example in PostgreSQL. Add --config with the node's "
+                    + "settings. Only if that journal is lost, add --partial, which keeps the snapshots and the stored decisions.");
+            }
             if (!isPartial && old.Problems.Any(problem => problem.Loses is not null))
                 throw new InvalidDataException(TextOfDamage(old));
             recovered = old;

@@ -25,14 +25,15 @@ internal static class JournalMove
         directory = Path.GetFullPath(directory);
         NewDirectory.RefuseUnfinished(directory);
         var (file, folder) = (Path.Combine(directory, DataDirectory.JournalName), Path.Combine(directory, DataDirectory.Segments));
-        var owner = OwnerOf(directory);
+        var owner = OwnerOf(directory).Incarnation;
         if (!File.Exists(file))
-            throw new PaxosConfigurationException($"There is no file {file}. Only a node whose journal is in its data directory can use segments.");
+            throw new PaxosConfigurationException($"There is no file {file}. Only a node whose journal is in its data directory can use segments. If it is in a database, add --config.");
         using var held = DirectoryLock.Take(directory);
         RefuseOldCopy(directory);
         Own(held, directory, toSegments);
         SqliteFiles.Prepare(file, mayCreate: false);
         SqliteEnd.Check(file, owner);
+        JournalCopies.RefuseOlderFile(file, owner);
         try
         {
             using var table = JournalTable.Open(SqliteFiles.ConnectionString(file), mayInitialize: false, platform);
@@ -76,13 +77,13 @@ internal static class JournalMove
         held.Own(written, writesSegments: false);
     }
 
-    private static Incarnation OwnerOf(string directory)
+    public static Identity OwnerOf(string directory)
     {
         var file = Path.Combine(directory, DataDirectory.IdentityName);
         if (!File.Exists(file))
             throw new PaxosConfigurationException($"The directory {directory} is not the data directory of a node: it has no file '{DataDirectory.IdentityName}'.");
         return IdentityFile.Decode(File.ReadAllBytes(file)) is var (identity, _)
-            ? identity.Incarnation
+            ? identity
             : throw new PaxosConfigurationException($"The file {file} is damaged, or a newer version has written it. 'paxos doctor' says more.");
     }
 

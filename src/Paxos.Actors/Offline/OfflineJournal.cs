@@ -51,6 +51,9 @@ internal sealed class OfflineJournal(IJournalReader reader) : IDisposable
         }
     }
 
+    /// <inheritdoc cref="JournalCopies.FindLost"/>
+    public JournalEnd? FindLost(string directory, Incarnation owner) => JournalCopies.FindLost(reader, directory, owner);
+
     public IReadOnlyList<string> PersistenceIds() => reader.PersistenceIds();
 
     /// <summary>Checks all pages of the file. Returns the first mistake, or null.</summary>

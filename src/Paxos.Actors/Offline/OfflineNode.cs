@@ -69,21 +69,25 @@ internal sealed class OfflineNode : IDisposable
     /// <summary>True if the node keeps its journal in a database, which is not checked.</summary>
     public bool IsJournalElsewhere { get; private set; }
 
+    /// <summary>The name of the database from which the journal was read, or null.</summary>
+    public string? Database { get; private set; }
+
     private string StoreFile => Path.Combine(directory, DataDirectory.StoreName);
 
     private string LossOfJournal =>
         $"{(File.Exists(StoreFile) ? "the newest" : "all")} decisions, and everything that is newer than the snapshots";
 
     /// <param name="scratch">An empty directory for a copy of the journal.</param>
+    /// <param name="database">The journal in the node's settings. It is read unless the node has used its file last.</param>
     /// <exception cref="PaxosConfigurationException">
     /// The directory is in use, does not belong to a node, or belongs to a node of a newer version.
     /// </exception>
-    public static OfflineNode Open(string directory, string scratch)
+    public static OfflineNode Open(string directory, string scratch, JournalDatabase? database = null)
     {
         var node = new OfflineNode(Path.GetFullPath(directory), scratch);
         try
         {
-            node.Read();
+            node.Read(database);
             return node;
         }
         catch
@@ -95,7 +99,7 @@ internal sealed class OfflineNode : IDisposable
 
     public void Dispose() => held?.Dispose();
 
-    private void Read()
+    private void Read(JournalDatabase? database)
     {
         NewDirectory.RefuseUnfinished(directory);
         var identityFile = Path.Combine(directory, DataDirectory.IdentityName);
@@ -110,7 +114,9 @@ internal sealed class OfflineNode : IDisposable
         }
         var folder = Path.Combine(directory, DataDirectory.Segments);
         JournalBytes = new[] { journalFile, $"{journalFile}-wal" }.Where(File.Exists).Sum(file => new FileInfo(file).Length) + SegmentFiles.BytesIn(folder);
-        using var journal = OpenJournal(journalFile);
+        var isInFile = File.Exists(journalFile) && !File.Exists(Path.Combine(directory, JournalEnds.Name));
+        using var journal = database is null || isInFile ? OpenJournal(journalFile) : OpenDatabase(database);
+        journalFile = Database ?? journalFile;
         var ids = ReadIds(journal, journalFile);
         var isReadable = journal is not null && problems.TrueForAll(problem => problem.Loses is null);
         var isOldCopy = isReadable && !journal!.HasSegments && journal.IsBehind(folder);
@@ -123,7 +129,9 @@ internal sealed class OfflineNode : IDisposable
         ReadIdentity(identityFile, ids);
         if (segments is not null && ids.Values.Where(id => id.IsOfLog).ToList() is [_, ..] logs && logs.TrueForAll(id => id.Member != Identity.Member))
             Add($"The journal {folder} belongs to another node", StorageFault.WayBack("that directory"), "everything that is newer than the snapshots");
-        if (isReadable && journal!.Loss(journalFile, Identity.Incarnation) is { } loss)
+        if (isReadable && !HasSegments && journal!.FindLost(directory, Identity.Incarnation) is { } lost)
+            Add(JournalEnds.Loss(journalFile, lost), StorageFault.WayBackToDatabase, "the newest writes and decisions of this node");
+        if (isReadable && Database is null && journal!.Loss(journalFile, Identity.Incarnation) is { } loss)
             Add(loss, StorageFault.WayBack("the journal"), "the newest records of that file");
         if (OldCopyMark.In(directory) is { } refusal)
             Add(refusal, "Start the node with its newest data, or replace it. For 'paxos recover', prefer the directory of another node.");
@@ -173,6 +181,14 @@ internal sealed class OfflineNode : IDisposable
             Add($"The file {StoreFile} is damaged ({mistake}), although all decisions can be read", wayOut);
         else if (Decisions.Store.MistakeInPages() is { } inPages)
             Add($"The file {StoreFile} is damaged ({inPages}), although all decisions can be read", Harmless);
+    }
+
+    private OfflineJournal OpenDatabase(JournalDatabase database)
+    {
+        var copy = Path.Combine(scratch, DataDirectory.JournalName);
+        new DatabaseRows(database, JournalMove.OwnerOf(directory)).Export(copy);
+        (Database, JournalBytes) = (database.Name, new FileInfo(copy).Length);
+        return new OfflineJournal(JournalCopies.Open(copy));
     }
 
     private OfflineJournal? OpenJournal(string file)

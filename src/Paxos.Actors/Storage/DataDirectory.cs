@@ -51,6 +51,8 @@ internal sealed class DataDirectory : IDisposable
         AssumedSettings = new AssumedSettingsFile(path, files);
     }
 
+    public static ReadOnlySpan<byte> JournalElsewhereText => "This node's journal is elsewhere.\n"u8;
+
     public Identity Identity { get; private set; } = null!;
 
     public bool IsFormed { get; private set; }
@@ -95,7 +97,7 @@ internal sealed class DataDirectory : IDisposable
         var marker = Path.Combine(path, JournalElsewhereName);
         // Only 'paxos doctor' needs the marker, so a full disk must not stop the start.
         if (isHere == File.Exists(marker))
-            CleanUp.Try(isHere ? () => File.Delete(marker) : () => files.Replace(marker, "This node's journal is elsewhere.\n"u8));
+            CleanUp.Try(isHere ? () => File.Delete(marker) : () => files.Replace(marker, JournalElsewhereText));
     }
 
     /// <summary>Checks the small files that only a start reads. Returns each path, and whether the file is intact.</summary>

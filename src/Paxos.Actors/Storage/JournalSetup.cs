@@ -32,6 +32,8 @@ internal static class JournalSetup
             return new ExternalJournal(system, directory, plugin, path).Prepare(isOurPlugin);
         var isPooled = !isOurPlugin && plugin.GetString("provider-name", "") == ProviderName.SQLiteMS;
         var file = directory.JournalFile;
+        if (directory.IsFormed && HasDefaultTable(plugin))
+            JournalCopies.RefuseOlderFile(file, directory.Identity.Incarnation);
         SqliteFiles.Prepare(file, mayCreate: !directory.IsFormed);
         directory.NoteJournal(isHere: true);
         // Events in a table with another name are not counted.

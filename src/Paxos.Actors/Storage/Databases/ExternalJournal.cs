@@ -22,13 +22,18 @@ internal sealed class ExternalJournal(ActorSystem system, DataDirectory director
     /// <exception cref="PaxosConfigurationException">The node must not start with this journal.</exception>
     public JournalNumber Prepare(bool isOurPlugin)
     {
-        // PostgreSQL has always got a section of its own, which no MultiDataOptionsSetup names.
-        var isRedirected = !Provider.StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal) && AppDataOptions.Override(system, plugin);
+        // PostgreSQL gets a section of its own, which no MultiDataOptionsSetup names.
+        var isRedirected = !Provider.StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal)
+            && AppDataOptions.Override(system, plugin);
         using var database = isRedirected ? null : JournalDatabase.Of(plugin, path);
         SegmentSetup.RefuseSegments(directory, path);
+        if (database is not null)
+            JournalCopies.RefuseOlderDatabase(directory.JournalFile, database, directory.Identity.Incarnation);
         if (!File.Exists(directory.JournalFile) && (!directory.IsFormed || ConnectionString is not ""))
             directory.NoteJournal(isHere: false);
-        return database is null ? WithOtherPlugin(isOurPlugin, isRedirected) : database.IsPostgres ? InPostgres(database) : InMariaDb(database);
+        return database is null ? WithOtherPlugin(isOurPlugin, isRedirected)
+            : database.IsPostgres ? InPostgres(database)
+            : InMariaDb(database);
     }
 
     private JournalNumber WithOtherPlugin(bool isOurPlugin, bool isRedirected)
@@ -44,7 +49,7 @@ internal sealed class ExternalJournal(ActorSystem system, DataDirectory director
             Ends = isInMemory ? null : directory.OpenJournalEnds(),
             Warnings = isInMemory ? [$"The journal {path} is in memory, so a restart loses acknowledged writes. Use it only in tests."]
                 : isSqlite ? []
-                : [Unchecked("Paxos checks only SQLite, PostgreSQL and MariaDB, and only with a connection-string instead of DataOptions.")],
+                : [Unchecked("Paxos checks only SQLite, PostgreSQL and MariaDB, and only with a connection-string, not DataOptions.")],
         };
     }
 
@@ -111,11 +116,13 @@ internal sealed class ExternalJournal(ActorSystem system, DataDirectory director
     private string Unchecked(string cause) =>
         $"The journal {path} is not checked. Make sure that it syncs each write, and holds records of 16 MiB. {cause}";
 
+    // The section paxos.journal permits dirty reads, for SQLite. In MariaDB, a role would then recover a write that is rolled back.
     private string AddCopy(string section, string connectionString, bool initializes) => JournalSetup.AddCopy(
         system,
         section,
         ConfigurationFactory.ParseString($"""
             connection-string = {JournalSetup.Quoted(connectionString)}
             auto-initialize = {(initializes ? "on" : "off")}
+            read-isolation-level = read-committed
             """).WithFallback(plugin));
 }

@@ -4,6 +4,8 @@ using System.Text.Json;
 using Paxos.Actors;
 using Paxos.Actors.Backups;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Offline;
+using Paxos.Actors.Storage;
 using Paxos.Node.Client;
 using Paxos.Protocol;
 
@@ -54,10 +56,11 @@ internal static class BackupCommands
         var data = new PathOption("--data") { Description = "New directory for the node's data", HelpName = "DIR", Required = true };
         var cluster = new Option<string?>("--cluster") { Description = "Name of the new cluster [default: the old name]", HelpName = "NAME" };
         var protocol = ProtocolOption.Create(" [default: as before]");
+        var config = new JournalOption("The new node's settings, to put its journal into their database, which must be empty");
         var succession = new SuccessionOptions();
         var command = new Command("restore", "Make the first node of a new cluster from a backup")
         {
-            file, id, data, cluster, protocol, succession.Grace, succession.Floor,
+            file, id, data, cluster, protocol, config.Option, succession.Grace, succession.Floor,
         };
         command.SetAction((parsed, ct) => RestoreAsync(
             parsed.GetRequiredValue(file),
@@ -66,13 +69,15 @@ internal static class BackupCommands
             parsed.GetValue(cluster),
             parsed.GetValue(protocol),
             succession.Read(parsed),
+            config.Read(parsed),
             Terminal.Of(parsed),
             ct));
         return command;
     }
 
     private static async Task<int> RestoreAsync(
-        string file, string id, string data, string? cluster, string? protocol, RestoreOptions options, Terminal console, CancellationToken ct)
+        string file, string id, string data, string? cluster, string? protocol, RestoreOptions options, JournalDatabase? database,
+        Terminal console, CancellationToken ct)
     {
         if (!NodeId.IsValid(id))
             throw new UsageException($"--id: '{id}' is no node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ .");
@@ -83,6 +88,8 @@ internal static class BackupCommands
             await console.Output.WriteLineAsync($"{data} has {Describe(summary)}.");
             await WarnAsync(summary, console.Error);
             await console.Output.WriteLineAsync(SuccessionOptions.Describe(options));
+            if (database is not null)
+                await console.Output.WriteLineAsync(MoveJournal(data, database));
             await console.Output.WriteLineAsync(RecoverCommand.NextStep(new NodeId(id)));
             return ExitCode.Done;
         }
@@ -90,6 +97,20 @@ internal static class BackupCommands
         {
             await console.Error.WriteLineAsync($"paxos restore: {e.Message}");
             return ExitCode.Refused;
+        }
+    }
+
+    private static string MoveJournal(string data, JournalDatabase database)
+    {
+        try
+        {
+            new DatabaseMove(data, database).ToDatabase();
+            return $"The journal is in {database.Name}.";
+        }
+        catch (PaxosConfigurationException e)
+        {
+            throw new PaxosConfigurationException(
+                $"{e.Message} The restore of {data} is complete. After the correction, run {JournalCopies.MoveCommand(data, "database")}.");
         }
     }
 

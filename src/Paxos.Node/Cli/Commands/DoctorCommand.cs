@@ -21,16 +21,21 @@ internal static class DoctorCommand
     {
         var directory = new PathArgument("DIRECTORY") { Description = "Data directory of a node that is not running" };
         var json = new Option<bool>("--json") { Description = "Print JSON" };
-        var command = new Command("doctor", "Show what a data directory has, and check all of it. Nothing is changed") { directory, json };
+        var config = new JournalOption("The node's settings, if its journal is in a database");
+        var command = new Command("doctor", "Show what a data directory has, and check all of it. Nothing is changed")
+        {
+            directory, json, config.Option,
+        };
         command.SetAction(async (parsed, ct) =>
         {
             var console = parsed.InvocationConfiguration;
             var path = parsed.GetRequiredValue(directory);
             if (!Directory.Exists(path))
                 throw new UsageException($"there is no directory {path}.");
+            using var database = config.Read(parsed);
             try
             {
-                var report = await Task.Run(() => Examine(path), ct);
+                var report = await Task.Run(() => Examine(path, database), ct);
                 var lines = parsed.GetValue(json) ? [JsonSerializer.Serialize(report, TerminalJson.Indented.DoctorReport)] : Lines(report).Select(Printable.Line);
                 foreach (var line in lines)
                     await console.Output.WriteLineAsync(line);
@@ -50,13 +55,13 @@ internal static class DoctorCommand
         return command;
     }
 
-    private static DoctorReport Examine(string directory)
+    private static DoctorReport Examine(string directory, JournalDatabase? database)
     {
         // SQLite changes the files of a journal when it opens them, so it gets a copy.
         var scratch = TemporaryFiles.NewDirectory("paxos-doctor-");
         try
         {
-            using var node = OfflineNode.Open(directory, scratch.FullName);
+            using var node = OfflineNode.Open(directory, scratch.FullName, database);
             return new DoctorReport(
                 Path.GetFullPath(directory),
                 node.Format,
@@ -68,7 +73,7 @@ internal static class DoctorCommand
                 [.. node.Members?.Everyone.Select(member => member.ToString()) ?? []],
                 node.JournalBytes,
                 node.Records,
-                node.IsJournalElsewhere ? Elsewhere : node.HasSegments ? "segments" : "sqlite",
+                node.IsJournalElsewhere ? Elsewhere : node.Database is not null ? "database" : node.HasSegments ? "segments" : "sqlite",
                 node.Decisions?.Count,
                 [.. node.Logs.Select(Describe)],
                 [.. node.Problems.Where(problem => problem.IsDamage).Select(problem => new DoctorProblem(problem.What, problem.WayOut))],
@@ -98,7 +103,7 @@ internal static class DoctorCommand
             : report.Formed ? Invariant($"Members      {string.Join(", ", report.Members)} (configuration {report.Configuration})")
             : "Members      none, because the node has never taken part in its cluster";
         yield return report.LogsIn == Elsewhere
-            ? "Journal      elsewhere, for example in PostgreSQL. It is not checked"
+            ? "Journal      elsewhere, for example in PostgreSQL. It is not checked without --config"
             : Invariant($"Journal      {report.JournalBytes} bytes, {report.Records} records, logs in {report.LogsIn}");
         yield return Invariant($"Decisions    {report.Decisions ?? 0}");
         foreach (var (prefix, below) in report.Retired)

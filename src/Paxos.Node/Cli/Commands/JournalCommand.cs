@@ -9,26 +9,47 @@ namespace Paxos.Node.Commands;
 internal static class JournalCommand
 {
     private const string Segments = "segments";
+    private const string Database = "database";
 
     public static Command Create() => new("journal", "Change how a node stores its logs") { Move() };
 
     private static Command Move()
     {
         var directory = new PathArgument("DIRECTORY") { Description = "Data directory of a node that is not running" };
-        var to = new ChoiceOption("--to", "journal", "segments (faster) or sqlite (older versions can read it)", Segments, "sqlite") { Required = true };
-        var command = new Command("move", "Move the logs of a stopped node to segments, or back to its SQLite file") { directory, to };
+        var to = new ChoiceOption(
+            "--to", "journal", "segments (faster), sqlite (older versions can read it) or database", Segments, "sqlite", Database)
+        {
+            Required = true,
+        };
+        var config = new JournalOption("The node's settings, with the database that the journal moves to or from");
+        var command = new Command("move", "Move the logs of a stopped node to segments, its SQLite file or a database")
+        {
+            directory, to, config.Option,
+        };
         command.SetAction(async parsed =>
         {
             var console = parsed.InvocationConfiguration;
             var path = parsed.GetRequiredValue(directory);
             if (!Directory.Exists(path))
                 throw new UsageException($"there is no directory {path}.");
-            var toSegments = parsed.GetValue(to) == Segments;
+            var (toSegments, toDatabase) = (parsed.GetValue(to) == Segments, parsed.GetValue(to) == Database);
+            using var database = config.Read(parsed);
+            if (toDatabase && database is null)
+                throw new UsageException("--to database needs --config with the settings of a journal in PostgreSQL or MariaDB.");
             var target = Path.GetFullPath(Path.Combine(path, toSegments ? DataDirectory.Segments : DataDirectory.JournalName));
             long? moved;
             try
             {
-                moved = JournalMove.Run(path, toSegments, Platform.Real);
+                if (toDatabase)
+                {
+                    moved = new DatabaseMove(path, database!).ToDatabase();
+                    target = database!.Name;
+                }
+                else
+                {
+                    var copied = database is null ? null : new DatabaseMove(path, database).ToFile();
+                    moved = JournalMove.Run(path, toSegments, Platform.Real) ?? copied;
+                }
             }
             // .NET reports some errors of a disk with other types, for example a file that is too large as ArgumentOutOfRangeException.
             catch (Exception e)
@@ -38,6 +59,8 @@ internal static class JournalCommand
             }
             await console.Output.WriteLineAsync(Printable.Line(
                 moved is null ? $"The logs are in {target} already." : FormattableString.Invariant($"Moved {moved} records to {target}.")));
+            if (database is not null && !toDatabase)
+                await console.Output.WriteLineAsync("Remove the database from the node's settings before you start the node.");
             return ExitCode.Done;
         });
         return command;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Offline;
+using Paxos.Actors.Storage;
 using Paxos.Protocol;
 
 namespace Paxos.Node.Commands;
@@ -20,10 +21,11 @@ internal static class RecoverCommand
         {
             Description = "Leave out the decisions whose values the node had only accepted. Other voters may have decided them otherwise",
         };
+        var config = new JournalOption("The old node's settings, if its journal is in a database. The database stays as it is");
         var succession = new SuccessionOptions();
         var command = new Command("recover", "Begin a new cluster with the data of one node, when the majority of the disks is lost")
         {
-            directory, data, id, cluster, partial, undecided, succession.Grace, succession.Floor,
+            directory, data, id, cluster, partial, undecided, config.Option, succession.Grace, succession.Floor,
         };
         command.SetAction(async (parsed, ct) =>
         {
@@ -35,12 +37,20 @@ internal static class RecoverCommand
                 throw new UsageException($"there is no directory {from}.");
             var node = parsed.GetValue(id) is { } chosen ? new NodeId(chosen) : (NodeId?)null;
             var (options, leavesUndecided) = (succession.Read(parsed), parsed.GetValue(undecided));
+            using var database = config.Read(parsed);
             try
             {
                 console.Progress.Show($"recovering from {from}");
                 var old = await ClusterRecovery.RunAsync(
-                    from, to, node, parsed.GetValue(cluster), parsed.GetValue(partial), options, leavesUndecided: leavesUndecided, ct: ct);
+                    from, to, node, parsed.GetValue(cluster), parsed.GetValue(partial), options,
+                    platform: null, leavesUndecided, database, ct);
                 var lines = Statement(old, to, leavesUndecided).Append(SuccessionOptions.Describe(options));
+                if (database is not null)
+                {
+                    lines = lines.Append(
+                        $"The new journal is in {to}. To keep it in a database, name an empty one in the node's settings, and first run "
+                        + $"{JournalCopies.MoveCommand(to, "database")}.");
+                }
                 foreach (var line in lines.Append(NextStep(node ?? old.Identity.Node)))
                     await console.Output.WriteLineAsync(line);
                 return ExitCode.Done;

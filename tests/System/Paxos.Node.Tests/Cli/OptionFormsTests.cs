@@ -53,9 +53,9 @@ public sealed class OptionFormsTests
         string[] arguments = [.. command.Arguments.Where(argument => argument.Arity.MinimumNumberOfValues > 0).Select(_ => "x")];
         foreach (var option in command.Options)
         {
-            var forms = Rows.FirstOrDefault(row => row.Options.Split(',').Intersect([option.Name, $"{name} {option.Name}"]).Any()).Forms;
-            Assert.True(forms is not null, $"'{name} {option.Name}' has no row in {nameof(OptionFormsTests)}.");
-            var required = command.Options.Where(other => other.Required && other != option).Select(other => $"{other.Name}=x").ToArray();
+            var forms = FormsOf(name, option);
+            var required = command.Options.Where(other => other.Required && other != option)
+                .Select(other => $"{other.Name}={FormsOf(name, other)[0]}").ToArray();
             var clean = ValueOf([.. path, .. arguments, .. required, $"{option.Name}={forms[0]}"]);
             foreach (var form in forms)
                 Assert.Equal(clean, ValueOf([.. path, .. arguments, .. required, $"{option.Name}={form}"]));
@@ -95,6 +95,13 @@ public sealed class OptionFormsTests
     [InlineData("\"a=h:1,b=h:2\"")]
     public void Members_may_be_separated_in_the_usual_ways(string list) =>
         Assert.Equal(Configuration.MemberList.Parse("a=h:1,b=h:2"), Configuration.MemberList.Parse(list));
+
+    private static string[] FormsOf(string command, Option option)
+    {
+        var forms = Rows.FirstOrDefault(row => row.Options.Split(',').Intersect([option.Name, $"{command} {option.Name}"]).Any()).Forms;
+        Assert.True(forms is not null, $"'{command} {option.Name}' has no row in {nameof(OptionFormsTests)}.");
+        return forms;
+    }
 
     private static IEnumerable<string> Paths(Command command, string above) =>
         command.Subcommands.SelectMany(below => Paths(below, $"{above}{below.Name} ").Prepend(above + below.Name));
