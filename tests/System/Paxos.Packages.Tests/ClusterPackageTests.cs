@@ -105,7 +105,7 @@ public sealed class ClusterPackageTests(Packages packages)
             </Project>
             """);
 
-    private static string VersionOf(string package) => XDocument.Load(Path.Combine(Repository.Root, "Directory.Packages.props"))
+    internal static string VersionOf(string package) => XDocument.Load(Path.Combine(Repository.Root, "Directory.Packages.props"))
         .Descendants("PackageVersion").Single(each => each.Attribute("Include")!.Value == package).Attribute("Version")!.Value;
 
     // In NuGet's cache.

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Text.Json;
 using System.Xml.Linq;
+using Paxos.Postgres;
 
 namespace Paxos.Packages.Tests;
 
@@ -110,6 +111,33 @@ public sealed class PackageTests(Packages packages)
 
         RunningProgram Node(string id, int port, string culture) => new(
             ["dotnet", Path.Combine("out", "lamp.dll"), "--node", id, "--urls", $"http://127.0.0.1:{port}"], folder, ("LC_ALL", culture));
+    }
+
+    [PostgresFact]
+    public async Task The_example_with_PostgreSQL_keeps_a_register_there()
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, "postgres")).FullName;
+        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "operations", "journal.md"));
+        await packages.RunAsync(folder, "new", "web", "--no-restore");
+        await packages.RunAsync(folder, "add", "package", "Paxos.Hosting");
+        await packages.RunAsync(folder, "add", "package", "Npgsql", "--version", ClusterPackageTests.VersionOf("Npgsql"));
+        await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), page.Split("```csharp\n")[1].Split("```")[0]);
+        await packages.RunAsync(folder, "build", "-o", "out");
+        var (server, url) = (await PostgresServer.StartedAsync(), $"http://127.0.0.1:{FreePorts.Take(1)[0]}");
+        string[] arguments =
+        [
+            Path.Combine("out", "postgres.dll"), "--urls", url, "--Paxos:SingleNode=true", "--Paxos:DataDirectory=data",
+            $"--ConnectionStrings:Journal={server.ConnectionString("postgres")};Password=a+b\\c",
+        ];
+        using var http = new HttpClient();
+
+        await using var first = packages.Start("dotnet", folder, arguments);
+        var written = await AnswerAsync(() => http.PostAsync($"{url}/lamp/on", null), first);
+        await first.KillAsync();
+
+        await using var second = packages.Start("dotnet", folder, arguments);
+        Assert.Equal(written, await AnswerAsync(() => http.GetAsync($"{url}/lamp"), second));
+        Assert.False(File.Exists(Path.Combine(folder, "data", "journal.db")));
     }
 
     [Fact]

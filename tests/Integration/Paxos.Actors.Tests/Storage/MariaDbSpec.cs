@@ -1,0 +1,124 @@
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
+using Paxos.Actors.Registers;
+using Paxos.MariaDb;
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.Actors.Tests;
+
+/// <summary>A node in an app, with its journal in MariaDB. These specs run in real time, because the server does.</summary>
+[Trait("Tier", "ci")]
+public sealed class MariaDbSpec(MariaDbServer server) : IClassFixture<MariaDbServer>, IAsyncLifetime
+{
+    private readonly string database = $"d{Guid.NewGuid():N}";
+    private readonly PaxosCluster cluster = PaxosCluster.Create(nodes: 1, "paxos.leases = off\npaxos.operation-timeout = 60s");
+
+    private IRegister<string> Lamp => cluster["a"].Register<string>("lamp");
+
+    public Task InitializeAsync() => server.RunAsync($"CREATE DATABASE {database}");
+
+    public async Task DisposeAsync() => await cluster.DisposeAsync();
+
+    [Theory]
+    [InlineData("MariaDB.10.MySqlConnector")]
+    [InlineData("MySqlConnector")]
+    public async Task A_new_node_creates_a_table_that_takes_many_of_the_largest_values_at_once(string provider)
+    {
+        await StartAsync(provider);
+        // The driver escapes these bytes, which doubles them.
+        var value = new byte[IRegisterStore.MaxValueBytes];
+        Array.Fill(value, (byte)'\'');
+        await Task.WhenAll(Enumerable.Range(0, 12).Select(key => cluster["a"].Registers.WriteAsync($"{key}", value)));
+
+        await cluster.CrashAsync("a");
+        await StartAsync(provider);
+        Assert.Equal(value, (await cluster["a"].Registers.ReadAsync("11"))!.Value.ToArray());
+        Assert.Empty(cluster["a"].Status.Notices);
+    }
+
+    [Theory]
+    [InlineData("MODIFY message blob", "cannot hold all values of message")]
+    [InlineData("MODIFY persistence_id varchar(100)", "cannot hold all values of persistence_id")]
+    [InlineData("MODIFY sequence_number int", "cannot hold all values of sequence_number")]
+    [InlineData("DROP KEY journal_uq", "lacks the unique key")]
+    public async Task An_unfit_table_warns_an_existing_node_and_stops_a_new_one_until_the_advice_is_followed(string change, string fault)
+    {
+        await StartAsync();
+        await cluster.CrashAsync("a");
+        await RunAsync($"ALTER TABLE journal {change}");
+        await StartAsync();
+        Assert.Contains(fault, Assert.Single(cluster["a"].Status.Notices));
+
+        await cluster.CrashAsync("a");
+        Directory.Delete(cluster.DirectoryOf("a"), recursive: true);
+        var refused = await Assert.ThrowsAsync<PaxosConfigurationException>(() => StartAsync());
+        Assert.Contains(fault, refused.Message);
+        await cluster.CrashAsync("a");
+
+        await RunAsync(refused.Message.Split("Run: ")[1]);
+        await StartAsync();
+        Assert.Empty(cluster["a"].Status.Notices);
+    }
+
+    [Theory]
+    [InlineData("SET GLOBAL innodb_flush_log_at_trx_commit = 0", "Set innodb_flush_log_at_trx_commit = 1")]
+    [InlineData("SET GLOBAL innodb_flush_log_at_trx_commit = 2", "Set innodb_flush_log_at_trx_commit = 1")]
+    [InlineData("ALTER TABLE journal ENGINE = Aria", "ENGINE = InnoDB")]
+    public async Task A_journal_that_is_not_durable_is_in_the_status(string change, string remedy)
+    {
+        await StartAsync();
+        await cluster.CrashAsync("a");
+        await RunAsync(change);
+        await StartAsync();
+        await RunAsync("SET GLOBAL innodb_flush_log_at_trx_commit = 1");
+        Assert.Contains(remedy, Assert.Single(cluster["a"].Status.Notices));
+    }
+
+    [Fact]
+    public async Task The_table_of_the_manual_is_fit()
+    {
+        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "operations", "journal.md"));
+        await RunAsync(page.Split("```sql\n")[^1].Split("```")[0]);
+        await StartAsync();
+        Assert.Empty(cluster["a"].Status.Notices);
+    }
+
+    [Fact]
+    public async Task An_existing_node_waits_for_its_database()
+    {
+        await StartAsync();
+        await Lamp.WriteAsync("on");
+        await cluster.CrashAsync("a");
+        await server.DisposeAsync();
+
+        var node = cluster.Start("a", server.Settings(database));
+        await server.InitializeAsync();
+
+        Assert.Contains("did not answer when the node started", Assert.Single(node.Status.Notices));
+        await cluster.ReadyAsync();
+        Assert.Equal("on", (await Lamp.ReadAsync())?.Value);
+    }
+
+    [Fact]
+    public async Task A_node_stops_if_its_database_goes_back_in_time_and_stays_refused()
+    {
+        await StartAsync();
+        await RunAsync("CREATE TABLE lagging LIKE journal; INSERT INTO lagging SELECT * FROM journal");
+        await Lamp.WriteAsync("on");
+        await RunAsync("RENAME TABLE journal TO newest, lagging TO journal");
+
+        await cluster.UntilAsync(() => cluster["a"].Status.State == NodeState.Failed, "a has stopped");
+        Assert.Contains("older copy", cluster["a"].Status.Reason);
+        await cluster.CrashAsync("a");
+        cluster.Start("a", server.Settings(database));
+        await cluster.UntilAsync(() => cluster["a"].Status.State is NodeState.Refused or NodeState.Failed, "a is refused");
+    }
+
+    private Task RunAsync(string sql) => server.RunAsync(sql, database);
+
+    private Task StartAsync(string provider = "MariaDB.10.MySqlConnector")
+    {
+        cluster.Start("a", server.Settings(database, provider));
+        return cluster.ReadyAsync();
+    }
+}

@@ -1,0 +1,71 @@
+using System.Diagnostics;
+using MySqlConnector;
+using Paxos.Paths;
+using Paxos.Ports;
+using Paxos.Postgres;
+using Paxos.Programs;
+
+namespace Paxos.MariaDb;
+
+/// <summary>A MariaDB server from Debian's package mariadb-server-core, with its data in a temporary directory.</summary>
+public sealed class MariaDbServer : IAsyncLifetime, IDisposable
+{
+    private const string Program = "/usr/sbin/mariadbd";
+
+    private readonly TemporaryDirectory directory = new();
+    private readonly int port = FreePorts.Take(1)[0];
+    private RunningProgram? server;
+
+    /// <summary>Starts the server, and waits until it answers.</summary>
+    public async Task InitializeAsync()
+    {
+        Assert.True(File.Exists(Program), "MariaDB is missing. Run .ci/install.");
+        if (!File.Exists(directory["ibdata1"]))
+        {
+            // InnoDB can recover its new files from a kill only after one orderly shutdown.
+            await StartAsync();
+            Assert.Equal(0, await server!.SignalAsync("TERM"));
+            await DisposeAsync();
+        }
+        await StartAsync();
+    }
+
+    /// <summary>Kills the server with SIGKILL. <see cref="InitializeAsync"/> starts it again.</summary>
+    public async Task DisposeAsync()
+    {
+        if (server is not null)
+            await server.DisposeAsync();
+        server = null;
+    }
+
+    public void Dispose() => directory.Dispose();
+
+    /// <summary>Returns the settings of a journal in this database, changed from those of PostgreSQL as the manual says.</summary>
+    public string Settings(string database, string provider = "MariaDB.10.MySqlConnector") =>
+        PostgresJournal.Settings(ConnectionString(database)).Replace("\"PostgreSQL.15\"", $"\"{provider}\"", StringComparison.Ordinal);
+
+    public async Task RunAsync(string sql, string database = "")
+    {
+        await using var connection = new MySqlConnection($"{ConnectionString(database)};Pooling=false");
+        await connection.OpenAsync();
+        await using var command = new MySqlCommand(sql, connection);
+        await command.ExecuteNonQueryAsync();
+    }
+
+    private async Task StartAsync()
+    {
+        server = new RunningProgram(
+        [
+            Program, "--no-defaults", $"--user={Environment.UserName}", $"--datadir={directory.Path}", $"--socket={directory["socket"]}",
+            $"--port={port}", "--bind-address=127.0.0.1", "--skip-grant-tables", "--skip-name-resolve", "--innodb-log-file-size=16M",
+        ]);
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        for (var since = Stopwatch.StartNew(); await Record.ExceptionAsync(() => RunAsync("SELECT 1")) is not null;)
+        {
+            Assert.True(since.Elapsed < TimeSpan.FromMinutes(1), $"MariaDB does not answer:\n{server.Printed}");
+            await timer.WaitForNextTickAsync();
+        }
+    }
+
+    private string ConnectionString(string database) => $"Host=127.0.0.1;Port={port};Database={database};Username=root";
+}

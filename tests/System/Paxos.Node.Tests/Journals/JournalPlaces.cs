@@ -1,0 +1,119 @@
+using Paxos.Actors.Storage;
+using Paxos.MariaDb;
+using Paxos.Node.Tests.Processes;
+using Paxos.Postgres;
+
+namespace Paxos.Node.Tests.Journals;
+
+/// <summary>What can happen to the journal of a stopped node, while the rest of its data directory stays as it is.</summary>
+internal interface IJournalPlace
+{
+    /// <summary>Returns the settings for a new, empty journal of the node.</summary>
+    Task<string> CreateAsync(string node);
+
+    Task SaveAsync(string node, string copy);
+
+    /// <param name="copy">Null: the journal becomes empty.</param>
+    Task PutBackAsync(string node, string? copy);
+
+    /// <summary>Makes the journals of the running nodes fail, until <paramref name="meanwhile"/> has ended.</summary>
+    Task InterruptAsync(Func<Task> meanwhile);
+}
+
+internal sealed class InDirectory(ProcessCluster cluster, string settings) : IJournalPlace
+{
+    private static readonly string[] Files = ["journal.db", "journal.db-wal", "journal.db-shm"];
+
+    public Task<string> CreateAsync(string node) => Task.FromResult(settings);
+
+    public Task SaveAsync(string node, string copy)
+    {
+        Folders.Copy(cluster.DataOf(node), cluster.DataOf(copy));
+        return Task.CompletedTask;
+    }
+
+    public Task PutBackAsync(string node, string? copy)
+    {
+        var (from, to) = (cluster.DataOf(copy ?? "nothing"), cluster.DataOf(node));
+        foreach (var file in Files)
+        {
+            File.Delete(Path.Combine(to, file));
+            if (File.Exists(Path.Combine(from, file)))
+                File.Copy(Path.Combine(from, file), Path.Combine(to, file));
+        }
+        if (Directory.Exists(Path.Combine(to, DataDirectory.Segments)))
+            Directory.Delete(Path.Combine(to, DataDirectory.Segments), recursive: true);
+        if (Directory.Exists(Path.Combine(from, DataDirectory.Segments)))
+            Folders.Copy(Path.Combine(from, DataDirectory.Segments), Path.Combine(to, DataDirectory.Segments));
+        return Task.CompletedTask;
+    }
+
+    // Another program holds the write lock of a file.
+    public async Task InterruptAsync(Func<Task> meanwhile)
+    {
+        await using var other = SqliteFiles.Connect(Path.Combine(cluster.DataOf("c"), Files[0]));
+        SqliteFiles.Ask(other, "BEGIN IMMEDIATE");
+        await meanwhile();
+    }
+}
+
+/// <summary>Each journal has a schema of its own, which MariaDB also calls a database.</summary>
+internal abstract class InDatabase : IJournalPlace
+{
+    private const string Columns = "created, deleted, persistence_id, sequence_number, message, manifest, identifier, writer_uuid";
+
+    private readonly Dictionary<string, string> schemas = [];
+
+    public async Task<string> CreateAsync(string node)
+    {
+        await RunAsync($"CREATE SCHEMA {schemas[node] = $"s{Guid.NewGuid():N}"}");
+        return SettingsOf(schemas[node]);
+    }
+
+    public async Task SaveAsync(string node, string copy)
+    {
+        await CreateAsync(copy);
+        await RunAsync($"CREATE TABLE {schemas[copy]}.journal AS SELECT * FROM {schemas[node]}.journal");
+    }
+
+    public async Task PutBackAsync(string node, string? copy)
+    {
+        await RunAsync($"DELETE FROM {schemas[node]}.journal");
+        if (copy is not null)
+            await RunAsync($"INSERT INTO {schemas[node]}.journal ({Columns}) SELECT {Columns} FROM {schemas[copy]}.journal");
+    }
+
+    public abstract Task InterruptAsync(Func<Task> meanwhile);
+
+    protected abstract string SettingsOf(string schema);
+
+    protected abstract Task RunAsync(string sql);
+}
+
+internal sealed class InPostgres(PostgresServer server) : InDatabase
+{
+    public override async Task InterruptAsync(Func<Task> meanwhile)
+    {
+        await server.KillAsync();
+        await meanwhile();
+        await server.StartAsync();
+    }
+
+    protected override string SettingsOf(string schema) => PostgresJournal.Settings(server.ConnectionString("postgres", schema));
+
+    protected override Task RunAsync(string sql) => server.RunAsync("postgres", sql);
+}
+
+internal sealed class InMariaDb(MariaDbServer server) : InDatabase
+{
+    public override async Task InterruptAsync(Func<Task> meanwhile)
+    {
+        await server.DisposeAsync();
+        await meanwhile();
+        await server.InitializeAsync();
+    }
+
+    protected override string SettingsOf(string schema) => server.Settings(schema);
+
+    protected override Task RunAsync(string sql) => server.RunAsync(sql);
+}
