@@ -30,6 +30,7 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
         });
         if (!File.Exists(file))
         {
+            JournalCopies.RefuseLeftOver(directory);
             return stored.Count > 0 ? null : throw new PaxosConfigurationException(
                 $"The records of this node are neither in {file} nor in {database.Name}. To change the database, first run "
                 + $"{JournalCopies.MoveCommand(directory, "sqlite")} with the earlier settings.");
@@ -37,6 +38,7 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
         JournalMove.Run(directory, toSegments: false, Platform.Real);
         using var held = TakeDirectory();
         var moved = Import(stored);
+        File.Delete(Path.Combine(directory, JournalCopies.LeftName));
         files.Replace(Path.Combine(directory, DataDirectory.JournalElsewhereName), DataDirectory.JournalElsewhereText);
         Delete(file);
         return moved;
@@ -47,8 +49,15 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
     public long? ToFile()
     {
         using var held = TakeDirectory();
-        if (File.Exists(file) && !IsFileBehind())
-            return null;
+        if (!File.Exists(file))
+            JournalCopies.RefuseLeftOver(directory);
+        long? moved = File.Exists(file) && !IsFileBehind() ? null : Export();
+        files.Replace(Path.Combine(directory, JournalCopies.LeftName), "This node's rows in its former database are an older copy.\n"u8);
+        return moved;
+    }
+
+    private long Export()
+    {
         var copy = $"{file}.new";
         try
         {
@@ -59,6 +68,7 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
                 if (JournalCopies.FindLost(table, directory, Owner) is { } lost)
                     throw new PaxosConfigurationException($"{JournalEnds.Loss(database.Name, lost)} {StorageFault.WayBackToDatabase}");
             }
+            File.Delete(Path.Combine(directory, JournalCopies.LeftName));
             Delete(file);
             files.Move(copy, file, overwrite: false);
             return moved;

@@ -73,7 +73,7 @@ internal sealed class DatabaseRows(JournalDatabase database, Identity owner)
         // A database counts the events as the sum of these numbers. After a move to segments, the file may have counted more.
         if ((long)SqliteFiles.HighestOrdering(table.Connection) - highest.Values.Sum() is > 0 and var surplus)
         {
-            var filler = PersistenceId.Of(owner.Cluster, "_", owner.Member, RoleNames.Count);
+            var filler = PersistenceId.Of(owner.Cluster, "_", owner.Member, JournalCopies.FillerRole);
             highest[filler] = highest.GetValueOrDefault(filler) + surplus;
         }
         foreach (var (id, number) in highest)

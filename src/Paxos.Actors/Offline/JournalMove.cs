@@ -33,7 +33,7 @@ internal static class JournalMove
         Own(held, directory, toSegments);
         SqliteFiles.Prepare(file, mayCreate: false);
         SqliteEnd.Check(file, owner);
-        JournalCopies.RefuseOlderFile(file, owner);
+        JournalCopies.SwitchToFile(file, owner);
         try
         {
             using var table = JournalTable.Open(SqliteFiles.ConnectionString(file), mayInitialize: false, platform);

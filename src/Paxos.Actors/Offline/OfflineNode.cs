@@ -187,6 +187,8 @@ internal sealed class OfflineNode : IDisposable
     {
         var copy = Path.Combine(scratch, DataDirectory.JournalName);
         new DatabaseRows(database, JournalMove.OwnerOf(directory)).Export(copy);
+        if (!File.Exists(Path.Combine(directory, DataDirectory.JournalName)) && JournalCopies.LeftOver(directory) is { } cause)
+            Add(cause, StorageFault.WayBack("that file"), "the writes and decisions since that move");
         (Database, JournalBytes) = (database.Name, new FileInfo(copy).Length);
         return new OfflineJournal(JournalCopies.Open(copy));
     }

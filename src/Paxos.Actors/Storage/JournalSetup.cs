@@ -33,7 +33,7 @@ internal static class JournalSetup
         var isPooled = !isOurPlugin && plugin.GetString("provider-name", "") == ProviderName.SQLiteMS;
         var file = directory.JournalFile;
         if (directory.IsFormed && HasDefaultTable(plugin))
-            JournalCopies.RefuseOlderFile(file, directory.Identity.Incarnation);
+            JournalCopies.SwitchToFile(file, directory.Identity.Incarnation);
         SqliteFiles.Prepare(file, mayCreate: !directory.IsFormed);
         directory.NoteJournal(isHere: true);
         // Events in a table with another name are not counted.

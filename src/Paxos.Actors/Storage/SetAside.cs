@@ -16,7 +16,8 @@ internal sealed class SetAside(string directory, DurableFile files)
     private static readonly string[] Patterns =
     [
         DataDirectory.IdentityName, $"{DataDirectory.StoreName}*", DataDirectory.Snapshots, DurableEndFile.Name, ProtocolsFile.Name,
-        RegisterGroupsFile.Name, AssumedSettingsFile.Name, OldCopyMark.Name, JournalEnds.Name, DataDirectory.Segments,
+        RegisterGroupsFile.Name, AssumedSettingsFile.Name, OldCopyMark.Name, JournalEnds.Name, JournalCopies.LeftName,
+        DataDirectory.Segments,
         $"{DataDirectory.JournalName}-*", DataDirectory.JournalName,
     ];
 

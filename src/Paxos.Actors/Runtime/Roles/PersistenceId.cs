@@ -46,9 +46,6 @@ internal static class RoleNames
     public const string Import = "import";
     public const string Roster = "roster";
 
-    /// <summary>No actor. Its one deleted record keeps the number of events after a move to a database.</summary>
-    public const string Count = "count";
-
     public const string LogPrefix = "log-";
 
     public static string OfLog(Role role) => $"{LogPrefix}{role.ToString().ToLowerInvariant()}";

@@ -28,7 +28,7 @@ internal sealed class ExternalJournal(ActorSystem system, DataDirectory director
         using var database = isRedirected ? null : JournalDatabase.Of(plugin, path);
         SegmentSetup.RefuseSegments(directory, path);
         if (database is not null)
-            JournalCopies.RefuseOlderDatabase(directory.JournalFile, database, directory.Identity.Incarnation);
+            JournalCopies.SwitchToDatabase(directory.JournalFile, database, directory.Identity.Incarnation);
         if (!File.Exists(directory.JournalFile) && (!directory.IsFormed || ConnectionString is not ""))
             directory.NoteJournal(isHere: false);
         return database is null ? WithOtherPlugin(isOurPlugin, isRedirected)

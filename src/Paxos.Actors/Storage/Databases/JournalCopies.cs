@@ -7,6 +7,12 @@ namespace Paxos.Actors.Storage;
 /// <remarks>Invariant: the file shows if the database is older, and the <see cref="JournalEnds"/> show if the file is older.</remarks>
 internal static class JournalCopies
 {
+    /// <summary>This file says that the rows in the database are left over from a move, in case journal.db is lost.</summary>
+    public const string LeftName = "left-database";
+
+    /// <summary>No actor has this role. Its one deleted record keeps the number of events after a move to a database.</summary>
+    public const string FillerRole = "count";
+
     /// <summary>Returns the highest sequence number of each actor of a node.</summary>
     public static Dictionary<string, long> HighestNumbers(IJournalReader journal, Incarnation owner) => journal.PersistenceIds()
         .Where(id => id.Contains($"/{owner}/", StringComparison.Ordinal))
@@ -14,7 +20,7 @@ internal static class JournalCopies
 
     /// <summary>Returns true if the first journal has a record that the second one lacks. A filler is not a record.</summary>
     public static bool IsAhead(Dictionary<string, long> first, Dictionary<string, long> second) =>
-        first.Any(actor => actor.Value > second.GetValueOrDefault(actor.Key) && actor.Key.Split('/') is not [_, _, _, _, _, "count"]);
+        first.Any(actor => actor.Value > second.GetValueOrDefault(actor.Key) && actor.Key.Split('/') is not [_, _, _, _, _, FillerRole]);
 
     /// <summary>Returns a confirmed record that the journal lacks, or null.</summary>
     public static JournalEnd? FindLost(IJournalReader journal, string directory, Incarnation owner)
@@ -31,24 +37,40 @@ internal static class JournalCopies
 
     public static string MoveCommand(string directory, string to) => $"'paxos journal move {directory} --to {to} --config FILE'";
 
+    /// <summary>Returns why the database is no substitute for a lost journal.db, or null.</summary>
+    public static string? LeftOver(string directory) => File.Exists(Path.Combine(directory, LeftName))
+        ? $"The journal was moved to {Path.Combine(directory, DataDirectory.JournalName)}, which is missing or damaged. "
+            + "The rows in the database are an older copy."
+        : null;
+
+    /// <exception cref="PaxosConfigurationException">See <see cref="LeftOver"/>.</exception>
+    public static void RefuseLeftOver(string directory)
+    {
+        if (LeftOver(directory) is { } cause)
+            throw new PaxosConfigurationException($"{cause} {StorageFault.WayBack("that file")}");
+    }
+
     /// <summary>Called before a node uses the database.</summary>
     /// <exception cref="PaxosConfigurationException">The file has newer records, for example after a restore.</exception>
-    public static void RefuseOlderDatabase(string file, JournalDatabase database, Incarnation owner)
+    public static void SwitchToDatabase(string file, JournalDatabase database, Incarnation owner)
     {
-        if (new FileInfo(file) is not { Exists: true, Length: > 0 })
-            return;
-        using var table = Open(file);
-        if (HighestNumbers(table, owner) is { Count: > 0 } own && IsAhead(own, database.With(() => database.HighestNumbers(owner))))
+        var directory = Path.GetDirectoryName(file)!;
+        if (ReadIfIntact(file, owner) is not { Count: > 0 } own)
+        {
+            RefuseLeftOver(directory);
+        }
+        else if (IsAhead(own, database.With(() => database.HighestNumbers(owner))))
         {
             throw new PaxosConfigurationException(
                 $"The newest records of this node are in {file}, but its settings name the journal {database.Name}. "
-                + $"Run {MoveCommand(Path.GetDirectoryName(file)!, "database")} with these settings, and start the node again.");
+                + $"Run {MoveCommand(directory, "database")} with these settings, and start the node again.");
         }
+        CleanUp.Try(() => File.Delete(Path.Combine(directory, LeftName)));
     }
 
-    /// <summary>Called before a node or a move uses the file, which has a guard of its own from then on.</summary>
+    /// <summary>Called before a node or a move uses the file. It deletes the ends, because the file has a guard of its own.</summary>
     /// <exception cref="PaxosConfigurationException">A database has newer records.</exception>
-    public static void RefuseOlderFile(string file, Incarnation owner)
+    public static void SwitchToFile(string file, Incarnation owner)
     {
         var directory = Path.GetDirectoryName(file)!;
         var ends = Path.Combine(directory, JournalEnds.Name);
@@ -62,5 +84,19 @@ internal static class JournalCopies
                 + $"settings. To leave a database, run {MoveCommand(directory, "sqlite")} with them.");
         }
         CleanUp.Try(() => File.Delete(ends));
+    }
+
+    // A damaged file that the node does not need must not stop it.
+    private static Dictionary<string, long>? ReadIfIntact(string file, Incarnation owner)
+    {
+        try
+        {
+            using var table = File.Exists(file) ? Open(file) : null;
+            return table is null ? null : HighestNumbers(table, owner);
+        }
+        catch (Exception e) when (e is PaxosConfigurationException or System.Data.Common.DbException)
+        {
+            return null;
+        }
     }
 }

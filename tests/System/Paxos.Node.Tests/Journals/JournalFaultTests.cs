@@ -186,6 +186,13 @@ public sealed class JournalFaultTests(MariaDbServer mariaDb) : IClassFixture<Mar
         await WriteAsync();
         await cluster.KillAsync("c");
 
+        // The old rows are no substitute for a lost file.
+        var file = Path.Combine(cluster.DataOf("c"), "journal.db");
+        File.Move(file, cluster.DataOf("lost"));
+        var export = await CommandLineRun.Of("journal", "move", cluster.DataOf("c"), "--to", "sqlite", "--config", SettingsOf("c"));
+        Assert.Contains("The rows in the database are an older copy", export.Error);
+        File.Move(cluster.DataOf("lost"), file);
+
         await MoveToAsync("database");
         await IsRefusedAsync("--to sqlite --config FILE");
         cluster.SettingsOf = SettingsOf;
