@@ -59,6 +59,7 @@ internal sealed class JournalAudit(NodeContext node, JournalEnds ends) : Untyped
                 AskNext();
                 break;
             case Probed:
+                ends.OnLost(due[0]);
                 var reason = node.Journal.RefusalFor(due[0]);
                 Context.Parent.Tell(hasStarted ? new Damaged(reason) : new OldCopyFound(reason));
                 Context.Stop(Self);

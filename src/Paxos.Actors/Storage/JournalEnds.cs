@@ -102,6 +102,27 @@ internal sealed class JournalEnds : IDisposable
         }
     }
 
+    /// <summary>Notes the last record that a role has read. An earlier release may have written it, or its answer was lost.</summary>
+    public void OnRecovered(JournalEnd end)
+    {
+        lock (gate)
+        {
+            if (RoleOf(end.PersistenceId) == end.PersistenceId && end.Number > (Of(end.PersistenceId)?.Number ?? 0))
+                Advance(end);
+        }
+    }
+
+    /// <summary>Keeps a lost record in the file, although later records share its slot. The file changes no more.</summary>
+    public void OnLost(JournalEnd end)
+    {
+        lock (gate)
+        {
+            if (Of(end.PersistenceId) is null)
+                Advance(end);
+            Dispose();
+        }
+    }
+
     /// <summary>Limits what a power loss can take from the file. Only one thread may call it.</summary>
     /// <exception cref="IOException">The disk has failed.</exception>
     public void Sync()

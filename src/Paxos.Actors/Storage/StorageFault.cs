@@ -27,7 +27,7 @@ internal static class StorageFault
 
     public const string WayBackToDatabase =
         "Start it with the database exactly as it was when the node last ran. A backup or a replica that lags does not help. If that "
-        + "database is lost and the other nodes serve, keep the old data, start the node with an empty data directory, an empty database "
+        + "is impossible and the other nodes serve, keep the old data, start the node with an empty data directory, an empty database "
         + "and --join, and run 'paxos members replace'. If no quorum can come back, 'paxos recover' with --config begins a new cluster "
         + "from one node. Choose the newest with 'paxos doctor'.";
 

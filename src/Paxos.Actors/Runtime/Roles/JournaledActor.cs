@@ -127,6 +127,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
                 break;
             case RecoveryCompleted:
                 Node.Suspected.Clear(PersistenceId);
+                Ends?.OnRecovered(new JournalEnd(PersistenceId, durable));
                 Recovered();
                 break;
             default:

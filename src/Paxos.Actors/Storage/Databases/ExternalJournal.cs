@@ -84,7 +84,7 @@ internal sealed class ExternalJournal(ActorSystem system, DataDirectory director
         // An existing node waits for its database.
         catch (PaxosConfigurationException e) when (directory.IsFormed && e.InnerException is DbException)
         {
-            found = ([Unchecked($"It did not answer when the node started: {e.InnerException.Message}")], false, null);
+            found = ([Unchecked($"It was unavailable when the node started: {e.InnerException.Message}")], false, null);
         }
         if (directory.IsFormed && found.Records == 0)
         {

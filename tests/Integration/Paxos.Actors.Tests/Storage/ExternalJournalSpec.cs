@@ -59,6 +59,36 @@ public sealed class ExternalJournalSpec : IDisposable
     });
 
     [Fact]
+    public Task A_lost_record_of_one_decision_is_not_hidden_by_the_next_decision() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync($"{Settings}\n{Simulated.OldFormat}", nodes: 1);
+        await cluster["a"].DecideAsync("color", "blue");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(3.5));
+        LoseLastRecord();
+        await cluster["a"].DecideAsync("size", "large");
+        await HasStoppedAsync(cluster, NodeState.Failed);
+
+        await cluster.RestartAsync("a");
+        await HasStoppedAsync(cluster, NodeState.Refused);
+        Assert.Contains("/color", cluster["a"].Status.Reason);
+    });
+
+    [Fact]
+    public Task An_upgraded_node_guards_the_records_that_it_has_only_read() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Settings, nodes: 1);
+        await cluster["a"].DecideAsync("color", "blue");
+        await cluster.CrashAsync("a");
+        File.Delete(Path.Combine(cluster.DirectoryOf("a"), JournalEnds.Name));
+        await cluster.Start("a").ReadyAsync();
+        await cluster.CrashAsync("a");
+
+        Run("DELETE FROM journal WHERE persistence_id LIKE '%/epochs'");
+        cluster.Start("a");
+        await HasStoppedAsync(cluster, NodeState.Refused);
+    });
+
+    [Fact]
     public Task Neither_compaction_nor_an_old_or_damaged_file_of_ends_stops_a_node() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(

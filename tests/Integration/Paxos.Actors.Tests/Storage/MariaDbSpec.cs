@@ -94,7 +94,7 @@ public sealed class MariaDbSpec(MariaDbServer server) : IClassFixture<MariaDbSer
         var node = cluster.Start("a", server.Settings(database));
         await server.InitializeAsync();
 
-        Assert.Contains("did not answer when the node started", Assert.Single(node.Status.Notices));
+        Assert.Contains("was unavailable when the node started", Assert.Single(node.Status.Notices));
         await cluster.ReadyAsync();
         Assert.Equal("on", (await Lamp.ReadAsync())?.Value);
     }
