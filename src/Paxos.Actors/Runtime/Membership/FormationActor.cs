@@ -17,6 +17,8 @@ namespace Paxos.Actors.Members;
 internal sealed class FormationActor : JournaledActor
 {
     private const int MaxSaid = 1000;
+    private const string AddressesUnsaved =
+        "The addresses of the other nodes cannot be written, so a node that moved may not be found after a restart";
 
     private readonly DataDirectory directory;
     private readonly Formation formation;
@@ -240,6 +242,7 @@ internal sealed class FormationActor : JournaledActor
         // A peer that hosts ZooKeeper has a line more.
         if (formation.Genesis is null && heartbeat.AssumedSettings.Bytes.Length > offeredSettings.Bytes.Length)
             offeredSettings = heartbeat.AssumedSettings;
+        var wasRefused = formation.State == FormationState.Refused;
         if (formation.On(from, heartbeat.Hello, Node.Journal.Current, heartbeat.OpenEpoch) is not { } ignored)
         {
             Publish(from, heartbeat);
@@ -263,7 +266,10 @@ internal sealed class FormationActor : JournaledActor
             && ((formation.Current?.Find(from.Id) ?? from) == from || !Peers.HasRecentHeartbeat(from.Id));
         if (isPeer)
             whereabouts.Hear(from.Id, heartbeat);
-        Save(whereabouts.Save, "The addresses of the other nodes cannot be written, so a node that moved may not be found after a restart");
+        if (formation.RequiredEvents == 0)
+            Save(whereabouts.Save, AddressesUnsaved);
+        else if (!wasRefused)
+            OnOlderCopy(from, heartbeat);
         GoOn();
         return isPeer;
     }
@@ -285,9 +291,9 @@ internal sealed class FormationActor : JournaledActor
         });
     }
 
-    // A process at another address may be a copy of the peer, which has replicated a copy of this node.
+    // A copy of the peer may have replicated a copy of this node.
     private ulong? CopiedBy(NodeId peer, Heartbeat heartbeat) =>
-        (whereabouts.LastAddressOf(peer) ?? heartbeat.Address) != heartbeat.Address ? 0
+        whereabouts.HasMoved(peer, heartbeat.Address) ? 0
         : heartbeat.Cursor?.Source == Node.Self ? heartbeat.Cursor.Value.Position : null;
 
     // A former member may keep asking, and must not stand in the way of an empty node with its id.
@@ -337,11 +343,16 @@ internal sealed class FormationActor : JournaledActor
         return true;
     }
 
-    private void KeepRefusal()
+    // A copy of the peer may have heard a copy of this node. Its word stops only this process, and its address is not saved.
+    private void OnOlderCopy(Member witness, Heartbeat heartbeat)
     {
         // The older copy may have grown since its start, and must not lift its own refusal.
-        if (formation.RequiredEvents > 0 && Node.Journal.Freeze() is { } most)
+        if (!whereabouts.HasMoved(witness.Id, heartbeat.Address) && Node.Journal.Freeze() is { } most)
             directory.OldCopy.Set(new OldCopyFound(formation.Reason!, Events: Math.Max(formation.RequiredEvents, most + 1)));
+    }
+
+    private void KeepRefusal()
+    {
         formation.Refuse(directory.OldCopy.Reason);
         Save(directory.OldCopy.Save, "This node cannot note that it is an older copy, so do not start it again with this data");
     }

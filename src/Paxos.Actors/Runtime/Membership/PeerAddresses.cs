@@ -17,6 +17,7 @@ internal sealed class PeerAddresses(NodeContext node, AddressFile file)
 
     // The address that each node gives itself.
     private readonly Dictionary<NodeId, string> last = file.Read();
+    private readonly Dictionary<NodeId, string> atStart = file.Read();
 
     private readonly Dictionary<NodeId, (string Address, int Unanswered)> places = [];
 
@@ -27,6 +28,9 @@ internal sealed class PeerAddresses(NodeContext node, AddressFile file)
 
     /// <summary>Returns the address that the peer has given itself last, also before a restart of this node, or null.</summary>
     public string? LastAddressOf(NodeId peer) => last.GetValueOrDefault(peer);
+
+    /// <summary>Returns true if the peer had another address when this node started. Such a process may be a copy of the peer.</summary>
+    public bool HasMoved(NodeId peer, string address) => atStart.GetValueOrDefault(peer, address) != address;
 
     public string ReachedBy(NodeId peer) => node.Board.Peers.HasRecentHeartbeat(peer) ? reachedAt.GetValueOrDefault(peer, "") : "";
 

@@ -77,6 +77,26 @@ public sealed class OldCopySpec : IDisposable
         Assert.Equal("large", await cluster["a"].ReadDecisionAsync("size"));
     });
 
+    // To c, peers at other addresses that know of more data look like copies of the cluster that have run on.
+    [Theory]
+    [InlineData(false, NodeState.Refused)]
+    [InlineData(true, NodeState.Running)]
+    [Trait("Tier", "ci")]
+    public Task Peers_that_may_be_copies_leave_no_mark(bool haveRestarted, NodeState state) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await WithOldCopyAsync();
+        var addresses = new AddressFile(Path.Combine(cluster.DirectoryOf("c"), DataDirectory.AddressesName), new DurableFile());
+        addresses.Write(addresses.Read().ToDictionary(peer => peer.Key, peer => $"real-{peer.Key}:1"));
+        if (haveRestarted)
+            await Task.WhenAll(cluster.RestartAsync("a"), cluster.RestartAsync("b"));
+
+        cluster.Start("c");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(20));
+
+        Assert.Equal((state, haveRestarted), (cluster["c"].Status.State, cluster["c"].Status.IsReady));
+        Assert.False(File.Exists(MarkOf(cluster)));
+    });
+
     private static string MarkOf(SimulatedCluster cluster) => Path.Combine(cluster.DirectoryOf("c"), OldCopyMark.Name);
 
     private static async Task IsRefusedAsync(SimulatedCluster cluster, string evidence)
