@@ -130,7 +130,10 @@ internal sealed class OfflineNode : IDisposable
         if (segments is not null && ids.Values.Where(id => id.IsOfLog).ToList() is [_, ..] logs && logs.TrueForAll(id => id.Member != Identity.Member))
             Add($"The journal {folder} belongs to another node", StorageFault.WayBack("that directory"), "everything that is newer than the snapshots");
         if (isReadable && !HasSegments && journal!.FindLost(directory, Identity.Incarnation) is { } lost)
-            Add(JournalEnds.Loss(journalFile, lost), StorageFault.WayBackToDatabase, "the newest writes and decisions of this node");
+        {
+            var hint = Database is null ? " If the node has used a database last, add --config." : "";
+            Add(JournalEnds.Loss(journalFile, lost) + hint, StorageFault.WayBackToDatabase, "the newest writes and decisions of this node");
+        }
         if (isReadable && Database is null && journal!.Loss(journalFile, Identity.Incarnation) is { } loss)
             Add(loss, StorageFault.WayBack("the journal"), "the newest records of that file");
         if (OldCopyMark.In(directory) is { } refusal)

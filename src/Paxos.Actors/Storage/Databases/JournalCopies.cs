@@ -63,7 +63,8 @@ internal static class JournalCopies
         {
             throw new PaxosConfigurationException(
                 $"The newest records of this node are in {file}, but its settings name the journal {database.Name}. "
-                + $"Run {MoveCommand(directory, "database")} with these settings, and start the node again.");
+                + $"Run {MoveCommand(directory, "database")} with these settings, and start the node again. After a restore or a "
+                + "recovery, first let the settings name an empty database.");
         }
         CleanUp.Try(() => File.Delete(Path.Combine(directory, LeftName)));
     }

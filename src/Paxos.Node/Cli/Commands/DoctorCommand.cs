@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Data.Common;
 using System.Globalization;
 using System.Text.Json;
 using Paxos.Actors.Exceptions;
@@ -45,6 +46,10 @@ internal static class DoctorCommand
             catch (Exception e) when (e is TemporaryFileException || StorageFault.IsDiskFull(e))
             {
                 throw new UsageException((e as TemporaryFileException ?? new TemporaryFileException(e)).Message);
+            }
+            catch (PaxosConfigurationException e) when (database is not null && e.InnerException is DbException or ArgumentException)
+            {
+                throw new UsageException(e.Message);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or PaxosConfigurationException)
             {

@@ -80,6 +80,7 @@ public sealed class PostgresTests(PostgresTests.Fixture fixture, ITestOutputHelp
         await using var alone = new NodeProcess(arguments);
         Assert.Equal(2, await alone.ExitAsync());
         Assert.Contains($"/{DatabaseOf("a")} cannot be used", alone.Printed);
+        Assert.Equal(2, (await CommandLineRun.Of("doctor", cluster.DataOf("d"), "--config", file)).ExitCode);
         await server.StartAsync();
         await cluster.ReadyAsync(cluster.Ids);
     }
