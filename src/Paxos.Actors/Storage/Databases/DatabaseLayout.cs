@@ -6,6 +6,9 @@ namespace Paxos.Actors.Storage;
 /// <summary>Creates the journal's table in a database, and checks that the table and the server can keep a node's records.</summary>
 internal sealed class DatabaseLayout(JournalDatabase database)
 {
+    // The default of MariaDB.
+    private const int MinPacketBytes = 16 * 1024 * 1024;
+
     private JournalTableColumnNames Columns => database.Columns;
 
     /// <summary>False if the plugin's settings need a table that only its auto-initialize creates.</summary>
@@ -29,6 +32,11 @@ internal sealed class DatabaseLayout(JournalDatabase database)
         var (found, start) = (database.ColumnsOf(database.TableName), $"The table {database.Table} of the journal {database.Name}");
         if (found.Count == 0)
             return $"{start} does not exist. Turn on auto-initialize, or create the table as in docs/operations/journal.md.";
+        if (!database.IsPostgres && JournalDatabase.Number(database.Query("SELECT @@max_allowed_packet").Single()[0]) < MinPacketBytes)
+        {
+            return $"The journal {database.Name} refuses large records. Raise max_allowed_packet, also in the server's settings. "
+                + $"Run: SET GLOBAL max_allowed_packet = {MinPacketBytes};";
+        }
         List<(string Fault, string Remedy)> faults = [];
         foreach (var (name, type, fits) in Needed())
         {

@@ -14,6 +14,9 @@ internal sealed class ExternalJournal(ActorSystem system, DataDirectory director
     private const string PostgresSection = "paxos-postgres-journal";
     private const string MariaDbSection = "paxos-mariadb-journal";
 
+    // A statement must fit into MariaDB's packet of 16 MiB. A record has up to about 1 MiB, and its escaping can double that.
+    private const string MariaDbDefaults = "db-round-trip-max-batch-size = 4";
+
     private string Provider => plugin.GetString("provider-name") ?? "";
 
     private string ConnectionString => plugin.GetString("connection-string") ?? "";
@@ -124,5 +127,5 @@ internal sealed class ExternalJournal(ActorSystem system, DataDirectory director
             connection-string = {JournalSetup.Quoted(connectionString)}
             auto-initialize = {(initializes ? "on" : "off")}
             read-isolation-level = read-committed
-            """).WithFallback(plugin));
+            """).WithFallback(section == MariaDbSection ? plugin.WithFallback(MariaDbDefaults) : plugin));
 }

@@ -37,15 +37,16 @@ public sealed class MariaDbSpec(MariaDbServer server) : IClassFixture<MariaDbSer
     }
 
     [Theory]
-    [InlineData("MODIFY message blob", "cannot hold all values of message")]
-    [InlineData("MODIFY persistence_id varchar(100)", "cannot hold all values of persistence_id")]
-    [InlineData("MODIFY sequence_number int", "cannot hold all values of sequence_number")]
-    [InlineData("DROP KEY journal_uq", "lacks the unique key")]
+    [InlineData("ALTER TABLE journal MODIFY message blob", "cannot hold all values of message")]
+    [InlineData("ALTER TABLE journal MODIFY persistence_id varchar(100)", "cannot hold all values of persistence_id")]
+    [InlineData("ALTER TABLE journal MODIFY sequence_number int", "cannot hold all values of sequence_number")]
+    [InlineData("ALTER TABLE journal DROP KEY journal_uq", "lacks the unique key")]
+    [InlineData("SET GLOBAL max_allowed_packet = 1048576", "refuses large records")]
     public async Task An_unfit_table_warns_an_existing_node_and_stops_a_new_one_until_the_advice_is_followed(string change, string fault)
     {
         await StartAsync();
         await cluster.CrashAsync("a");
-        await RunAsync($"ALTER TABLE journal {change}");
+        await RunAsync(change);
         await StartAsync();
         Assert.Contains(fault, Assert.Single(cluster["a"].Status.Notices));
 
