@@ -91,7 +91,11 @@ public sealed class PostgresJournalSpec
     [PostgresTheory]
     [InlineData($"UPDATE journal SET message = @bytes WHERE {Color} AND sequence_number = 1")]
     [InlineData($"DELETE FROM journal WHERE {Color} AND sequence_number = 1")]
-    [InlineData($"DELETE FROM journal WHERE {Color}; UPDATE journal SET persistence_id = replace(persistence_id, '/size', '/color')")]
+    [InlineData($"""
+        UPDATE journal AS color SET message = (
+          SELECT message FROM journal WHERE persistence_id LIKE '%/acceptor/size' AND sequence_number = color.sequence_number)
+        WHERE {Color}
+        """)]
     public async Task A_damaged_missing_or_foreign_record_of_a_decision_stops_the_node_and_names_the_schema(string damage)
     {
         await using var cluster = await PostgresSchemas.StartClusterAsync(nodes: 1, Simulated.OldFormat);
