@@ -26,8 +26,7 @@ internal sealed class ExternalJournal(ActorSystem system, DataDirectory director
     public JournalNumber Prepare(bool isOurPlugin)
     {
         // PostgreSQL gets a section of its own, which no MultiDataOptionsSetup names.
-        var isRedirected = !Provider.StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal)
-            && AppDataOptions.Override(system, plugin);
+        var isRedirected = !JournalDatabase.IsPostgresName(Provider) && AppDataOptions.Override(system, plugin);
         using var database = isRedirected ? null : JournalDatabase.Of(plugin, path);
         SegmentSetup.RefuseSegments(directory, path);
         if (database is not null)
@@ -112,7 +111,7 @@ internal sealed class ExternalJournal(ActorSystem system, DataDirectory director
         var layout = new DatabaseLayout(database);
         if (!directory.IsFormed)
             layout.PrepareForNewNode();
-        string?[] warnings = [layout.Unfitness(), layout.Volatility()];
+        string?[] warnings = [directory.IsFormed ? layout.Unfitness() : null, layout.Volatility()];
         return (warnings.OfType<string>().ToList(), database.Settings.AutoInitialize && !layout.HasOtherTables);
     });
 

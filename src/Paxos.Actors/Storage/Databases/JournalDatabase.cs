@@ -120,7 +120,7 @@ internal sealed class JournalDatabase(JournalConfig settings, string section) : 
         connection = null;
     }
 
-    private static bool IsPostgresName(string provider) => provider.StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal);
+    public static bool IsPostgresName(string provider) => provider.StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal);
 
     private static bool IsMariaDbName(string provider) =>
         provider.StartsWith("MariaDB", StringComparison.Ordinal) || provider.StartsWith("MySql", StringComparison.Ordinal);
