@@ -80,7 +80,7 @@ internal sealed class FormationActor : JournaledActor
 
     protected override void Recovered()
     {
-        // The next actor begins with the right number.
+        // The supervisor starts this actor again, which then uses the new count of events.
         if (Node.Journal.CountLate())
         {
             Context.Stop(Self);
@@ -291,7 +291,7 @@ internal sealed class FormationActor : JournaledActor
         });
     }
 
-    // A copy of the peer may have replicated a copy of this node.
+    // A peer at a new address may belong to a copy of the cluster, so its cursor says nothing about this store.
     private ulong? CopiedBy(NodeId peer, Heartbeat heartbeat) =>
         whereabouts.HasMoved(peer, heartbeat.Address) ? 0
         : heartbeat.Cursor?.Source == Node.Self ? heartbeat.Cursor.Value.Position : null;
@@ -343,10 +343,10 @@ internal sealed class FormationActor : JournaledActor
         return true;
     }
 
-    // A copy of the peer may have heard a copy of this node. Its word stops only this process, and its address is not saved.
+    // A peer at a new address may belong to a copy of the cluster. Then this process stops voting, but does not save the refusal.
     private void OnOlderCopy(Member witness, Heartbeat heartbeat)
     {
-        // The older copy may have grown since its start, and must not lift its own refusal.
+        // This journal may have grown since the start. Require more events than it can have, or it would pass the next check.
         if (!whereabouts.HasMoved(witness.Id, heartbeat.Address) && Node.Journal.Freeze() is { } most)
             directory.OldCopy.Set(new OldCopyFound(formation.Reason!, Events: Math.Max(formation.RequiredEvents, most + 1)));
     }

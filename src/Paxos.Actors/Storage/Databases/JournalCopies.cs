@@ -10,7 +10,10 @@ internal static class JournalCopies
     /// <summary>This file says that the rows in the database are left over from a move, in case journal.db is lost.</summary>
     public const string LeftName = "left-database";
 
-    /// <summary>No actor has this role. Its one deleted record keeps the number of events after a move to a database.</summary>
+    /// <summary>
+    /// The role name of a placeholder row, which belongs to no actor. A database counts events as the sum of the highest sequence
+    /// numbers. A move adds this row if that sum would be lower than the count that the peers remember.
+    /// </summary>
     public const string FillerRole = "count";
 
     /// <summary>Returns the highest sequence number of each actor of a node.</summary>
@@ -87,7 +90,7 @@ internal static class JournalCopies
         CleanUp.Try(() => File.Delete(ends));
     }
 
-    // A damaged file that the node does not need must not stop it.
+    // The node uses the database, so damage in a leftover journal.db must not prevent its start.
     private static Dictionary<string, long>? ReadIfIntact(string file, Incarnation owner)
     {
         try
