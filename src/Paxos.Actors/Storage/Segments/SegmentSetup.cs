@@ -90,7 +90,7 @@ internal static class SegmentSetup
             throw new PaxosConfigurationException(
                 $"The logs of this node are in {directory.SegmentDirectory}, but {plugin} is a journal outside the data directory. Go back to "
                 + "the earlier settings. 'paxos journal move --to sqlite' moves the logs to journal.db. For PostgreSQL or MariaDB, run "
-                + $"{JournalCopies.MoveCommand(Path.GetDirectoryName(directory.JournalFile)!, "database")}.");
+                + $"'paxos journal move {Path.GetDirectoryName(directory.JournalFile)} --to database --config FILE'.");
         }
     }
 
