@@ -7,6 +7,9 @@ namespace Paxos.Actors.Clients;
 /// <summary>Converts the exceptions of calls to numbers on the wire, and back. The numbers must never change.</summary>
 internal static class CallFailure
 {
+    /// <summary>Begins a member's message for an unknown machine. It must never change, because clients recognize it.</summary>
+    public const string NotHosted = "This member hosts no state machine";
+
     private const uint Invalid = 1;
     private const uint Unknown = 2;
     private const uint SessionExpired = 3;
@@ -26,8 +29,10 @@ internal static class CallFailure
         ExceptionType = (failure as CommandFailedException)?.ExceptionType ?? "",
         RevokedThrough = (failure as RevokedException)?.Through ?? 0,
         RefusesNumber = failure is NumberRefusedException,
+        IsBehind = failure is NumberRefusedException { IsBehind: true },
         Failure = failure switch
         {
+            NumberRefusedException { IsBehind: true } => NotApplied + (uint)NotAppliedReason.NoQuorum,
             NumberRefusedException => NotApplied + (uint)NotAppliedReason.Forming,
             RevokedException => NotApplied + (uint)NotAppliedReason.Overloaded,
             NotAppliedException e => NotApplied + (uint)e.Reason,

@@ -38,13 +38,23 @@ internal sealed class GatheredCalls(NodeContext node)
         if (!call.IsNumbered)
             return null;
         if (group.Board.Rules < LogRules.AppsNumberWrites)
-            throw new NumberRefusedException();
+            throw RefuseNumber(group);
         // In this order, so that a pause between the two only makes the age longer.
         var logMs = group.Board.Progress.TimeMs;
         var nowMs = (ulong)node.Platform.NowMs;
         // The log's time is never faster than a clock. The factor covers clocks with different rates.
         var ageMs = 2 * (Math.Min(call.AgeMs, int.MaxValue) + nowMs - Math.Min(nowMs, writer.SentAfterMs));
         return new Origin(writer.App, call.Id, writer.EndedThrough, logMs - Math.Min(logMs, ageMs), IsRepeat: call.AgeMs > 0);
+    }
+
+    private Exception RefuseNumber(LogGroup group)
+    {
+        if (node.Board.RefusalOf(group.Board, isWrite: true) is { } refusal)
+            return refusal;
+        return MemberFitness.Of(group, node.Board) == Proto.Fitness.Serves
+            ? new NumberRefusedException("A group of this member has not switched to the newest log rules yet.", isBehind: false)
+            : new NumberRefusedException(
+                group.Board.WhyNotReady(node.Self.Id) ?? $"The member does not reach a leader of group {group.Group}.", isBehind: true);
     }
 
     public LogCommand NewCommand(Proto.Call call, LogGroup group, Value command, ReplyBox box, User? user, ulong rules = 0)
@@ -85,5 +95,9 @@ internal sealed class GatheredCalls(NodeContext node)
     }
 }
 
-/// <summary>A group does not take numbered writes yet. The client then sends the write without a number, so no app sees this.</summary>
-internal sealed class NumberRefusedException() : Exception("A group of this member has not switched to the newest log rules yet.");
+/// <summary>A group does not take numbered writes, as far as this member has applied its log.</summary>
+internal sealed class NumberRefusedException(string message, bool isBehind) : Exception(message)
+{
+    /// <summary>True: the client waits, and keeps the number. False: it sends the write without a number.</summary>
+    public bool IsBehind => isBehind;
+}

@@ -49,7 +49,7 @@ internal sealed class MachineReception(IReadOnlyDictionary<string, HostedMachine
         // Users are only changed over HTTP, which logs each change.
         return machines.GetValueOrDefault(machine) is { } found && (user is null || machine != UserDirectory.Group)
             ? found
-            : throw new ArgumentException($"This member hosts no state machine '{machine}'. Name it in the PaxosSetup of all members.");
+            : throw new ArgumentException($"{CallFailure.NotHosted} '{machine}'. Name it in the PaxosSetup of all members.");
     }
 
     private void Begin(ulong id, HostedMachine machine, Command? command, ReplyBox box)

@@ -53,6 +53,9 @@ internal sealed class ReceptionistActor(
 
     private MachineReception Machines => field ??= new(machines, gathered);
 
+    private MemberFitness Fitness => field ??= new(
+        node.Board, registers, machines, check is null ? null : machines.GetValueOrDefault(UserDirectory.Group)?.Group);
+
     protected override void PostStop()
     {
         watches.EndAll();
@@ -105,6 +108,11 @@ internal sealed class ReceptionistActor(
             ? AkkaTransport.AddressIn(Context.System, address)?.ToString()
             : null;
 
+    // The log of a member that lags may not name the newest members, but their heartbeats do.
+    private IEnumerable<string> MemberAddresses(GroupState log) => log.InForce is { Configuration: var configuration }
+        ? node.Board.Peers.AddressesOf(configuration).Values.Union(node.Board.Peers.RecentAddresses.Values)
+        : [];
+
     private void SendStatus(Proto.Calls asked)
     {
         var members = node.Board.Logs.Membership;
@@ -112,6 +120,7 @@ internal sealed class ReceptionistActor(
         // A node that hears no quorum may not know the current leader. The failure detector notices that first.
         var hearsQuorum = node.Board.HasHeartbeatsOfQuorum(log, node.Self)
             && log.InForce!.Configuration.IsQuorumHeard(node.Self.Id, node.Board.Hearing.Hears);
+        var services = asked.Services.Take(Services.MaxAsked).Distinct();
         Sender.Tell(new Replies(new Proto.Replies
         {
             Caller = asked.Caller,
@@ -127,6 +136,8 @@ internal sealed class ReceptionistActor(
                 Rules = members.Board.Rules,
                 HearsQuorum = hearsQuorum,
                 AskedAtMs = asked.AskedAtMs,
+                Services = { services.ToDictionary(service => service, service => Fitness.Of(service, hearsQuorum)) },
+                Members = { MemberAddresses(log) },
             },
         }));
     }

@@ -39,6 +39,9 @@ internal sealed class CatchUp(long patienceMs, int window)
 
     public void OnLearnerStopped() => (isLearnerDown, keepsUp, target) = (true, false, chosen);
 
+    /// <summary>Returns for how long the noted slot has waited for the learner, or 0.</summary>
+    public long LagMs(long nowMs) => applied < chosen ? nowMs - targetSinceMs : 0;
+
     /// <summary>Returns why this node cannot serve the group yet, or null.</summary>
     /// <param name="isFollower">True if another node leads.</param>
     public string? Reason(GroupId group, bool isFollower, long nowMs)

@@ -7,7 +7,6 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
-using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Log;
@@ -260,17 +259,8 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         return lastCall;
     }
 
-    private NotAppliedException? Refusal(bool isWrite = false) => node.Board.Refusal is var (reason, message)
-        ? new NotAppliedException(reason, message)
-        : board.State.RefusalOf(isWrite) is var (obstacle, why) ? new NotAppliedException(ReasonOf(obstacle), why)
-        : open is null ? new NotAppliedException(NotAppliedReason.Forming, "This node is still starting. Try again in a moment.") : null;
-
-    private static NotAppliedReason ReasonOf(Obstacle obstacle) => obstacle switch
-    {
-        Obstacle.Diverged => NotAppliedReason.NotMember,
-        Obstacle.Closed => NotAppliedReason.Forming,
-        _ => NotAppliedReason.NoQuorum,
-    };
+    private NotAppliedException? Refusal(bool isWrite = false) => node.Board.RefusalOf(board, isWrite)
+        ?? (open is null ? new NotAppliedException(NotAppliedReason.Forming, "This node is still starting. Try again in a moment.") : null);
 
     private void OnApplied(AppliedHere applied)
     {

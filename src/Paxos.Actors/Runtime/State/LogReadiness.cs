@@ -14,6 +14,16 @@ internal sealed class LogReadiness(CatchUp catchUp, Platform platform)
     /// <summary>Why the last write to the journal failed, whichever role made it. Null: it succeeded.</summary>
     public string? JournalTrouble { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>True once the learner has restored its snapshot, or has found none.</summary>
+    public bool HasRestored { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <inheritdoc cref="CatchUp.LagMs"/>
+    public long LagMs()
+    {
+        lock (catchUp)
+            return catchUp.LagMs(platform.NowMs);
+    }
+
     public void OnChosen(ulong slot, bool isFromPeer)
     {
         lock (catchUp)
@@ -22,6 +32,7 @@ internal sealed class LogReadiness(CatchUp catchUp, Platform platform)
 
     public void OnApplied(ulong slot)
     {
+        HasRestored = true;
         lock (catchUp)
             catchUp.OnApplied(slot, platform.NowMs);
     }

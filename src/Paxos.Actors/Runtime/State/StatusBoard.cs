@@ -107,6 +107,20 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     public void PublishStartsOver() => startsOver = true;
 
+    /// <summary>Returns why this node refuses a call for a group, or null.</summary>
+    public NotAppliedException? RefusalOf(LogBoard log, bool isWrite)
+    {
+        if (Refusal is var (reason, message))
+            return new NotAppliedException(reason, message);
+        return log.State.RefusalOf(isWrite) switch
+        {
+            null => null,
+            (Obstacle.Diverged, var why) => new NotAppliedException(NotAppliedReason.NotMember, why),
+            (Obstacle.Closed, var why) => new NotAppliedException(NotAppliedReason.Forming, why),
+            var (_, why) => new NotAppliedException(NotAppliedReason.NoQuorum, why),
+        };
+    }
+
     /// <summary>Returns true if this node knows that a configuration names this incarnation, or has named it.</summary>
     public bool HasBeenMember(Member member) => history.Named.Contains(member) || Peers.FormerMembers.Contains(member);
 

@@ -1,0 +1,38 @@
+using Paxos.Actors.State;
+using Paxos.Actors.StateMachines;
+using Fitness = Paxos.Actors.Wire.Proto.Fitness;
+
+namespace Paxos.Actors.Clients;
+
+/// <summary>Judges how this member would treat a client's call. A wrong verdict can delay a call, but cannot change its result.</summary>
+/// <param name="users">The group with the users, which every call needs. Null: the cluster has none.</param>
+internal sealed class MemberFitness(
+    StatusBoard board, IReadOnlyList<LogGroup> registers, IReadOnlyDictionary<string, HostedMachine> machines, LogGroup? users)
+{
+    // Far less than readiness allows, because a client that moves loses little.
+    private const int MaxLagMs = 500;
+
+    public static Fitness Of(LogGroup group, StatusBoard board)
+    {
+        var (state, readiness) = (group.State, group.Board.Readiness);
+        if (state.RefusalOf(isWrite: false) is not null)
+            return Fitness.Refuses;
+        // A node may know the leader only from the reports of other nodes.
+        var reachesLeader = state.Leader != default && (state.Leader == board.Self || board.Hearing.Hears(state.Leader));
+        var keepsUp = readiness.HasRestored && readiness.LagMs() <= MaxLagMs && group.Board.WhyNotReady(board.Self) is null;
+        return reachesLeader && keepsUp ? Fitness.Serves : Fitness.Delays;
+    }
+
+    public Fitness Of(string service, bool hearsQuorum)
+    {
+        var own = service switch
+        {
+            // A client does not know which group has a key.
+            Services.Registers => registers.Max(group => Of(group, board)),
+            Services.Decisions => board.Decisions.Reported.WhyNotReady is null ? Fitness.Serves : Fitness.Delays,
+            _ => machines.TryGetValue(service, out var machine) ? Of(machine.Group, board) : Fitness.Lacks,
+        };
+        var delaysAll = !hearsQuorum || (users is not null && Of(users, board) != Fitness.Serves);
+        return own == Fitness.Serves && delaysAll ? Fitness.Delays : own;
+    }
+}
