@@ -47,6 +47,16 @@ internal static class CallFailure
         },
     };
 
+    public static bool LacksMachine(Proto.CallFailed failed) =>
+        failed.Failure == Invalid && failed.Message.StartsWith(NotHosted, StringComparison.Ordinal);
+
+    /// <summary>Returns true if the member has not applied the call for a reason that another member may not have.</summary>
+    public static bool IsOfMember(Proto.CallFailed failed) => LacksMachine(failed) || FromProto(failed)
+        is NotAppliedException { Reason: NotAppliedReason.NoQuorum or NotAppliedReason.NotMember or NotAppliedReason.Forming };
+
+    /// <summary>Returns true if the failure is the result of the call, which every member would give.</summary>
+    public static bool IsResult(Proto.CallFailed failed) => failed.Failure is CommandFailed or KeyConflict or Retired;
+
     public static Exception FromProto(Proto.CallFailed failed) => failed.Failure switch
     {
         _ when failed.RevokedThrough > 0 => new RevokedException(failed.RevokedThrough),

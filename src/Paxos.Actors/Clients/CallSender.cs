@@ -9,9 +9,11 @@ namespace Paxos.Actors.Clients;
 
 /// <summary>Puts the calls of a client into messages, and sends them. Calls that wait at the same time share one message.</summary>
 internal sealed class CallSender(
-    IActorContext context, ClientSettings settings, KnownCluster cluster, KnownMembers members, PendingCalls pending)
+    IActorContext context, ClientSettings settings, KnownCluster cluster, KnownMembers members, PendingCalls pending, ServiceRoutes routes)
 {
-    private readonly Queue<PendingCall> waiting = new();
+    // Each member has its own queue, so that a slow one holds up no calls for another.
+    private readonly Queue<PendingCall> forHome = new();
+    private readonly Dictionary<SelectedMember, Queue<PendingCall>> forDetours = [];
     private readonly ulong writer = (ulong)Platform.Of(context.System).Random.NextInt64(1, long.MaxValue);
     private readonly string certificate = Tls.Of(context.System) is { } tls ? CallerName.Of(tls.Certificate) : "";
 
@@ -21,7 +23,7 @@ internal sealed class CallSender(
     /// <summary>The number of the last message with calls.</summary>
     public ulong LastMessage { get; private set; }
 
-    public bool HasWaiting => waiting.Count > 0;
+    public bool HasWaiting => forHome.Count > 0 || forDetours.Count > 0;
 
     /// <summary>
     /// While the connection lasts, a call with an idempotency key and without a number is not repeated for this long. So a member knows of
@@ -36,22 +38,40 @@ internal sealed class CallSender(
     public void Enqueue(PendingCall call)
     {
         if (!call.IsWaiting)
-            waiting.Enqueue(call);
+            QueueOf(call).Enqueue(call);
         call.IsWaiting = true;
     }
 
-    /// <summary>Removes ended calls from the queue. While no member is available, nothing else does.</summary>
-    public void DropEnded()
+    /// <summary>Sorts the waiting calls into the queues of their routes, and removes those that have ended.</summary>
+    public void Requeue()
     {
-        while (waiting.TryPeek(out var first) && !pending.Contains(first))
-            waiting.Dequeue();
+        var calls = forDetours.Values.SelectMany(queue => queue).Concat(forHome).Where(pending.Contains).ToList();
+        forHome.Clear();
+        forDetours.Clear();
+        calls.ForEach(call => QueueOf(call).Enqueue(call));
     }
 
-    /// <summary>Returns the time after which calls that still wait may leave. Null: none waits, or they wait for the member.</summary>
-    public TimeSpan? SendWaiting(SelectedMember member, TimeSpan now)
+    /// <summary>Returns the time after which calls that still wait may leave. Null: none waits, or they wait for their member.</summary>
+    public TimeSpan? SendWaiting(SelectedMember home, TimeSpan now)
+    {
+        var soonest = SendWaiting(forHome, home, now);
+        foreach (var (member, queue) in forDetours)
+        {
+            if (SendWaiting(queue, member, now) is { } delay && (soonest is null || delay < soonest))
+                soonest = delay;
+            if (queue.Count == 0)
+                forDetours.Remove(member);
+        }
+        return soonest;
+    }
+
+    private Queue<PendingCall> QueueOf(PendingCall call) =>
+        call.Route.Detour is { } member ? forDetours.GetValueOrDefault(member) ?? (forDetours[member] = new()) : forHome;
+
+    private TimeSpan? SendWaiting(Queue<PendingCall> waiting, SelectedMember member, TimeSpan now)
     {
         var nowMs = (ulong)now.TotalMilliseconds;
-        while (HasWaiting && member.Pacing.MayStart(Untaken(member), nowMs))
+        while (waiting.Count > 0 && member.Pacing.MayStart(member.Untaken, nowMs))
         {
             var message = NewWithCalls();
             foreach (var call in Batches.Next(waiting, static call => call.Bytes))
@@ -63,7 +83,18 @@ internal sealed class CallSender(
             if (message.Items.Count > 0)
                 Send(message, member, nowMs);
         }
-        return HasWaiting && member.Pacing.HeldUntilMs(Untaken(member)) is { } dueMs ? TimeSpan.FromMilliseconds(dueMs - nowMs) : null;
+        var dueMs = waiting.Count > 0 ? member.Pacing.HeldUntilMs(member.Untaken) : null;
+        return dueMs is null ? null : TimeSpan.FromMilliseconds(dueMs.Value - nowMs);
+    }
+
+    public void SendHedge(PendingCall call, SelectedMember member, TimeSpan now)
+    {
+        if (RepeatFor(member, call, now) is not { } copy)
+            return;
+        call.IsHedged = true;
+        var message = NewWithCalls();
+        message.Items.Add(copy);
+        Send(message, member, (ulong)now.TotalMilliseconds);
     }
 
     /// <summary>Sends these calls to a second member too. Each of them must be safe to run twice.</summary>
@@ -75,7 +106,7 @@ internal sealed class CallSender(
             var message = NewWithCalls();
             foreach (var call in batch)
             {
-                call.WasRepeated = true;
+                call.Copies++;
                 call.SentTo ??= member;
                 message.Items.Add(call.Call);
             }
@@ -87,24 +118,31 @@ internal sealed class CallSender(
     {
         var question = New();
         (question.SentTo, question.AskedAtMs) = (place.ToString(), (ulong)now.TotalMilliseconds);
+        question.Services.Add(routes.Asked);
         members.Links.To(place).Tell(new Calls(question), context.Self);
     }
-
-    private int Untaken(SelectedMember member) => (int)(LastMessage - member.Taken);
 
     // Returns null if this member must not get the call.
     private Proto.Call? CopyFor(SelectedMember member, PendingCall call, TimeSpan now)
     {
         if (call.SentTo is null)
         {
-            (call.SentTo, call.FirstSentTo, call.SentAt) = (member.Address, member.Address, now);
+            (call.SentTo, call.FirstSentTo, call.SentAt, call.RepeatAt, call.Copies) = (member.Address, member.Address, now, null, 1);
             call.Call.IsNumbered = call.WantsNumber && member.TakesNumbers;
             return call.Call;
         }
+        var copy = RepeatFor(member, call, now);
+        if (copy is not null)
+            (call.SentTo, call.RepeatAt) = (member.Address, null);
+        return copy;
+    }
+
+    private Proto.Call? RepeatFor(SelectedMember member, PendingCall call, TimeSpan now)
+    {
         // An earlier version would ignore the number, and apply the write again.
         if (call.Call.IsNumbered && !member.TakesNumbers)
             return null;
-        (call.SentTo, call.RepeatAt, call.WasRepeated) = (member.Address, null, true);
+        call.Copies++;
         return new Proto.Call(call.Call)
         {
             RepeatedWithinMs = RepeatedWithinMs,
@@ -119,7 +157,8 @@ internal sealed class CallSender(
         if (member.TakesNumbers)
             (message.Writer, message.EndedThrough, message.SentAfterMs) = (writer, pending.EndedThrough, member.ClockMs);
         message.Number = ++LastMessage;
-        message.WantsReceipt = Untaken(member) >= SelectedMember.MaxUntaken
+        member.OnSent(LastMessage);
+        message.WantsReceipt = member.Untaken >= SelectedMember.MaxUntaken
             && (member.Pacing.RoundTripMs == 0 || LastMessage % SelectedMember.MaxUntaken == 0);
         member.Pacing.OnStarted(nowMs);
         Send(message, member.Address, member.Receptionist);

@@ -16,9 +16,12 @@ internal sealed class KnownMembers(ActorSystem system, ClientSettings settings)
     private readonly Dictionary<Address, Address> answeredAt = [];
     private List<Address> discovered = [];
 
+    // The members, as the home member has last listed them.
+    private (IList<string> Texts, List<Address> Addresses) listed = ([], []);
+
     public PeerLinks Links { get; } = new((ExtendedActorSystem)system, ReceptionistActor.Name, Platform.Of(system).Connections);
 
-    public IEnumerable<Address> All => contacts.Union(discovered);
+    public IEnumerable<Address> All => contacts.Union(discovered).Union(listed.Addresses);
 
     /// <summary>Why the last discovery has failed, or null.</summary>
     public string? DiscoveryProblem { get; private set; }
@@ -27,6 +30,15 @@ internal sealed class KnownMembers(ActorSystem system, ClientSettings settings)
     public Address PlaceOf(Address member) => answeredAt.GetValueOrDefault(member, member);
 
     public void Add(Address member) => contacts.Add(member);
+
+    /// <summary>Takes a member's list of all members. Exact discovery knows better which of their addresses are still in use.</summary>
+    public void OnListed(IList<string> addresses, Address by)
+    {
+        if (addresses.Count == 0 || settings.Discovery is { IsExact: true } || addresses.SequenceEqual(listed.Texts))
+            return;
+        listed = (addresses, [.. addresses.Select(text => AkkaTransport.AddressIn(system, text, by.System)).OfType<Address>()]);
+        Links.KeepOnly(All.Append(by).Select(PlaceOf));
+    }
 
     /// <param name="sentTo">The address to which the question went. Empty if the answer does not say.</param>
     public void OnAnswer(Address member, string sentTo)

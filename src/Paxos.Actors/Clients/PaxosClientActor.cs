@@ -17,7 +17,7 @@ namespace Paxos.Actors.Clients;
 /// </summary>
 /// <remarks>
 /// If that member misses a ping, the client asks the others who leads. As soon as one names another leader, the client moves there, and
-/// repeats the calls that may be repeated.
+/// repeats the calls that may be repeated. If the member is up but sick, the calls take a detour (<see cref="ServiceRoute"/>).
 /// </remarks>
 internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 {
@@ -25,7 +25,9 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     private readonly KnownCluster cluster;
     private readonly KnownMembers members;
     private readonly PendingCalls pending;
+    private readonly ServiceRoutes routes;
     private readonly CallSender sender;
+    private readonly CallRetries retries;
     private readonly ILoggingAdapter log = Context.GetLogger();
     private readonly LogThrottle outages = new(LogThrottle.TenMinutes, Context.GetLogger(), () => Context.System.Scheduler.MonotonicClock);
     private readonly LogThrottle strangers = new(LogThrottle.TenMinutes, line => Context.GetLogger().Error("{0}", line), () => Monotonic);
@@ -33,29 +35,29 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 
     // The last tick at which the member answered and knew the leader.
     private TimeSpan settledAt = Monotonic;
-    private SelectedMember? current;
     private bool isFlushing;
     private bool isPingDue;
-
-    // True if a call may have a RepeatAt.
-    private bool hasStranded;
 
     public PaxosClientActor(ClientSettings settings, KnownCluster cluster)
     {
         (this.settings, this.cluster) = (settings, cluster);
         members = new KnownMembers(Context.System, settings);
         pending = new PendingCalls(settings);
-        sender = new CallSender(Context, settings, cluster, members, pending);
+        routes = new ServiceRoutes(settings, cluster);
+        sender = new CallSender(Context, settings, cluster, members, pending, routes);
+        retries = new CallRetries(settings, pending, sender, routes);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     private static TimeSpan Monotonic => Context.System.Scheduler.MonotonicClock;
 
+    private SelectedMember? Home => routes.Home;
+
     private TimeSpan TickInterval => settings.PingInterval / 2;
 
     // A little less than a tick, because ticks are not exact.
-    private bool IsSilent => current?.HasMissedPing(Monotonic, TickInterval * 0.75) == true;
+    private bool IsSilent => Home?.HasMissedPing(Monotonic, TickInterval * 0.75) == true;
 
     protected override void PreStart()
     {
@@ -85,7 +87,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
             // The calls that were already in the mailbox are handled before Flush, so they share one message.
             case Flush:
                 isFlushing = false;
-                if (current is not null && sender.SendWaiting(current, Monotonic) is { } delay && !Timers.IsTimerActive(Flush.Instance))
+                if (Home is not null && sender.SendWaiting(Home, Monotonic) is { } delay && !Timers.IsTimerActive(Flush.Instance))
                     Timers.StartSingleTimer(Flush.Instance, Flush.Instance, delay);
                 break;
             case Replies { Content: var replies } when replies.Caller == sender.Number:
@@ -95,20 +97,23 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
                 members.At(gone.RemoteAddress).ForEach(OnGone);
                 break;
             case Discovered found:
-                members.OnDiscovered(found, current);
+                members.OnDiscovered(found, Home);
                 break;
             case Tick:
                 OnTick();
                 break;
         }
-        cluster.Missing = current is null ? KnownCluster.NoMember : current.Leader is null ? "The cluster has no leader." : null;
+        if (message is not Flush)
+            FlushSoon();
+        cluster.Missing = Home is null ? KnownCluster.NoMember : Home.Leader is null ? "The cluster has no leader." : null;
     }
 
     private void OnCall(PendingCall call)
     {
         if (pending.TryAdd(call, Monotonic))
         {
-            Enqueue(call);
+            call.Route = routes.Use(Services.Of(call.Call), Monotonic);
+            sender.Enqueue(call);
             return;
         }
         call.Fail(new NotAppliedException(
@@ -116,15 +121,9 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
             "Too many calls are in progress (paxos.client.max-in-flight, max-in-flight-bytes). Try again later."));
     }
 
-    private void Enqueue(PendingCall call)
-    {
-        sender.Enqueue(call);
-        FlushSoon();
-    }
-
     private void FlushSoon()
     {
-        if (current is null || isFlushing || !sender.HasWaiting)
+        if (Home is null || isFlushing || !sender.HasWaiting)
             return;
         isFlushing = true;
         Self.Tell(Flush.Instance);
@@ -137,45 +136,21 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         members.OnAnswer(address, replies.SentTo);
         // The member has answered at a second address. Akka.Remote reads only the newest connection, so calls on the old one may be lost.
         // Leave marks the calls that are safe to retry. The client resends them after OnPong has selected a member again.
-        if (current?.Address == address && members.PlaceOf(address) != place)
-            Leave(isFailing: true);
+        if (members.PlaceOf(address) != place)
+            Leave(address, isFailing: true);
         // Another process now has this address. The earlier process has ended, and its open calls are lost.
-        if (current?.Address == address && !current.Receptionist.Equals(receptionist))
+        if (routes.Find(address)?.Receptionist.Equals(receptionist) == false)
             OnGone(address);
-        if (current?.Address == address)
-            current.OnHeard(Math.Min(replies.Taken, sender.LastMessage), Monotonic);
+        routes.Find(address)?.OnHeard(replies.Taken, Monotonic);
         foreach (var reply in replies.Items)
         {
             if (pending.Find(reply.Id) is { } call)
-                OnReply(call, reply, address, replies.IsServing);
+                retries.OnReply(call, reply, address, replies.IsServing, Monotonic);
         }
-        if (!replies.IsServing && current?.Address == address)
-            Seek();
-        else if (replies.IsServing && replies.Items.Count == 0)
+        if (!replies.IsServing)
+            Abandon(address);
+        else if (replies.Items.Count == 0)
             OnPong(replies, address, receptionist);
-        FlushSoon();
-    }
-
-    private void OnReply(PendingCall call, Proto.Reply reply, Address member, bool isServing)
-    {
-        switch (reply.Failed)
-        {
-            // The newest copy may still succeed.
-            case not null when call.SentTo != member || (call.IsWaiting && call.WasRepeated):
-                break;
-            case { RefusesNumber: true } when !call.WasRepeated:
-                (call.WantsNumber, call.SentTo, call.RepeatAt) = (false, null, null);
-                Enqueue(call);
-                break;
-            // The member stops, and another one can find out what became of the write.
-            case { } failed when !isServing && call.Call.IsNumbered && CallFailure.FromProto(failed) is OutcomeUnknownException:
-                Strand(call, Monotonic);
-                break;
-            default:
-                pending.Overdue.OnAnswered(call, member, Monotonic);
-                pending.Take(call).Complete(reply);
-                break;
-        }
     }
 
     // Only a pong selects a member. It has the member's clock, without which the member could not recognize a late message.
@@ -185,21 +160,30 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         if (cluster.IsForeign(lineage) && !TryMoveTo(lineage, address, serves: pong.Leader is not ""))
             return;
         var named = AkkaTransport.AddressIn(Context.System, pong.Leader);
-        if (current is not null && named is not null)
+        if (Home is not null && named is not null)
             sender.SendCopies(pending.Overdue.TakeRenewals(address, Monotonic), address, receptionist);
-        if (current is not null && current.Address != address && (pong.Standing?.HearsQuorum ?? named is not null))
+        if (Home is not null && Home.Address != address && (pong.Standing?.HearsQuorum ?? named is not null))
             sender.SendCopies(pending.Overdue.TakeDecisions(address, Monotonic), address, receptionist);
-        if (current is null || (current.Address != address && current.IsWorseThan(address, named, pong.Standing?.LeaderRound, IsSilent)))
+        var member = routes.Hear(address, receptionist, Monotonic);
+        var before = member == Home ? member.Leader : null;
+        member.OnPong(pong, named, Monotonic);
+        if (Home is null || (Home != member && Home.IsWorseThan(address, named, pong.Standing?.LeaderRound, IsSilent)))
         {
-            Leave(isFailing: IsSilent || current?.Leader is null);
-            current = new SelectedMember(address, receptionist, Monotonic, sender.LastMessage);
+            if (Home is not null)
+                Leave(Home.Address, isFailing: IsSilent || Home.Leader is null);
+            routes.Home = member;
             cluster.Use(lineage);
         }
-        if (current.Address != address)
+        retries.Reroute(routes.All, Monotonic);
+        if (routes.IsOwn(member))
+        {
+            foreach (var overdue in routes.All.Select(route => route.TakeHedge(member, Monotonic)).OfType<PendingCall>())
+                sender.SendHedge(overdue, member, Monotonic);
+        }
+        retries.RepeatStranded(Monotonic);
+        if (Home != member)
             return;
-        var before = current.Leader;
-        current.OnPong(pong, named, Monotonic);
-        RepeatStranded();
+        members.OnListed(pong.Standing?.Members ?? [], address);
         if (named == before)
             return;
         if (named is null)
@@ -216,7 +200,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     // The client stays as long as a member of its own cluster answers, so a stale contact does no harm.
     private bool TryMoveTo(Lineage? other, Address member, bool serves)
     {
-        if (settings.RefusesOtherClusters || current is not null || !serves || Monotonic - servedAt <= settings.SilentAfter)
+        if (settings.RefusesOtherClusters || Home is not null || !serves || Monotonic - servedAt <= settings.SilentAfter)
         {
             strangers.Warn($"The node at {member} belongs to another cluster than the one that this app uses, and is ignored.");
             return false;
@@ -236,39 +220,10 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         ? new NotAppliedException(NotAppliedReason.NotMember, "The call was for a cluster that this app has left for another one.")
         : GivenUp(call, "the app has left that cluster for another one");
 
-    // The member may still be up, and answer later. So another member gets only the calls that may be repeated.
-    private void Leave(bool isFailing)
+    private void Leave(Address address, bool isFailing)
     {
-        if (current is not { } left)
-            return;
-        current = null;
-        // A member that only leads no longer will answer soon, and copies would double the load.
-        var repeatAt = isFailing ? Monotonic : Monotonic + settings.PingInterval + (4 * left.RoundTrip);
-        foreach (var call in pending.Where(call => call.SentTo == left.Address))
-        {
-            if (call.IsWatch)
-                Reopen(call);
-            else if (call is { MayRepeat: true, Call: { IsNumbered: false, IdempotencyKey: not "" } })
-                Strand(call, TimeSpan.FromTicks(Math.Max(repeatAt.Ticks, (call.SentAt + sender.Fresh).Ticks)));
-            else if (call.MayRepeat)
-                Strand(call, repeatAt);
-        }
-    }
-
-    private void Strand(PendingCall call, TimeSpan repeatAt) => (call.RepeatAt, hasStranded) = (repeatAt, true);
-
-    private void Reopen(PendingCall watch) =>
-        pending.Take(watch).Complete(new() { Failed = CallFailure.ToProto(new WatchLostException()) });
-
-    private void RepeatStranded()
-    {
-        if (!hasStranded || current is null)
-            return;
-        // A write that its caller has canceled must not get another chance.
-        var stranded = pending.Where(call => call.RepeatAt is not null && !call.Done.IsCompleted);
-        hasStranded = stranded.Count > 0;
-        foreach (var call in stranded.Where(call => call.RepeatAt <= Monotonic))
-            Enqueue(call);
+        if (routes.Find(address) is { } left)
+            retries.Leave(left, isFailing, Monotonic);
     }
 
     // The member's process has ended, or remoting has closed the connection. The member will not answer its open calls.
@@ -276,54 +231,61 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     {
         foreach (var call in pending.Where(call => call.SentTo == address && !call.MayRepeat))
             pending.Take(call).Fail(GivenUp(call, $"the connection to {address} ended"));
-        if (current?.Address == address)
-            Seek();
+        Abandon(address);
         foreach (var call in pending.Where(call => call.SentTo == address))
-            Strand(call, Monotonic);
-        RepeatStranded();
+            retries.Strand(call, Monotonic);
+        retries.RepeatStranded(Monotonic);
     }
 
     private void OnTick()
     {
         LogOutage();
         while (pending.TakeExpired(Monotonic) is { } expired)
-        {
-            var problem = current is null ? members.DiscoveryProblem : null;
-            expired.Fail(GivenUp(expired, problem is null ? "no answer came in time" : $"no answer came in time. {problem.TrimEnd('.')}"));
-        }
-        sender.DropEnded();
-        if (Monotonic - current?.HeardAt > settings.SilentAfter)
-            Leave(isFailing: true);
-        RepeatStranded();
+            Expire(expired);
+        sender.Requeue();
+        routes.Lost(Monotonic).ForEach(address => Leave(address, isFailing: true));
+        routes.OnTick(pending, Monotonic);
+        retries.RepeatStranded(Monotonic);
         isPingDue = !isPingDue;
         if (isPingDue && settings.Discovery is { IsExact: true })
             settings.Discovery.Poll(Self);
-        var isInDoubt = current?.Leader is null || IsSilent;
+        var isInDoubt = Home?.Leader is null || IsSilent;
         if (!isInDoubt)
             settledAt = Monotonic;
         // Thousands of clients must not flood a cluster that is down, so each tick pings only while a caller waits for a quick failover.
         if (!isPingDue && !(pending.IsAnyAwaited && Monotonic - settledAt <= settings.SilentAfter))
             return;
-        if (isInDoubt || pending.Overdue.IsAny(Monotonic))
+        if (isInDoubt || pending.Overdue.IsAny(Monotonic) || routes.IsAnyInDoubt(Monotonic))
             PingContacts();
         else
-            Ping([current!.Address, current.Leader!]);
+            Ping([Home!.Leader!]);
+    }
+
+    private void Expire(PendingCall call)
+    {
+        var problem = Home is null ? members.DiscoveryProblem : null;
+        if (call.Refusal is { } refusal && call.SentTo is null)
+            call.Complete(refusal);
+        else
+            call.Fail(GivenUp(call, problem is null ? "no answer came in time" : $"no answer came in time. {problem.TrimEnd('.')}"));
     }
 
     // The first member that serves gets the calls. That member then names the leader.
-    private void Seek()
+    private void Abandon(Address address)
     {
-        Leave(isFailing: true);
-        PingContacts();
+        var hadCalls = routes.Detours.Append(Home).Any(member => member?.Address == address);
+        Leave(address, isFailing: true);
+        if (hadCalls)
+            PingContacts();
     }
 
     private void LogOutage()
     {
         const string Key = "no member";
-        if (current is not null)
+        if (Home is not null)
         {
             servedAt = Monotonic;
-            var address = current.Address.Host is null ? members.PlaceOf(current.Address) : current.Address;
+            var address = Home.Address.Host is null ? members.PlaceOf(Home.Address) : Home.Address;
             if (outages.End(Key))
                 log.Info("The member at {0} answers, and gets the calls.", address);
         }
@@ -339,13 +301,14 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     private void PingContacts()
     {
         settings.Discovery?.Poll(Self);
-        Ping(current is null ? members.All : members.All.Append(current.Address));
+        Ping(members.All);
     }
 
     private void Ping(IEnumerable<Address> addresses)
     {
-        current?.OnPinged(Monotonic);
-        foreach (var place in addresses.Select(members.PlaceOf).Distinct())
+        List<SelectedMember> used = [.. routes.Detours.Append(Home).OfType<SelectedMember>()];
+        used.ForEach(member => member.OnPinged(Monotonic));
+        foreach (var place in addresses.Concat(used.Select(member => member.Address)).Select(members.PlaceOf).Distinct())
             sender.Ping(place, Monotonic);
     }
 

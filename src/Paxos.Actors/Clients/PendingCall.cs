@@ -16,6 +16,15 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
     /// <summary>True if the call may be sent to another member, because it may run twice or the log applies one copy.</summary>
     public bool MayRepeat => mayRepeat || call.IsNumbered;
 
+    /// <summary>True if the call has only its idempotency key against a repetition, see <see cref="CallSender.Fresh"/>.</summary>
+    public bool ReliesOnKey => call is { IsNumbered: false, IdempotencyKey: not "" };
+
+    /// <summary>True if a second member may get a copy while the first one works on the call. A retirement may rightly take long.</summary>
+    public bool MayHedge => MayRepeat && !ReliesOnKey && call.Retire is null && SentTo is not null && !Done.IsCompleted;
+
+    /// <summary>Set when the client's actor takes the call.</summary>
+    public ServiceRoute Route { get; set; } = null!;
+
     /// <summary>True if the call is a write that gets a number, if its member supports that.</summary>
     public bool WantsNumber { get; set; }
 
@@ -31,7 +40,7 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
 
     public Task<Proto.Reply> Done => done.Task;
 
-    /// <summary>The member that the call was last sent to. Null: the call has not been sent yet.</summary>
+    /// <summary>The member that the call was last sent to. Null: the call has not been sent, or every copy was refused.</summary>
     public Address? SentTo { get; set; }
 
     /// <summary>Null if the call has not been sent, or at first only as an additional copy.</summary>
@@ -54,8 +63,17 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
 
     public bool IsWaiting { get; set; }
 
-    /// <summary>True if the call was sent more than once. If one member did not apply it, another member may still have done so.</summary>
-    public bool WasRepeated { get; set; }
+    /// <summary>The number of copies that were sent and not refused. Each of them may be applied.</summary>
+    public int Copies { get; set; }
+
+    /// <summary>The last member that has got a copy while the first one was still expected to answer, or null.</summary>
+    public (Address Member, TimeSpan At)? Hedge { get; set; }
+
+    /// <summary>The last refusal. The call ends with it if no other answer comes.</summary>
+    public Proto.Reply? Refusal { get; set; }
+
+    /// <summary>Until then, a refused call waits for a better member. Null: no member has refused it.</summary>
+    public TimeSpan? SearchUntil { get; set; }
 
     /// <summary>True if the call is a command or a decision. Without an answer, it is unknown whether such a call was applied.</summary>
     public bool Changes => call.CallCase is Proto.Call.CallOneofCase.Command
@@ -67,7 +85,7 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
     /// <summary>Ends the call with a member's reply. A refusal of one copy says nothing about the others.</summary>
     public void Complete(Proto.Reply reply)
     {
-        if (WasRepeated && Changes && reply.Failed is { } failed && IsOfOneCopy(failed))
+        if (Copies > 0 && Changes && reply.Failed is { } failed && IsOfOneCopy(failed))
         {
             Fail(new OutcomeUnknownException(
                 $"The call was sent to two members. One did not apply it: {failed.Message} The other one may have applied it."));
@@ -78,8 +96,9 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
         }
     }
 
-    // The log refuses every later copy of a revoked write, and would have answered with the result of an earlier one.
-    private bool IsOfOneCopy(Proto.CallFailed failed) => !(call.IsNumbered && failed.RevokedThrough > 0)
+    /// <summary>Returns true if the failure says that one copy was not applied, and nothing about the others.</summary>
+    /// <remarks>The log refuses every later copy of a revoked write, and would have answered with the result of an earlier one.</remarks>
+    public bool IsOfOneCopy(Proto.CallFailed failed) => !(call.IsNumbered && failed.RevokedThrough > 0)
         && CallFailure.FromProto(failed) is NotAppliedException or SessionExpiredException or ArgumentException
             or RetirementRefusedException;
 

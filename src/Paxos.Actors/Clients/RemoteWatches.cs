@@ -81,7 +81,7 @@ internal sealed class RemoteWatches(ClientCalls client)
     private bool MayPass(PaxosException failure, long? since) => !client.Sessions.Stopped.IsCancellationRequested && failure switch
     {
         NotAppliedException { Reason: NotAppliedReason.Forbidden } => false,
-        // The client leaves a member that has failed, but not one on which only this group has stopped.
+        // The group has stopped on all members that the client reaches.
         NotAppliedException { Reason: NotAppliedReason.NotMember } =>
             since is null || platform.Time.GetElapsedTime(since.Value) < client.Patience,
         _ => failure is NotAppliedException or OutcomeUnknownException,

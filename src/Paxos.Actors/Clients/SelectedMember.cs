@@ -1,13 +1,13 @@
 using Akka.Actor;
+using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
 
-/// <summary>The member that runs the calls of a client, and what the client knows of it.</summary>
-/// <param name="taken">The number of the last message with calls that was sent before this member was selected.</param>
-internal sealed class SelectedMember(Address address, IActorRef receptionist, TimeSpan heardAt, ulong taken)
+/// <summary>A member that runs calls of a client, or could do so, and what the client knows of it.</summary>
+internal sealed class SelectedMember(Address address, IActorRef receptionist, TimeSpan heardAt)
 {
     /// <summary>
     /// At most this many messages with calls may be on their way to a near member. Later calls wait, and share a message when the earlier
@@ -18,6 +18,12 @@ internal sealed class SelectedMember(Address address, IActorRef receptionist, Ti
     private const int MaxUntakenIfDistant = 128;
 
     private readonly RoundTrip roundTrip = new();
+
+    // The numbers of the messages with calls that the member has not confirmed.
+    private readonly Queue<ulong> untaken = new();
+
+    // The member's answer to the last ping.
+    private Proto.Standing? report;
 
     // Stands in for the round trip until that has enough samples.
     private ulong? fastestMs;
@@ -34,8 +40,14 @@ internal sealed class SelectedMember(Address address, IActorRef receptionist, Ti
     /// <summary>The member's clock in its last answer to a ping. 0: the member has an earlier version.</summary>
     public ulong ClockMs { get; private set; }
 
-    /// <summary>The number of the last message with calls that the member has confirmed.</summary>
-    public ulong Taken { get; private set; } = taken;
+    /// <summary>The number of messages with calls that the member has not confirmed.</summary>
+    public int Untaken => untaken.Count;
+
+    /// <summary>False if the member has an earlier version, which does not say what it serves.</summary>
+    public bool ReportsFitness => report?.Members.Count > 0;
+
+    /// <summary>Null if the member has an earlier version.</summary>
+    public Lineage? Lineage { get; private set; }
 
     /// <summary>The leader that the member names, or null.</summary>
     public Address? Leader { get; private set; }
@@ -54,14 +66,29 @@ internal sealed class SelectedMember(Address address, IActorRef receptionist, Ti
     /// <summary>Returns true if a ping has had no answer for this long, besides the round trip.</summary>
     public bool HasMissedPing(TimeSpan now, TimeSpan patience) => now - askedAt >= patience + RoundTrip;
 
-    public void OnHeard(ulong takenMessage, TimeSpan now) => (HeardAt, askedAt, Taken) = (now, null, Math.Max(Taken, takenMessage));
+    /// <summary>Returns null if the member has not said.</summary>
+    public Proto.Fitness? FitnessFor(string service) =>
+        report is not null && report.Services.TryGetValue(service, out var fitness) ? fitness : null;
+
+    public void OnSent(ulong message) => untaken.Enqueue(message);
+
+    public void OnHeard(ulong takenMessage, TimeSpan now)
+    {
+        (HeardAt, askedAt) = (now, null);
+        while (untaken.TryPeek(out var oldest) && oldest <= takenMessage)
+            untaken.Dequeue();
+    }
 
     public void OnPong(Proto.Replies pong, Address? leader, TimeSpan now)
     {
-        (ClockMs, Leader) = (Math.Max(ClockMs, pong.ClockMs), leader);
+        (ClockMs, Leader, Lineage) = (Math.Max(ClockMs, pong.ClockMs), leader, FormationFormat.FromProto(pong.Lineage));
         if (pong.Standing is not { } standing)
             return;
-        TakesNumbers = standing.Rules >= LogRules.AppsNumberWrites;
+        // A receipt for calls has no services.
+        if (standing.Services.Count > 0)
+            report = standing;
+        // A member that lags may not know the rules yet. A write without a number could never leave it for another member.
+        TakesNumbers = standing.Rules >= LogRules.AppsNumberWrites || FitnessFor(Services.Registers) > Proto.Fitness.Serves;
         if (leader is not null)
             LeaderRound = standing.LeaderRound;
         if (standing.AskedAtMs == 0)

@@ -1,7 +1,7 @@
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Registers;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
+using static Paxos.Actors.Tests.CallLoops;
 
 namespace Paxos.Actors.Tests;
 
@@ -130,7 +130,7 @@ public sealed class ClientFailoverSpec
         await using var cluster = await Simulated.StartAsync(setup: Setup);
         var (client, leader) = await StartClientAsync(cluster);
         var passedOn = cluster.Network.Watch<Submit>(group: "default");
-        var slow = cluster.Network.Delay<Protocol.Message>(TimeSpan.FromSeconds(1), leader, "app");
+        var slow = cluster.Network.Delay<Protocol.Message>(TimeSpan.FromSeconds(0.4), leader, "app");
         await client.Register<string>("k").WriteAsync("v");
         Assert.True(slow.Fired > 0);
         Assert.Equal(0, passedOn.Fired);
@@ -183,33 +183,5 @@ public sealed class ClientFailoverSpec
                 await cluster.CrashAsync(leader);
                 break;
         }
-    }
-
-    private static async Task<ulong> NextPutAsync(IAsyncEnumerator<RegisterEvent> watch)
-    {
-        while (await watch.MoveNextAsync() && watch.Current.Kind == RegisterEventKind.Progress)
-            continue;
-        Assert.Equal(RegisterEventKind.Put, watch.Current.Kind);
-        return watch.Current.Version;
-    }
-
-    // In seconds.
-    private static async Task<double> LongestGapAsync(CancellationTokenSource end, Func<Task> call, TimeSpan? pause = null)
-    {
-        var (longest, last) = (TimeSpan.Zero, VirtualTime.Elapsed);
-        try
-        {
-            while (!end.IsCancellationRequested)
-            {
-                await call();
-                (longest, last) = (TimeSpan.FromTicks(Math.Max(longest.Ticks, (VirtualTime.Elapsed - last).Ticks)), VirtualTime.Elapsed);
-                await VirtualTime.DelayAsync(pause ?? TimeSpan.FromMilliseconds(20));
-            }
-        }
-        catch (OperationCanceledException) when (end.IsCancellationRequested)
-        {
-            // The watch has waited for the next write.
-        }
-        return longest.TotalSeconds;
     }
 }

@@ -1,0 +1,97 @@
+using Akka.Actor;
+using Fitness = Paxos.Actors.Wire.Proto.Fitness;
+
+namespace Paxos.Actors.Clients;
+
+/// <summary>
+/// Chooses the member for a client's calls to one service. That is the client's home member, unless another one serves it better.
+/// </summary>
+/// <remarks>
+/// A member may not know that it is sick. So a call that takes too long is hedged: a second member gets a copy. If the copy is answered
+/// first, the other calls follow. A cluster that is just busy gets one more call, instead of all calls twice.
+/// </remarks>
+/// <param name="patience">The shortest time after which a member counts as silent, and a call as overdue.</param>
+internal sealed class ServiceRoute(string service, TimeSpan patience)
+{
+    // For this many times the patience, so that calls do not return to a disk that fails now and then.
+    private const int SuspicionFactor = 10;
+
+    private readonly Dictionary<Address, TimeSpan> suspectedUntil = [];
+    private TimeSpan lastLatency;
+    private TimeSpan hedgedAt;
+
+    private enum Rank
+    {
+        Serves,
+        Suspected,
+        Delays,
+        Refuses,
+        Lacks,
+    }
+
+    public string Service => service;
+
+    /// <summary>The member that gets the calls. Null: the home member does.</summary>
+    public SelectedMember? Detour { get; set; }
+
+    public TimeSpan UsedAt { get; set; }
+
+    /// <summary>True if a call has succeeded, which proves that the cluster has the service.</summary>
+    public bool WasServed { get; set; }
+
+    /// <summary>The call that is to be hedged, or null.</summary>
+    public PendingCall? Overdue { get; set; }
+
+    /// <summary>Returns the best member. Among equals, the calls stay where they are.</summary>
+    public SelectedMember Choose(SelectedMember home, IEnumerable<SelectedMember> others, TimeSpan now)
+    {
+        var present = Detour ?? home;
+        foreach (var member in (SelectedMember[])[home, present])
+        {
+            if (member.FitnessFor(service) > Fitness.Serves)
+                Suspect(member.Address, now);
+        }
+        if (RankOf(home, now) == Rank.Serves)
+            return home;
+        return others.Where(other => IsKnown(other, now)).Prepend(home).Prepend(present).MinBy(member => RankOf(member, now))!;
+    }
+
+    public bool IsServedBy(SelectedMember member, TimeSpan now) => RankOf(member, now) == Rank.Serves;
+
+    public void Suspect(Address member, TimeSpan now) => suspectedUntil[member] = now + (SuspicionFactor * patience);
+
+    public void Trust(Address member) => suspectedUntil.Remove(member);
+
+    /// <summary>Calls that are slow everywhere are hedged later, but still well before their deadline.</summary>
+    public void OnLatency(TimeSpan latency) => lastLatency = latency < 3 * patience ? latency : 3 * patience;
+
+    public bool IsOverdue(PendingCall call, SelectedMember member, TimeSpan now)
+    {
+        var limit = TimeSpan.FromTicks(Math.Max((patience + member.RoundTrip).Ticks, 2 * lastLatency.Ticks));
+        return member.ReportsFitness && now - call.SentAt >= limit && now - hedgedAt >= limit;
+    }
+
+    /// <summary>Returns the call of which this member is to get a copy, or null. Each member gets a call once.</summary>
+    public PendingCall? TakeHedge(SelectedMember member, TimeSpan now)
+    {
+        if (Overdue is not { MayHedge: true } call || call.SentTo == member.Address || member.FitnessFor(service) != Fitness.Serves)
+            return null;
+        if (!call.CopiedTo.Add(member.Address))
+            return null;
+        (Overdue, hedgedAt) = (null, now);
+        return call;
+    }
+
+    // A member of an earlier version is worth a try if it names a leader.
+    private bool IsKnown(SelectedMember member, TimeSpan now) => now - member.HeardAt <= patience
+        && (member.ReportsFitness ? member.FitnessFor(service) is not null : member.Leader is not null);
+
+    private Rank RankOf(SelectedMember member, TimeSpan now) => member.FitnessFor(service) switch
+    {
+        Fitness.Delays => Rank.Delays,
+        Fitness.Refuses => Rank.Refuses,
+        > Fitness.Refuses => Rank.Lacks,
+        _ when member.ReportsFitness && member.HasMissedPing(now, patience) => Rank.Delays,
+        _ => suspectedUntil.GetValueOrDefault(member.Address) > now ? Rank.Suspected : Rank.Serves,
+    };
+}

@@ -1,0 +1,89 @@
+using Akka.Actor;
+
+namespace Paxos.Actors.Clients;
+
+/// <summary>The routes of the services that a client uses, and the members that have answered its pings.</summary>
+internal sealed class ServiceRoutes(ClientSettings settings, KnownCluster cluster)
+{
+    // Pings ask about a service for this long after its last call must have ended.
+    private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(10);
+
+    private readonly Dictionary<string, ServiceRoute> routes = new(StringComparer.Ordinal);
+    private readonly Dictionary<Address, SelectedMember> heard = [];
+
+    // The idle services that the cluster is known to have.
+    private readonly HashSet<string> served = new(StringComparer.Ordinal);
+
+    /// <summary>The member that gets the calls by default, which is the leader of the first group if the client reaches it.</summary>
+    public SelectedMember? Home { get; set; }
+
+    public IEnumerable<ServiceRoute> All => routes.Values;
+
+    public IEnumerable<SelectedMember> Detours => All.Select(route => route.Detour).OfType<SelectedMember>().Distinct();
+
+    /// <summary>The services for a ping. It always has the registers, because their group has the log rules.</summary>
+    public IEnumerable<string> Asked => All
+        .OrderBy(route => route is { Overdue: null, Detour: null })
+        .ThenByDescending(route => route.UsedAt)
+        .Select(route => route.Service)
+        .Prepend(Services.Registers)
+        .Distinct()
+        .Take(Services.MaxAsked);
+
+    public ServiceRoute Use(string service, TimeSpan now)
+    {
+        if (!routes.TryGetValue(service, out var route))
+            routes.Add(service, route = new ServiceRoute(service, 2 * settings.PingInterval) { WasServed = served.Remove(service) });
+        route.UsedAt = now;
+        return route;
+    }
+
+    public SelectedMember? Find(Address address) => heard.GetValueOrDefault(address);
+
+    public SelectedMember Hear(Address address, IActorRef receptionist, TimeSpan now) =>
+        Find(address) ?? (heard[address] = new SelectedMember(address, receptionist, now));
+
+    /// <summary>No call goes to this member until it answers a ping again.</summary>
+    public void Forget(Address address)
+    {
+        heard.Remove(address);
+        if (Home?.Address == address)
+            Home = null;
+        foreach (var route in All.Where(route => route.Detour?.Address == address))
+            route.Detour = null;
+    }
+
+    /// <summary>Returns the members that are silent for too long, or belong to a cluster that the client has left.</summary>
+    public List<Address> Lost(TimeSpan now) =>
+        [.. heard.Values.Where(member => now - member.HeardAt > settings.SilentAfter || !IsOwn(member)).Select(member => member.Address)];
+
+    public bool IsOwn(SelectedMember member) => member.Lineage is null || member.Lineage == cluster.Lineage;
+
+    /// <summary>Gives the route its best member. Returns the member that the route has left, or null.</summary>
+    public SelectedMember? Update(ServiceRoute route, TimeSpan now)
+    {
+        if (Home is null)
+            return null;
+        var (before, best) = (route.Detour ?? Home, route.Choose(Home, heard.Values.Where(IsOwn), now));
+        route.Detour = best == Home ? null : best;
+        return best == before ? null : before;
+    }
+
+    /// <summary>Returns true if some service may have a better member than its present one.</summary>
+    public bool IsAnyInDoubt(TimeSpan now) =>
+        Home is not null && All.Any(route => route.Overdue is not null || !route.IsServedBy(route.Detour ?? Home, now));
+
+    public void OnTick(PendingCalls pending, TimeSpan now)
+    {
+        foreach (var route in All.ToList())
+        {
+            route.Overdue = null;
+            if (now - route.UsedAt > settings.OperationTimeout + IdleAfter && routes.Remove(route.Service) && route.WasServed)
+                served.Add(route.Service);
+        }
+        if (Home is not { } home)
+            return;
+        foreach (var call in pending.Where(call => call.MayHedge && call.Route.IsOverdue(call, call.Route.Detour ?? home, now)))
+            call.Route.Overdue ??= call;
+    }
+}
