@@ -15,9 +15,6 @@ internal sealed class LeaseKeeper
 {
     // How soon a failed call is repeated.
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
-
-    // A member without leases gets them only with a restart, so a release that it has refused is repeated less often.
-    private static readonly TimeSpan RefusedRetryAfter = TimeSpan.FromSeconds(1);
     private static readonly ConditionalWeakTable<IPaxos, LeaseKeeper> Keepers = [];
 
     private readonly IMachineCalls calls;
@@ -128,7 +125,7 @@ internal sealed class LeaseKeeper
         lease.Releasing.TrySetResult();
         var cluster = calls.InThisCluster();
         if (!lease.ClusterLeft.IsCancellationRequested)
-            await CallUntilAcceptedAsync(cluster, new LeaseCommand.Release(lease.Ticket), null, ct).ConfigureAwait(false);
+            await CallAsync(cluster, new LeaseCommand.Release(lease.Ticket), null, ct).ConfigureAwait(false);
     }
 
     /// <summary>Ends the lease here, and retries its release for at most the lease's timeout. The task never fails.</summary>
@@ -163,7 +160,7 @@ internal sealed class LeaseKeeper
     {
         var cluster = calls.InThisCluster();
         if (await GetAsync(name, ct).ConfigureAwait(false) is { Ticket: > 0 } state && state.Owner == owner)
-            await CallUntilAcceptedAsync(cluster, new LeaseCommand.Release(state.Ticket), null, ct).ConfigureAwait(false);
+            await CallAsync(cluster, new LeaseCommand.Release(state.Ticket), null, ct).ConfigureAwait(false);
     }
 
     /// <exception cref="OperationCanceledException">There was no answer.</exception>
@@ -207,11 +204,11 @@ internal sealed class LeaseKeeper
         {
             using var asking = new CancellationTokenSource(within, clock.Time);
             var key = LeaseMachine.TopicOf(command.Process);
-            var answer = LeaseAnswer.Decode(await CallUntilAcceptedAsync(cluster, command, key, asking.Token).ConfigureAwait(false));
+            var answer = LeaseAnswer.Decode(await CallAsync(cluster, command, key, asking.Token).ConfigureAwait(false));
             if (answer.Ticket == 0)
                 return;
             using var releasing = new CancellationTokenSource(within, clock.Time);
-            await CallUntilAcceptedAsync(cluster, new LeaseCommand.Release(answer.Ticket), null, releasing.Token).ConfigureAwait(false);
+            await CallAsync(cluster, new LeaseCommand.Release(answer.Ticket), null, releasing.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (IsFailedCall(e))
         {
@@ -227,24 +224,6 @@ internal sealed class LeaseKeeper
     {
         var encoded = command.Encode();
         return RetryAsync(() => cluster.ApplyAsync(encoded, key, ct), ct, onFailure);
-    }
-
-    // An app may have failed over to a member that has no leases yet. It refuses the command, but the lease is still taken at the others.
-    private async Task<Value> CallUntilAcceptedAsync(IMachineCalls cluster, LeaseCommand command, string? key, CancellationToken ct)
-    {
-        while (true)
-        {
-            try
-            {
-                return await CallAsync(cluster, command, key, ct).ConfigureAwait(false);
-            }
-            catch (ArgumentException refusal) when (!calls.Sessions.Stopped.IsCancellationRequested)
-            {
-                await Task.Delay(RefusedRetryAfter, clock.Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (ct.IsCancellationRequested)
-                    throw new OperationCanceledException(refusal.Message, refusal, ct);
-            }
-        }
     }
 
     private async Task<T> RetryAsync<T>(Func<Task<T>> call, CancellationToken ct, Action<PaxosException>? onFailure = null)

@@ -27,7 +27,7 @@ public sealed class MemberWithoutLeasesSpec
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => app.Lock("job", Lasting).AcquireAsync(impatient.Token));
         }
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(20));
-        await Assert.ThrowsAsync<ArgumentException>(() => app.Lock("other").TryAcquireAsync());
+        await AssertRefusedAsync(app, "other");
         if (!isCancelled)
             await held.DisposeAsync();
         Assert.Null(await cluster["a"].Lock("job").TryAcquireAsync());
@@ -45,12 +45,19 @@ public sealed class MemberWithoutLeasesSpec
         await (await app.Lock("job", Lasting).AcquireAsync()).DisposeAsync();
         ForceFailoverToC(cluster);
 
-        await Assert.ThrowsAsync<ArgumentException>(() => app.Lock("job", Lasting).AcquireAsync());
+        await AssertRefusedAsync(app, "job");
         Assert.Null(await cluster["a"].Lock("job").TryAcquireAsync());
         await cluster.RestartAsync("c");
 
         await cluster.UntilAsync(async () => await cluster["a"].Lock("job").TryAcquireAsync() is not null, "the lock is free");
     });
+
+    private static async Task AssertRefusedAsync(PaxosClient app, string name)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(15), VirtualTime.Clock);
+        var refused = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => app.Lock(name, Lasting).AcquireAsync(limit.Token));
+        Assert.Contains("hosts no state machine", refused.Message, StringComparison.Ordinal);
+    }
 
     // Node c has no leases, and the app cannot reach it yet.
     private static async Task<PaxosClient> StartAsync(SimulatedCluster cluster)
