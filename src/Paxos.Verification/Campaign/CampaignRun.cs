@@ -65,6 +65,12 @@ internal static class CampaignRun
         var mishaps = fleet is null ? null : new Mishaps(world, site, fleet);
         await (mishaps?.RunAsync() ?? Task.CompletedTask);
         await world.ProgressAsync(() => site.Members.All(IsServing), () => $"{site.Members.First(member => !IsServing(member)).Name} is not ready");
+        // Self-healing would replace the sick members.
+        if (fleet is null && site.Members.Count >= 3)
+        {
+            await new SickMinority(world, site, network).RunAsync();
+            await world.ProgressAsync(() => site.Members.All(IsServing), () => "a member that was sick is not ready");
+        }
         endCalls();
         await disasters.CheckAncestorsAsync();
         await workloads.CheckAsync([.. site.Members.Select(member => member.Machine.Node!)], site.Apps[0].Client!);

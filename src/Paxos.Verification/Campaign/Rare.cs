@@ -31,6 +31,14 @@ internal static class Rare
     public const string Duplicated = "a message came twice";
     public const string SlowLink = "a large message crawled over a slow link";
 
+    // A sick minority
+    public const string ServedBesideRestore = "an app was served while a member restored its state";
+    public const string ServedBesideSlowDisk = "an app was served while a member had a slow disk";
+    public const string ServedBesideFullDisk = "an app was served while a member had a full disk";
+    public const string ServedBesideFailingDisk = "an app was served while a member had a failing disk";
+    public const string ServedBesideStoppedReplica = "an app was served while a member had a stopped replica";
+    public const string ServedBesideCutLink = "an app was served while a member was cut off from a leader";
+
     // The operator
     public const string Added = "a member was added";
     public const string Replaced = "a member was replaced";

@@ -85,7 +85,8 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
     }
 
     /// <summary>Starts a node, again and again while its disk fails. Only members run clients.</summary>
-    public async Task StartAsync(Server node)
+    /// <param name="more">Settings for this start alone.</param>
+    public async Task StartAsync(Server node, string more = "")
     {
         var (hasLedger, hasLeases) = (node.HasLateGroup || world.Plan.Late != LateGroup.Ledger, node.HasLateGroup || world.Plan.Late != LateGroup.Leases);
         var settings = $"{world.Plan.Settings}\n{node.Settings}\npaxos.address = \"{VirtualCluster.AddressOf(node.Name)}\"\npaxos.leases = {(hasLeases ? "on" : "off")}";
@@ -101,7 +102,7 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
             var failures = node.Machine.Disk!.Failures;
             try
             {
-                var paxos = cluster.StartNode(node.Machine, ConfigurationFactory.ParseString(settings), setup);
+                var paxos = cluster.StartNode(node.Machine, ConfigurationFactory.ParseString($"{settings}\n{more}"), setup);
                 node.Client = null;
                 if (node.IsMember)
                     StartClient(node, paxos, hasLedger, hasLeases);

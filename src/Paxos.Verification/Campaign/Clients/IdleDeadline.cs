@@ -104,7 +104,7 @@ internal sealed class IdleDeadline(World world, Site site)
                 break;
             default:
                 await Task.WhenAll(site.Members.Select(member => site.Cluster.LosePowerAsync(member.Machine)));
-                await Task.WhenAll(site.Members.Select(site.StartAsync));
+                await Task.WhenAll(site.Members.Select(node => site.StartAsync(node)));
                 break;
         }
 

@@ -16,6 +16,9 @@ internal sealed class Ledger : StateMachine<int, long>
     /// <summary>The result is a fencing token, or 0 if the lock is taken.</summary>
     public const int Take = -1;
 
+    /// <summary>Changes nothing, and returns the number of entries.</summary>
+    public const int Look = -2;
+
     private ulong holder;
     private ulong closedUntilMs;
 
@@ -23,6 +26,8 @@ internal sealed class Ledger : StateMachine<int, long>
 
     public override long Apply(int command, in Context context)
     {
+        if (command == Look)
+            return Entries.Count;
         if (command != Take)
             return (Entries = Entries.Add(command)).Count - 1;
         if (holder != 0 || context.TimeMs < closedUntilMs)
