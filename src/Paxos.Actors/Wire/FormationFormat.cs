@@ -40,6 +40,7 @@ internal static class FormationFormat
             AssumedSettings = UnsafeByteOperations.UnsafeWrap(heartbeat.AssumedSettings.Bytes),
             Obstacle = heartbeat.Obstacle ?? "",
             IsPreferred = heartbeat.IsPreferred,
+            IsUnready = heartbeat.IsUnready,
             CursorSource = heartbeat.Cursor is { } cursor ? BasicFormat.ToProto(cursor.Source) : null,
             CursorPosition = heartbeat.Cursor?.Position ?? 0,
             Current = hello.Current is { } current ? UnsafeByteOperations.UnsafeWrap(current.Encode().Bytes) : ByteString.Empty,
@@ -88,7 +89,8 @@ internal static class FormationFormat
         new Value(proto.AssumedSettings.Memory),
         proto.Obstacle is "" ? null : proto.Obstacle,
         proto.IsPreferred,
-        proto.CursorSource is { } source ? new(BasicFormat.FromProto(source), proto.CursorPosition) : null);
+        proto.CursorSource is { } source ? new(BasicFormat.FromProto(source), proto.CursorPosition) : null,
+        proto.IsUnready);
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {

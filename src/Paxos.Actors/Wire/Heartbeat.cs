@@ -20,6 +20,7 @@ namespace Paxos.Actors.Wire;
 /// <param name="Obstacle">See <see cref="Protocol.SingleDecree.StoreCondition.Obstacle"/>.</param>
 /// <param name="IsPreferred">True if the sender's own settings name it as a preferred leader.</param>
 /// <param name="Cursor">How far the sender has replicated the receiver's store. Null: it has no open store.</param>
+/// <param name="IsUnready">True if the sender must not be handed a leadership. Elections ignore it.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -41,4 +42,5 @@ internal sealed record Heartbeat(
     Value AssumedSettings = default,
     string? Obstacle = null,
     bool IsPreferred = false,
-    Protocol.SingleDecree.Cursor? Cursor = null) : Message;
+    Protocol.SingleDecree.Cursor? Cursor = null,
+    bool IsUnready = false) : Message;

@@ -15,7 +15,10 @@ internal sealed record OpenLog(LogContext Log, IActorRef Supervisor)
         {
             var board = Log.Board;
             var newest = Log.Group.Configuration;
-            return new GroupLead(Log.Group.Group, board.State.Leader, board.State.InForce?.Configuration ?? newest, Lag);
+            return new GroupLead(Log.Group.Group, board.State.Leader, board.State.InForce?.Configuration ?? newest, Lag)
+            {
+                IsReady = other => Log.Group.Node.Board.Peers.LastOf(other)?.IsUnready != true,
+            };
 
             // A node that is no longer a voter gets no group, even if the group still counts its vote. It would soon lose the group.
             ulong? Lag(NodeId other) =>

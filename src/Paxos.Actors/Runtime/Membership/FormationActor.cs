@@ -284,6 +284,7 @@ internal sealed class FormationActor : JournaledActor
         Peers.PublishHeartbeat(new PeerHeartbeat(from, heartbeat.Address, heartbeat.Http, heartbeat.OpenEpoch)
         {
             IsLagging = heartbeat.IsLagging,
+            IsUnready = heartbeat.IsUnready,
             Groups = heartbeat.Protocols?.Keys ?? [],
             Obstacle = heartbeat.Obstacle,
             Stored = heartbeat.StoredThrough is { } position ? new(from, position) : Peers.LastOf(from.Id)?.Stored,
@@ -495,6 +496,7 @@ internal sealed class FormationActor : JournaledActor
             : null,
         AssumedSettings: directory.AssumedSettings.Content,
         Obstacle: Node.Board.Decisions.Obstacle,
+        IsUnready: Node.Board.IsUnready,
         IsPreferred: Peers.Preferred.Includes(Node.Self.Id),
         Cursor: formation.Newest?.FindOrEvicted(peer) is { } member && Node.Board.Decisions.Known is { } known
             ? new(member, known.State.CursorOf(member))

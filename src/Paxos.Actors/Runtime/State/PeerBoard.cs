@@ -16,6 +16,9 @@ internal sealed record PeerHeartbeat(Member Member, string Address, string? Http
     /// <inheritdoc cref="StatusBoard.IsLaggingLearner"/>
     public bool IsLagging { get; init; }
 
+    /// <inheritdoc cref="StatusBoard.IsUnready"/>
+    public bool IsUnready { get; init; }
+
     /// <summary>The groups that the member hosts.</summary>
     public IEnumerable<string> Groups { get; init; } = [];
 

@@ -136,6 +136,10 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
         : Peers.RecentOf(member.Id) is { } heartbeat ? new StoreCondition(Disk.HasRoom(member.Id), heartbeat.Obstacle)
         : null;
 
+    /// <summary>True if a problem of this node keeps it from being ready. A group without a leader is no such problem.</summary>
+    public bool IsUnready => State != NodeState.Running || Decisions.Reported.WhyNotReady is not null
+        || logs.Open.Any(log => !log.Board.Readiness.HasRestored || log.Board.WhyNotReady(Self) is not null);
+
     /// <summary>Returns true if this node is a learner, and has not caught up in one of the groups that have begun.</summary>
     public bool IsLaggingLearner(Configuration? current) => current?.IndexOfVoter(Self) < 0 && logs.Open.Any(log =>
         log.Board.WhyNotReady(Self) is not null || (log.Board.Chosen > 0 && log.State.InForce?.Configuration.Epoch < current.Epoch));

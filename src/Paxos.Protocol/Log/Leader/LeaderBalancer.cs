@@ -5,6 +5,9 @@ internal readonly record struct GroupLead(GroupId Group, NodeId Leader, Configur
 {
     /// <summary>True if the group goes to a preferred leader, but is not moved to balance the nodes.</summary>
     public bool IsUnbalanced { get; init; }
+
+    /// <summary>Returns false if a node is not ready in one of its groups. It then gets no group, because clients follow leaders.</summary>
+    public Func<NodeId, bool> IsReady { get; init; } = static _ => true;
 }
 
 /// <summary>
@@ -77,6 +80,7 @@ internal sealed class LeaderBalancer(NodeId self, LeaderPreference? preference =
             .Where(group => group.Leader == self
                 && group.Configuration.IndexOfVoter(node) >= 0
                 && group.Configuration.IsQuorumHeard(node, other => pong.Hears.AsSpan().Contains(other))
+                && group.IsReady(node)
                 && group.Lag(node) <= MaxLag)
             .Select(group => group.Group)
             .Take(failed.ContainsKey(node) ? 1 : count),

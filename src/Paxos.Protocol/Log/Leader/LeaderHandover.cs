@@ -16,7 +16,7 @@ internal sealed class LeaderHandover(NodeId self)
     private readonly Dictionary<GroupId, (NodeId To, long Call)> successors = [];
     private long calls;
 
-    // A group has no possible successor yet, but a node that has just started may become one when it hears the others.
+    // A group has no possible successor yet, but a node that has just started may become one when it is ready.
     private bool mayFindSuccessor;
 
     /// <summary>True if no group waits for its new leader. A group that no other node could lead is not waited for.</summary>
@@ -45,13 +45,14 @@ internal sealed class LeaderHandover(NodeId self)
                 continue;
             // Shortly after an election, nodes have not reported their lag yet. Such a node is better than none.
             var successor = view.Heard.Keys
-                .Where(node => HearsQuorum(node, group, view) && group.Lag(node) is null or <= LeaderBalancer.MaxLag)
+                .Where(node => HearsQuorum(node, group, view) && group.IsReady(node) && group.Lag(node) is null or <= LeaderBalancer.MaxLag)
                 .OrderBy(node => group.Lag(node) is null)
                 .ThenBy(node => leads.GetValueOrDefault(node))
                 .FirstOrDefault();
             if (successor == default)
             {
-                mayFindSuccessor |= view.Heard.Any(heard => heard.Value.IsNew && group.Configuration.IndexOfVoter(heard.Key) >= 0);
+                mayFindSuccessor |= view.Heard.Any(heard =>
+                    (heard.Value.IsNew || !group.IsReady(heard.Key)) && group.Configuration.IndexOfVoter(heard.Key) >= 0);
                 continue;
             }
             successors.Add(group.Group, (successor, calls));
