@@ -100,6 +100,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         CoordinatedShutdown.Get(system)
             .AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "paxos-leaders", () => HandOverAsync(system));
         OrderlyStop.Of(system).AwaitRelease(groups.All.Select(group => group.Holdings));
+        if (Settings.Quarantine.Exits)
+            _ = QuarantineExit.RunAsync(system, WhenQuarantined);
     }
 
     /// <summary>Returns every setting with its default.</summary>
@@ -188,6 +190,10 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// Completes, with the reason, if the other members accept no more messages from this actor system, for example because Akka.Cluster
     /// has removed it, or because the node was replaced and is to join again. Start a new actor system with the same data directory.
     /// </summary>
+    /// <remarks>
+    /// It also completes if quarantines in either direction have left this node without a quorum for 30 s. With
+    /// <c>paxos.quarantine.exit = on</c>, the actor system then shuts down.
+    /// </remarks>
     public Task<string> WhenQuarantined => node.Board.Quarantined.Task;
 
     /// <inheritdoc cref="StatusBoard.StartsOver"/>

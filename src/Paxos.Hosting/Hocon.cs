@@ -17,6 +17,8 @@ internal static class Hocon
     /// <summary>Returns the value for a section inside another one.</summary>
     public static object Settings(params (string Name, object? Value)[] settings) => settings.Where(setting => setting.Value is not null).ToDictionary();
 
+    public static object? Quarantine(bool? exits) => exits is null ? null : Settings(("exit", exits));
+
     public static string? Duration(TimeSpan? duration) =>
         duration is { } time ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds}ms") : null;
 

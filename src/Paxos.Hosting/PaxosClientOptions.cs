@@ -24,7 +24,10 @@ public sealed class PaxosClientOptions
     /// <summary>True: the host's start waits until a member serves calls. <c>HostOptions.StartupTimeout</c> limits the wait.</summary>
     public bool WaitUntilReady { get; set; }
 
-    internal string ToHocon() => Hocon.Section(
+    /// <summary>True: the app shuts down if quarantines have kept it from all members for 30 s. Let a supervisor restart it.</summary>
+    public bool? ExitOnQuarantine { get; set; }
+
+    internal string ToHocon() => $"{Hocon.Section("paxos", ("quarantine", Hocon.Quarantine(ExitOnQuarantine)))}\n" + Hocon.Section(
         "paxos.client",
         ("system", System),
         ("contacts", Contacts),

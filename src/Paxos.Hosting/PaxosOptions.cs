@@ -82,6 +82,12 @@ public sealed class PaxosOptions
     /// </summary>
     public bool UseSleepingScheduler { get; set; }
 
+    /// <summary>
+    /// True: the app shuts down when <see cref="PaxosExtension.WhenQuarantined"/> completes, for example because Akka.Cluster has removed
+    /// it. Let a supervisor restart the app.
+    /// </summary>
+    public bool? ExitOnQuarantine { get; set; }
+
     /// <summary>The app's state machines, and other settings that a configuration file cannot express.</summary>
     public PaxosSetup? Setup { get; set; }
 
@@ -97,6 +103,7 @@ public sealed class PaxosOptions
         ("discovery", Discovery?.ToSettings()),
         ("cluster-role", ClusterRole),
         ("healing", Healing?.ToSettings()),
+        ("quarantine", Hocon.Quarantine(ExitOnQuarantine)),
         ("single-node", SingleNode),
         ("temporary-data", TemporaryData),
         ("address", Address),

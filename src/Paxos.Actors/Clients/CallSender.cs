@@ -91,7 +91,7 @@ internal sealed class CallSender(
     {
         if (RepeatFor(member, call, now) is not { } copy)
             return;
-        call.IsHedged = true;
+        call.Hedge = (member.Address, now);
         var message = NewWithCalls();
         message.Items.Add(copy);
         Send(message, member, (ulong)now.TotalMilliseconds);
@@ -170,7 +170,7 @@ internal sealed class CallSender(
         ICanTell target = place == receptionist.Path.Address
             ? receptionist
             : context.ActorSelection($"{place}/user/{ReceptionistActor.Name}");
-        target.Tell(new Calls(message), context.Self);
+        (members.Links.CourierTo(place) ?? target).Tell(new Calls(message), context.Self);
     }
 
     private Proto.Calls NewWithCalls()

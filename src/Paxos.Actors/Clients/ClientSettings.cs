@@ -19,7 +19,7 @@ internal sealed class ClientSettings
 
     /// <exception cref="PaxosConfigurationException">A setting is wrong. The message names it.</exception>
     public ClientSettings(ActorSystem system, Config section)
-        : this(system, section, system.Settings.Config.GetConfig("paxos.log"))
+        : this(system, section, system.Settings.Config.GetConfig("paxos"))
     {
         Discovery = AddressSource.ForClient(system, discovery);
         // A node checks its certificate itself.
@@ -27,7 +27,7 @@ internal sealed class ClientSettings
             system.Log.Warning("Members with the same authority would refuse the connections of this app, because {0}.", problem);
     }
 
-    private ClientSettings(ActorSystem system, Config section, Config logSection)
+    private ClientSettings(ActorSystem system, Config section, Config paxos)
     {
         StartCheck.RefuseArtery(system.Settings.Config);
         if (((ExtendedActorSystem)system).Provider.DefaultAddress is { Host: null })
@@ -53,7 +53,8 @@ internal sealed class ClientSettings
         MaxInFlightBytes = reader.AtLeastOne("max-in-flight-bytes");
         PingInterval = reader.Duration("ping-interval");
         SilentAfter = reader.Duration("silent-after");
-        var log = new SettingReader(logSection, "paxos.log");
+        Quarantine = new QuarantineSettings(new SettingReader(paxos, "paxos"));
+        var log = new SettingReader(paxos.GetConfig("log"), "paxos.log");
         SessionMaxInFlight = log.AtLeastOne("session-max-in-flight");
         if (SilentAfter <= PingInterval)
             throw reader.Wrong("silent-after", "must be longer than paxos.client.ping-interval. Otherwise a member that answers would count as silent");
@@ -70,6 +71,8 @@ internal sealed class ClientSettings
 
     /// <summary>The token of the user for whom this app calls. Empty: the user has the app's certificate.</summary>
     public string Token { get; }
+
+    public QuarantineSettings Quarantine { get; }
 
     public bool RefusesOtherClusters { get; }
 
@@ -90,6 +93,6 @@ internal sealed class ClientSettings
     public static void Check(ActorSystem system)
     {
         var config = system.Settings.Config.WithFallback(PaxosSettings.Defaults());
-        _ = new ClientSettings(system, config.GetConfig(Path), config.GetConfig("paxos.log"));
+        _ = new ClientSettings(system, config.GetConfig(Path), config.GetConfig("paxos"));
     }
 }

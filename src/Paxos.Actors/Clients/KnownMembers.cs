@@ -19,7 +19,12 @@ internal sealed class KnownMembers(ActorSystem system, ClientSettings settings)
     // The members, as the home member has last listed them.
     private (IList<string> Texts, List<Address> Addresses) listed = ([], []);
 
-    public PeerLinks Links { get; } = new((ExtendedActorSystem)system, ReceptionistActor.Name, Platform.Of(system).Connections);
+    public PeerLinks Links { get; } = new(
+        (ExtendedActorSystem)system, ReceptionistActor.Name, Platform.Of(system).Connections, bypasses: settings.Quarantine.Bypasses);
+
+    /// <summary>Names the quarantines that keep this client from members. Null: there is none.</summary>
+    public string? QuarantineProblem =>
+        Links.Quarantines.Where(each => !each.IsBypassed).ToList() is [_, ..] found ? string.Join(' ', found) : null;
 
     public IEnumerable<Address> All => contacts.Union(discovered).Union(listed.Addresses);
 

@@ -29,9 +29,8 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     private readonly CallSender sender;
     private readonly CallRetries retries;
     private readonly ILoggingAdapter log = Context.GetLogger();
-    private readonly LogThrottle outages = new(LogThrottle.TenMinutes, Context.GetLogger(), () => Context.System.Scheduler.MonotonicClock);
+    private readonly ClientOutages outages;
     private readonly LogThrottle strangers = new(LogThrottle.TenMinutes, line => Context.GetLogger().Error("{0}", line), () => Monotonic);
-    private TimeSpan servedAt = Monotonic;
 
     // The last tick at which the member answered and knew the leader.
     private TimeSpan settledAt = Monotonic;
@@ -42,6 +41,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     {
         (this.settings, this.cluster) = (settings, cluster);
         members = new KnownMembers(Context.System, settings);
+        outages = new ClientOutages(Context.System, settings, members, log);
         pending = new PendingCalls(settings);
         routes = new ServiceRoutes(settings, cluster);
         sender = new CallSender(Context, settings, cluster, members, pending, routes);
@@ -65,6 +65,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         Tls.Of(Context.System)?.AddRule(peer => new NodeRule(
             peer, (host, port, nodes) => nodes.Count == 0 && members.Links.HasOneTo(host, port) ? "a member" : null));
         Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
+        Context.System.EventStream.Subscribe(Self, typeof(BypassEnded));
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TimeSpan.Zero, TickInterval);
     }
 
@@ -93,7 +94,11 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
             case Replies { Content: var replies } when replies.Caller == sender.Number:
                 OnReplies(replies, Sender);
                 break;
-            case DisassociatedEvent gone:
+            case BypassEnded ended:
+                members.At(ended.Peer).ForEach(OnGone);
+                break;
+            // While a bypass is active, the app's own messages keep causing this event.
+            case DisassociatedEvent gone when members.Links.CourierTo(gone.RemoteAddress) is null:
                 members.At(gone.RemoteAddress).ForEach(OnGone);
                 break;
             case Discovered found:
@@ -105,7 +110,8 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         }
         if (message is not Flush)
             FlushSoon();
-        cluster.Missing = Home is null ? KnownCluster.NoMember : Home.Leader is null ? "The cluster has no leader." : null;
+        cluster.Missing = Home is null ? outages.Quarantines ?? KnownCluster.NoMember
+            : Home.Leader is null ? "The cluster has no leader." : null;
     }
 
     private void OnCall(PendingCall call)
@@ -200,7 +206,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     // The client stays as long as a member of its own cluster answers, so a stale contact does no harm.
     private bool TryMoveTo(Lineage? other, Address member, bool serves)
     {
-        if (settings.RefusesOtherClusters || Home is not null || !serves || Monotonic - servedAt <= settings.SilentAfter)
+        if (settings.RefusesOtherClusters || Home is not null || !serves || !outages.IsLasting)
         {
             strangers.Warn($"The node at {member} belongs to another cluster than the one that this app uses, and is ignored.");
             return false;
@@ -239,7 +245,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 
     private void OnTick()
     {
-        LogOutage();
+        outages.OnTick(Home);
         while (pending.TakeExpired(Monotonic) is { } expired)
             Expire(expired);
         sender.Requeue();
@@ -263,7 +269,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 
     private void Expire(PendingCall call)
     {
-        var problem = Home is null ? members.DiscoveryProblem : null;
+        var problem = outages.Quarantines ?? (Home is null ? members.DiscoveryProblem : null);
         if (call.Refusal is { } refusal && call.SentTo is null)
             call.Complete(refusal);
         else
@@ -277,25 +283,6 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         Leave(address, isFailing: true);
         if (hadCalls)
             PingContacts();
-    }
-
-    private void LogOutage()
-    {
-        const string Key = "no member";
-        if (Home is not null)
-        {
-            servedAt = Monotonic;
-            var address = Home.Address.Host is null ? members.PlaceOf(Home.Address) : Home.Address;
-            if (outages.End(Key))
-                log.Info("The member at {0} answers, and gets the calls.", address);
-        }
-        else if (Monotonic - servedAt > settings.SilentAfter)
-        {
-            var known = string.Join(", ", members.All);
-            outages.Warn($"No member of the cluster answers. The contacts are {(known is "" ? "unknown" : known)}.", Key);
-            if (members.DiscoveryProblem is { } problem)
-                outages.Warn(problem, problem);
-        }
     }
 
     private void PingContacts()

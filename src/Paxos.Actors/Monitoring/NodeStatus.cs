@@ -18,8 +18,7 @@ public enum NodeState
     Refused,
 
     /// <summary>
-    /// The data are damaged or unreadable, the node has met an error that it cannot repair, the other members have quarantined the actor
-    /// system, or it has stopped.
+    /// The data are damaged or unreadable, the node has met an error that it cannot repair, or the actor system has stopped.
     /// </summary>
     Failed,
 }

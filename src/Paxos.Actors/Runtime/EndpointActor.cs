@@ -189,10 +189,6 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
                 CleanUp.Try(directory.OldCopy.Save);
                 StopTakingPart(NodeState.Refused, found.Reason);
                 break;
-            case Quarantined quarantined when node.Board.State is not (NodeState.Refused or NodeState.Failed):
-                StopTakingPart(NodeState.Failed, quarantined.Reason);
-                node.Board.Quarantined.TrySetResult(quarantined.Reason);
-                break;
         }
         groups.CarryOut();
     }

@@ -111,6 +111,7 @@ public sealed class PaxosSettings
         RegisterGroups = read.Number("registers.groups", 1, MaxRegisterGroups);
         var segments = read.Number("registers.group-segments", 0, KeyLayout.MaxSegments);
         KeyLayout = new KeyLayout(RegisterGroups, RegisterGroups == 1 ? 0 : segments);
+        Quarantine = new QuarantineSettings(read);
         KeepsLeases = read.Flag("leases");
         QuotaBytes = read.BytesOrAuto("quota-bytes") ?? Math.Max(1, Buffers.Budget.StateBytes);
         Protocol = CheckProtocol("protocol", read.Text("protocol"));
@@ -229,6 +230,8 @@ public sealed class PaxosSettings
     public int RegisterGroups { get; }
 
     internal KeyLayout KeyLayout { get; }
+
+    internal QuarantineSettings Quarantine { get; }
 
     /// <summary>True if this node keeps leases, locks and elections.</summary>
     public bool KeepsLeases { get; }

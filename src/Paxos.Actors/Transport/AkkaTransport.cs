@@ -47,7 +47,8 @@ internal sealed class AkkaTransport : ITransport
         platform = Platform.Of(system);
         filter = system.Settings.Setup.Get<EnvelopeFilter>().Value;
         var read = new SettingReader(system.Settings.Config.GetConfig("paxos"), "paxos");
-        links = new PeerLinks(system, EndpointName, platform.Connections, new LinkTest(TestAsync, TestInterval(read)));
+        links = new PeerLinks(
+            system, EndpointName, platform.Connections, new LinkTest(TestAsync, TestInterval(read)), new QuarantineSettings(read).Bypasses);
         // The endpoint does not exist yet, so it gets no message that was not checked.
         Tls.Of(system)?.AddRule(certificate => new NodeRule(certificate, OwnerOf, hasUsers));
         silentAfterMs = (long)read.Duration("silent-after").TotalMilliseconds;
@@ -55,6 +56,10 @@ internal sealed class AkkaTransport : ITransport
         var log = Logging.GetLogger(system, typeof(AkkaTransport));
         drops = new LogThrottle(LogThrottle.TenMinutes, log, () => platform.Time.GetElapsedTime(0));
     }
+
+    public bool BypassesQuarantines => links.Bypasses;
+
+    public Quarantine? QuarantineWith(NodeId node) => places.GetValueOrDefault(node)?.Link.Quarantine.Current;
 
     public void Start(NodeId self, IActorRef endpoint)
     {
@@ -86,6 +91,7 @@ internal sealed class AkkaTransport : ITransport
         if (!places.TryGetValue(heartbeat.From.Id, out var place))
             return;
         place.Bundler.IsUnderstood = heartbeat.TakesBundles;
+        place.Link.Quarantine.MayBypass = ((Heartbeat)heartbeat.Message).BypassesQuarantines;
         ownAddresses[heartbeat.From.Id] = ((Heartbeat)heartbeat.Message).Address;
     }
 

@@ -41,6 +41,7 @@ internal static class FormationFormat
             Obstacle = heartbeat.Obstacle ?? "",
             IsPreferred = heartbeat.IsPreferred,
             IsUnready = heartbeat.IsUnready,
+            BypassesQuarantines = heartbeat.BypassesQuarantines,
             CursorSource = heartbeat.Cursor is { } cursor ? BasicFormat.ToProto(cursor.Source) : null,
             CursorPosition = heartbeat.Cursor?.Position ?? 0,
             Current = hello.Current is { } current ? UnsafeByteOperations.UnsafeWrap(current.Encode().Bytes) : ByteString.Empty,
@@ -90,7 +91,8 @@ internal static class FormationFormat
         proto.Obstacle is "" ? null : proto.Obstacle,
         proto.IsPreferred,
         proto.CursorSource is { } source ? new(BasicFormat.FromProto(source), proto.CursorPosition) : null,
-        proto.IsUnready);
+        proto.IsUnready,
+        proto.BypassesQuarantines);
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {

@@ -21,6 +21,7 @@ namespace Paxos.Actors.Wire;
 /// <param name="IsPreferred">True if the sender's own settings name it as a preferred leader.</param>
 /// <param name="Cursor">How far the sender has replicated the receiver's store. Null: it has no open store.</param>
 /// <param name="IsUnready">True if the sender must not be handed a leadership. Elections ignore it.</param>
+/// <param name="BypassesQuarantines">True if the sender can reach the receiver in spite of a quarantine.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -43,4 +44,5 @@ internal sealed record Heartbeat(
     string? Obstacle = null,
     bool IsPreferred = false,
     Protocol.SingleDecree.Cursor? Cursor = null,
-    bool IsUnready = false) : Message;
+    bool IsUnready = false,
+    bool BypassesQuarantines = false) : Message;

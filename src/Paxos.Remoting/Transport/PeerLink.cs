@@ -37,8 +37,10 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
 
     public Address Address => address;
 
+    public LinkQuarantine Quarantine { get; } = new(address, time);
+
     /// <summary>False: the link drops almost all messages.</summary>
-    public bool IsOpen => isOpen;
+    public bool IsOpen => isOpen || Quarantine.Courier is not null;
 
     public bool HasAnswered => hasAnswered;
 
@@ -50,7 +52,9 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
 
     public void Tell(object message, IActorRef? sender)
     {
-        if (isOpen || TryHold(message, sender))
+        if (Quarantine.Courier is { } courier)
+            courier.Tell(message, sender);
+        else if (isOpen || TryHold(message, sender))
             target.Tell(message, sender);
     }
 
@@ -80,8 +84,19 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
             (hasAnswered, isOpen) = (false, false);
     }
 
+    public void OnBypassEnded()
+    {
+        lock (gate)
+        {
+            // The pauses keep growing if the bypass never connects.
+            if (Quarantine.Courier is not null)
+                (Quarantine.Courier, isOpen, pauseMs, closedUntil) = (null, false, 0, 0);
+        }
+    }
+
     public void OnAssociated()
     {
+        Quarantine.OnAssociation(isUp: true);
         lock (gate)
         {
             associatedAt = Now;
@@ -92,6 +107,7 @@ internal sealed class PeerLink(Address address, ICanTell target, TimeProvider ti
 
     public void OnEnded()
     {
+        Quarantine.OnAssociation(isUp: false);
         lock (gate)
         {
             if (Now - associatedAt >= StableMs)

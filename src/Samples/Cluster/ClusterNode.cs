@@ -81,6 +81,7 @@ internal static class ClusterNode
                 options.Node = $"{node}";
                 options.Members = Ports.Voters.ToDictionary(voter => $"{voter}", voter => $"127.0.0.1:{ports.Public(voter)}");
                 options.Bootstrap = true;
+                options.ExitOnQuarantine = true;
                 options.DataDirectory = Path.Combine(directory, $"{node}");
             });
         }
@@ -93,7 +94,6 @@ internal static class ClusterNode
             });
         }
         QuickTakeover.Configure(akka);
-        ExitOnQuarantine.Configure(akka);
 
         var writer = $"{node} {Environment.ProcessId}";
         var (lease, retry) = (new PaxosLeaseOption(), TimeSpan.FromSeconds(1));

@@ -25,10 +25,11 @@ internal static class Bank
             .WithRemoting("10.0.0.1", 4053)
             .WithPaxos(options =>
             {
+                options.ExitOnQuarantine = exitsOnQuarantine;
                 if (isByRole)
                     (options.ClusterRole, options.Founders, options.Healing) = ("consensus", ["bank-0"], new() { Voters = 3 });
             })
-            .WithRecipesOfSample(exitsOnQuarantine)
+            .WithRecipesOfSample()
             .WithClustering(new ClusterOptions
             {
                 SeedNodes = ["akka.tcp://bank@10.0.0.1:4053"],
@@ -50,11 +51,9 @@ internal static class Bank
                     LeaseRetryInterval = TimeSpan.FromSeconds(1),
                 }));
 
-    private static AkkaConfigurationBuilder WithRecipesOfSample(this AkkaConfigurationBuilder akka, bool exitsOnQuarantine)
+    private static AkkaConfigurationBuilder WithRecipesOfSample(this AkkaConfigurationBuilder akka)
     {
         Paxos.Samples.Cluster.QuickTakeover.Configure(akka);
-        if (exitsOnQuarantine)
-            Paxos.Samples.Cluster.ExitOnQuarantine.Configure(akka);
         return akka;
     }
 }

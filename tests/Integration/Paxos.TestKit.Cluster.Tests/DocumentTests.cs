@@ -10,7 +10,6 @@ public sealed class DocumentTests
 
     [Theory]
     [InlineData("QuickTakeover.cs")]
-    [InlineData("ExitOnQuarantine.cs")]
     public void Each_recipe_of_the_guide_is_the_tested_one(string file)
     {
         var body = Read($"src/Samples/Cluster/{file}").Split('\n')

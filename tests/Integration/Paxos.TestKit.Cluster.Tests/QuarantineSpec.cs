@@ -3,7 +3,6 @@ using Akka.Cluster;
 using Akka.Cluster.Sharding;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Hosting;
-using NodeState = Paxos.Actors.Monitoring.NodeState;
 
 namespace Paxos.TestKit.AkkaCluster.Tests;
 
@@ -16,7 +15,7 @@ public sealed class QuarantineSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task An_app_that_ignores_the_quarantine_stays_up_without_its_voter(bool isByRole) => VirtualTime.RunAsync(async () =>
+    public Task An_app_that_ignores_the_quarantine_votes_when_it_has_ended(bool isByRole) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartBankAsync(isByRole, exitsOnQuarantine: false);
 
@@ -25,7 +24,9 @@ public sealed class QuarantineSpec
 
         Assert.Same(quarantined, cluster.System("c"));
         Assert.Equal(3, Cluster.Get(cluster.System("a")).State.Members.Count(member => member.Status == MemberStatus.Up));
-        Assert.Equal(NodeState.Failed, cluster["c"].Status.State);
+        Assert.Empty(cluster["c"].Status.Notices);
+        await cluster.CrashAsync("b");
+        Assert.Equal("blue", await cluster["c"].DecideAsync("color", "blue"));
     });
 
     [Theory]

@@ -42,10 +42,9 @@ public sealed class ReadmeTests
                 blocks[3],
                 blocks[4],
                 blocks[5],
-                blocks[6],
                 Manual.Blocks("docs/operations/self-healing.md")[0],
                 "});",
-                blocks[7]));
+                blocks[6]));
     }
 
     [Fact]

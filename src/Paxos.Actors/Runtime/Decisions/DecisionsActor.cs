@@ -256,6 +256,8 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
             repairing.Remove(ended.Request.Name);
         else if (response is Decision.Failed { Range: null } failed && node.Board.Decisions.Known?.IsHole(failed.Name) == true)
             response = failed with { Message = LostValue(failed.Name) };
+        else if (response is Decision.Failed { Failure: Decision.Failure.NoQuorum or Decision.Failure.OutcomeUnknown } unanswered)
+            response = unanswered with { Message = unanswered.Message + node.Board.Reported.QuarantineCause };
         Reply(ended.Caller, response);
     }
 

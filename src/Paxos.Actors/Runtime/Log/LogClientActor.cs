@@ -339,7 +339,8 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
                 break;
             case CallUnknown m when commands.Remove(m.CallId, out var command):
                 command.Done.Fail(new OutcomeUnknownException(
-                    "The command was sent, but no answer came in time. It may have been applied, or may be applied later."));
+                    "The command was sent, but no answer came in time. It may have been applied, or may be applied later."
+                    + node.Board.Reported.QuarantineCause));
                 break;
             case ReadReady m when reads.Remove(m.CallId, out var read):
                 node.Board.Reported.Calls.Read(read.Since);
@@ -394,9 +395,12 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
                 NotAppliedReason.Overloaded, "This node has not caught up with the log in time. Its status and its log may say why.")
             : NotApplied(reason);
 
-    private static NotAppliedException NotApplied(CallRejection reason) => reason == CallRejection.Overloaded
+    private NotAppliedException NotApplied(CallRejection reason) => reason == CallRejection.Overloaded
         ? new NotAppliedException(NotAppliedReason.Overloaded, "Too many calls are in progress (paxos.log.max-in-flight, max-in-flight-bytes, queue-bytes). Try again later.")
-        : new NotAppliedException(NotAppliedReason.NoQuorum, "There is no leader, or the leader is unreachable. Nothing was proposed. Check that enough nodes are up.");
+        : new NotAppliedException(
+            NotAppliedReason.NoQuorum,
+            "There is no leader, or the leader is unreachable. Nothing was proposed. Check that enough nodes are up."
+            + node.Board.Reported.QuarantineCause);
 
     private sealed record CheckVersions : INoSerializationVerificationNeeded
     {

@@ -496,6 +496,7 @@ internal sealed class FormationActor : JournaledActor
             : null,
         AssumedSettings: directory.AssumedSettings.Content,
         Obstacle: Node.Board.Decisions.Obstacle,
+        BypassesQuarantines: Node.Remote?.BypassesQuarantines == true,
         IsUnready: Node.Board.IsUnready,
         IsPreferred: Peers.Preferred.Includes(Node.Self.Id),
         Cursor: formation.Newest?.FindOrEvicted(peer) is { } member && Node.Board.Decisions.Known is { } known

@@ -1,67 +1,67 @@
 using Akka.Actor;
-using Akka.Remote;
+using Akka.Event;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
-using Paxos.Actors.State;
 using Paxos.Actors.Transport;
 using Paxos.Protocol;
+using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
-internal sealed record Quarantined(string Reason) : INoSerializationVerificationNeeded;
-
-/// <summary>
-/// Tells its parent if members have quarantined this actor system and no quorum is left. This happens if Akka.Cluster has removed it.
-/// </summary>
+/// <summary>Shows the quarantines between this node and other members, and asks the host for a restart if they leave no quorum.</summary>
+/// <remarks>The node keeps running, because to Paxos a quarantine is only lost messages.</remarks>
 internal sealed class QuarantineWatch(NodeContext node) : UntypedActor, IWithTimers
 {
-    private readonly SortedSet<NodeId> quarantinedBy = [];
+    private const string Advice = "Restart this node: a new actor system is accepted again.";
+
+    private TimeSpan? refusedSince;
+    private TimeSpan? cutOffSince;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
+    private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+
+    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(Quarantine));
 
     protected override void OnReceive(object message)
     {
-        switch (message)
+        var all = new SortedDictionary<NodeId, Quarantine>();
+        foreach (var peer in node.Status.Read().Peers)
         {
-            // Akka.Remote repeats this event with each attempt to reach the member.
-            case ThisActorSystemQuarantinedEvent { RemoteAddress: var address } when MemberAt(address) is { } member:
-                quarantinedBy.Add(member);
-                if (!Timers.IsTimerActive(Check.Instance))
-                    CheckLater();
-                break;
-            case Check when node.Board.Logs.All.All(log => node.Board.HasHeartbeatsOfQuorum(log.State, node.Self)):
-                quarantinedBy.Clear();
-                break;
-            case Check when node.Board.Logs.All.All(OthersAreEnough):
-                // The other members are down, and may come back.
-                CheckLater();
-                break;
-            case Check:
-                Context.Parent.Tell(new Quarantined(
-                    $"These members accept no messages from this actor system any more: {string.Join(", ", quarantinedBy)}. No quorum is left. This happens, "
-                    + "for example, if Akka.Cluster has removed it. Restart this node: a new actor system is accepted again."));
-                break;
+            if (node.Remote?.QuarantineWith(peer.Id) is { } quarantine)
+                all.Add(peer.Id, quarantine);
+        }
+        List<NodeId> refusing = [.. all.Keys.Where(peer => all[peer].IsByPeer)];
+        List<NodeId> cutOff = [.. all.Keys.Where(peer => !node.Board.Hearing.Hears(peer))];
+        var cause = string.Concat(cutOff.Select(peer => $" {all[peer]}"));
+        node.Board.Reported.Quarantines = [.. all.Select(each => $"Node {each.Key}: {each.Value}")];
+        node.Board.Reported.QuarantineCause = cause;
+        if (all.Count > 0)
+            Timers.StartSingleTimer(Tick.Instance, Tick.Instance, node.Settings.HeartbeatInterval);
+
+        refusedSince = LeaveNoQuorum(refusing) ? refusedSince ?? Now : null;
+        cutOffSince = LeaveNoQuorum(cutOff) ? cutOffSince ?? Now : null;
+        // Even if a bypass works. Apps rely on this restart, because it ends the quarantine of their own actors.
+        if (Now - refusedSince >= node.Settings.SilentAfter)
+        {
+            AskForRestart(
+                $"These members accept no messages from this actor system any more: {string.Join(", ", refusing)}. The others do not "
+                + $"form a quorum. This happens, for example, if Akka.Cluster has removed it. {Advice}");
+        }
+        else if (Now - cutOffSince >= QuarantineExit.Patience)
+        {
+            AskForRestart($"Quarantines leave this node no quorum.{cause} {Advice}");
         }
     }
 
-    // Waits, because a member that was heard a moment ago still counts as heard.
-    private void CheckLater() => Timers.StartSingleTimer(Check.Instance, Check.Instance, node.Settings.SilentAfter);
+    // Members that are down count as present, because they may come back.
+    private bool LeaveNoQuorum(List<NodeId> lost) => lost.Count > 0 && node.Board.Logs.Open.Any(log =>
+        log.State.InForce?.Configuration.IsQuorumHeard(node.Self.Id, other => !lost.Contains(other)) != true);
 
-    private bool OthersAreEnough(LogGroup log) =>
-        log.State.InForce is { Configuration: var configuration } && configuration.IsQuorumHeard(node.Self.Id, other => !quarantinedBy.Contains(other));
-
-    private NodeId? MemberAt(Address address)
+    private void AskForRestart(string reason)
     {
-        var reachable = AkkaTransport.Reachable(Context.System, address);
-        return node.Status.Read().Groups
-            .SelectMany(group => group.Voters.Concat(group.Learners))
-            .FirstOrDefault(member => AkkaTransport.AddressIn(Context.System, member.Address) == reachable)?.Id;
-    }
-
-    private sealed record Check : INoSerializationVerificationNeeded
-    {
-        public static readonly Check Instance = new();
+        if (!node.Board.Current.IsFinal && node.Board.Quarantined.TrySetResult(reason))
+            Context.GetLogger().Error("{0}", reason);
     }
 
     public static Props Props(NodeContext node) => Akka.Actor.Props.Create(() => new QuarantineWatch(node));

@@ -33,7 +33,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             PreferredLeaders = board.Peers.Preferred.Named,
             Notices = now.State is NodeState.Refused or NodeState.Failed
                 ? []
-                : [.. NoticesOfJournal(), .. board.Reported.Notices, .. board.Reported.Damage.Notices,
+                : [.. NoticesOfJournal(), .. board.Reported.Notices, .. board.Reported.Quarantines, .. board.Reported.Damage.Notices,
                     .. NoticesOfDecisions(), .. NoticesOfLeaders(), .. OfLogs()],
         };
 

@@ -17,6 +17,12 @@ internal sealed class ReportedNodeState(TimeProvider time)
     /// <inheritdoc cref="Storage.JournalNumber.Warnings"/>
     public IReadOnlyList<string> JournalWarnings { get; set; } = [];
 
+    /// <summary>A notice for each quarantine between this node and a member.</summary>
+    public IReadOnlyList<string> Quarantines { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
+    /// <summary>Ends the error of a call that has reached no quorum. Empty unless a quarantine keeps this node from a member.</summary>
+    public string QuarantineCause { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = "";
+
     /// <summary>Why the node cannot write the members to its journal. Null: it can.</summary>
     public string? UnwrittenMembers { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
+using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
@@ -58,7 +59,8 @@ public sealed class SickMemberSpec
             LongestGapAsync(end, () => ofMachine.ApplyAsync(0), pause),
             LongestGapAsync(end, () => client.DecideAsync($"d{names++}", "v"), pause),
             LongestGapAsync(end, () => client.ListDecisionsAsync("d", limit: 1), pause),
-            LongestGapAsync(end, () => Task.WhenAll(client.WaitForDecisionAsync($"w{++names}"), member.DecideAsync($"w{names}", "")), pause),
+            LongestGapAsync(end, () => Task.WhenAll(
+                client.WaitForDecisionAsync($"w{++names}", end.Token), member.DecideAsync($"w{names}", "v")), pause),
             LongestGapAsync(end, async () => seen.Add(await NextPutAsync(watch)), TimeSpan.Zero));
         await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(500 + VirtualTime.Random.Next(250)));
         var hasHappened = await InfectAsync(cluster, sickness);
@@ -152,18 +154,15 @@ public sealed class SickMemberSpec
         cluster.System(node).ActorSelection($"/user/paxos/log-{group}").Tell(new ReplicaStopped("planted"));
 
     // The public transfer moves all groups.
-    private static Task LeadAsync(SimulatedCluster cluster, string node, string group) => cluster.UntilAsync(
-        () =>
+    private static async Task LeadAsync(SimulatedCluster cluster, string node, string group)
+    {
+        while (await cluster.LeaderAsync(group: group) is var leader && leader != node)
         {
-            var leader = $"{cluster["c"].Status.Groups.Single(each => each.Group == group).Leader}";
-            if (leader != node && cluster.Up.Contains(leader))
-            {
-                cluster.System(leader).ActorSelection($"/user/paxos/log-{group}")
-                    .Tell(new Delivery(new NodeId(leader), "", new Transfer(0, new NodeId(node))));
-            }
-            return leader == node;
-        },
-        $"{node} leads {group}");
+            cluster.System(leader).ActorSelection($"/user/paxos/log-{group}")
+                .Tell(new Delivery(new NodeId(leader), "", new Transfer(0, new NodeId(node))));
+            await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(100));
+        }
+    }
 
     // Makes node a sick, and returns a check that the fault has happened.
     private static async Task<Func<bool>> InfectAsync(SimulatedCluster cluster, string sickness)
@@ -179,7 +178,7 @@ public sealed class SickMemberSpec
                 return () => disk.Failures > 0;
             case "slow disk" or "hanging disk":
                 disk.Slow(TimeSpan.FromSeconds(sickness is "slow disk" ? 2 : 300));
-                return () => cluster["a"].Status.Groups[1].Applied < cluster["b"].Status.Groups[1].Applied;
+                return () => cluster["b"].Status.Groups[1].Lags[new NodeId("a")] > 2;
             case "stopped replica":
                 StopReplica(cluster, "a", "count");
                 return () => cluster["a"].Status.Groups[1].IsStopped;

@@ -75,7 +75,7 @@ public sealed class OutageSpec : IAsyncLifetime, IDisposable
     [Fact]
     public async Task A_quarantined_node_does_not_fill_the_logs()
     {
-        await StartAllAsync();
+        await StartAllAsync("paxos.quarantine.bypass = off");
         Listener.Begin(systems["a"], logged);
         Listener.Begin(systems["c"], logged);
         var remoting = (IRemoteActorRefProvider)((ExtendedActorSystem)systems["a"]).Provider;

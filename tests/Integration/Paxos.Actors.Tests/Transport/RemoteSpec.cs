@@ -77,7 +77,7 @@ public sealed class RemoteSpec
     [Theory]
     [InlineData("127.0.0.1")]
     [InlineData("localhost")]
-    public async Task A_node_that_the_others_have_quarantined_fails_and_takes_part_again_in_a_new_actor_system(string hostOfOthers)
+    public async Task A_node_that_the_others_have_quarantined_is_told_and_takes_part_again_in_a_new_actor_system(string hostOfOthers)
     {
         using var directory = new TemporaryDirectory();
         var ports = FreePorts.Take(3);
@@ -105,7 +105,7 @@ public sealed class RemoteSpec
             var reason = await nodes[2].WhenQuarantined;
 
             Assert.Contains("accept no messages from this actor system any more", reason, StringComparison.Ordinal);
-            Assert.Equal((NodeState.Failed, reason), (nodes[2].Status.State, nodes[2].Status.Reason));
+            Assert.Equal(NodeState.Running, nodes[2].Status.State);
             await systems[2].Terminate();
             systems[2] = Start("c", 2);
             await PaxosExtension.For(systems[2]).ReadyAsync();
