@@ -204,11 +204,16 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// </summary>
     /// <exception cref="OperationCanceledException">The wait was canceled. The message says what is missing.</exception>
     /// <exception cref="NotAppliedException">The node was refused or has failed, so it will never be ready.</exception>
-    public async Task ReadyAsync(CancellationToken ct = default)
+    public Task ReadyAsync(CancellationToken ct = default) => WaitUntilReadyAsync(() => Status, ct);
+
+    /// <summary>Waits like a readiness probe, see <see cref="NodeStatus.WithoutPendingGroups"/>.</summary>
+    internal Task ReadyWithoutPendingGroupsAsync(CancellationToken ct) => WaitUntilReadyAsync(() => Status.WithoutPendingGroups(), ct);
+
+    private async Task WaitUntilReadyAsync(Func<NodeStatus> status, CancellationToken ct)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50), Settings.Time);
         var told = "";
-        while (Status.Missing is { } missing)
+        while (status().Missing is { } missing)
         {
             if (node.Board is { State: NodeState.Refused or NodeState.Failed, Refusal: var (reason, message) })
                 throw new NotAppliedException(reason, message);

@@ -11,7 +11,7 @@ internal static class HostedStart
 {
     /// <remarks>Akka.Hosting does not pass on the token of the host's start, so this method follows the same two signals.</remarks>
     /// <exception cref="TimeoutException">The host's <c>StartupTimeout</c> has passed. The message says what is missing.</exception>
-    public static async Task WaitUntilReadyAsync(ActorSystem system)
+    public static async Task WaitUntilReadyAsync(ActorSystem system, bool ignoresPendingGroups)
     {
         var services = DependencyResolver.For(system).Resolver;
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
@@ -20,7 +20,10 @@ internal static class HostedStart
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, limit.Token);
         try
         {
-            await RegisteredGateway.PaxosOf(system)!.ReadyAsync(either.Token).ConfigureAwait(false);
+            var paxos = RegisteredGateway.PaxosOf(system)!;
+            await (ignoresPendingGroups && paxos is PaxosExtension node
+                ? node.ReadyWithoutPendingGroupsAsync(either.Token)
+                : paxos.ReadyAsync(either.Token)).ConfigureAwait(false);
         }
         catch (OperationCanceledException e)
         {

@@ -40,7 +40,7 @@ public static class PaxosHostingExtensions
             builder.AddHocon(Hocon.Section("akka.scheduler", ("implementation", SleepingScheduler)), HoconAddMode.Prepend);
         builder.AddStartup((system, _) => LogCostOfScheduler(system));
         return ClusterRole.In(builder.Configuration.Value) is ""
-            ? builder.WithPaxosExtension<PaxosExtensionProvider>(options.WaitUntilReady)
+            ? builder.WithPaxosExtension<PaxosExtensionProvider>(options.WaitUntilReady, options.WaitIgnoresPendingGroups)
             : builder.WithPaxosExtension<PaxosByRoleProvider>(options.WaitUntilReady);
     }
 
@@ -153,11 +153,12 @@ public static class PaxosHostingExtensions
     }
 
     // Akka.NET creates the extensions in this order.
-    private static AkkaConfigurationBuilder WithPaxosExtension<T>(this AkkaConfigurationBuilder builder, bool waitsUntilReady)
+    private static AkkaConfigurationBuilder WithPaxosExtension<T>(
+        this AkkaConfigurationBuilder builder, bool waitsUntilReady, bool ignoresPendingGroups = false)
         where T : IExtensionId
     {
         builder.WithExtension<T>().WithExtension<RegisteredGateway.Provider>().AddStartup((system, _) => HostedStop.Install(system));
-        return waitsUntilReady ? builder.AddStartup((system, _) => HostedStart.WaitUntilReadyAsync(system)) : builder;
+        return waitsUntilReady ? builder.AddStartup((system, _) => HostedStart.WaitUntilReadyAsync(system, ignoresPendingGroups)) : builder;
     }
 
     // An actor system has one setup of each type, but may be a node and a client.

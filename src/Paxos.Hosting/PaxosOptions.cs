@@ -77,6 +77,12 @@ public sealed class PaxosOptions
     public bool WaitUntilReady { get; set; }
 
     /// <summary>
+    /// True: <see cref="WaitUntilReady"/> does not wait for a state machine that was added to the cluster, while a majority of the voters
+    /// lacks it. A rollout can then add a machine. Calls of that machine fail until a majority has it.
+    /// </summary>
+    public bool WaitIgnoresPendingGroups { get; set; }
+
+    /// <summary>
     /// True: the actor system uses a scheduler that sleeps until a task is due, which saves most of an idle node's CPU time. It runs the
     /// app's timers too.
     /// </summary>

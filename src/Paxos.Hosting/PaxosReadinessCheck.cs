@@ -9,6 +9,7 @@ namespace Paxos.Hosting;
 /// Healthy if the node serves calls. Otherwise the description says what is missing. A node whose leader is being replaced gets a moment
 /// before the check fails. With <c>paxos.cluster-role</c>, the check is a read, because all nodes call the cluster as clients.
 /// </summary>
+/// <remarks>It ignores a new state machine while a majority of the voters lacks it, so that a rollout goes on.</remarks>
 public sealed class PaxosReadinessCheck : IAkkaHealthCheck
 {
     // An election takes less than this.
@@ -25,12 +26,12 @@ public sealed class PaxosReadinessCheck : IAkkaHealthCheck
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {
-            await paxos.ReadyAsync(patience.Token).ConfigureAwait(false);
+            await paxos.ReadyWithoutPendingGroupsAsync(patience.Token).ConfigureAwait(false);
             return HealthCheckResult.Healthy("The node serves calls.");
         }
         catch (Exception e) when (e is NotAppliedException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
-            return new HealthCheckResult(context.Registration.FailureStatus, paxos.Status.Missing ?? e.Message);
+            return new HealthCheckResult(context.Registration.FailureStatus, paxos.Status.WithoutPendingGroups().Missing ?? e.Message);
         }
     }
 

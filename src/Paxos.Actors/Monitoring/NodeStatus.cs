@@ -59,16 +59,27 @@ public sealed record NodeStatus(
     /// <summary>What the node still needs to be ready, and what to do. Null if it is ready.</summary>
     public string? Missing => Obstacle is { } obstacle ? string.Join(' ', Notices.Prepend(obstacle)) : null;
 
+    /// <summary>
+    /// Returns the status for a readiness probe. It leaves out each group that was added to the formed cluster, while a majority of the
+    /// voters lacks its state machine. Otherwise a rollout that waits for <see cref="IsReady"/> could never add one.
+    /// </summary>
+    public NodeStatus WithoutPendingGroups() => this with { Groups = [.. Groups.Where(group => !group.IsPending)] };
+
     private string? Obstacle => State switch
     {
         NodeState.Running when IsReady => null,
         NodeState.Running when Groups.FirstOrDefault(group => group.Reason is not null) is { Reason: { } reason } => reason,
-        NodeState.Running when Groups.All(group => group.QuorumConnected) => $"Node {Node} hears a quorum, but does not know a leader yet.",
+        NodeState.Running when Groups.All(group => group.QuorumConnected) =>
+            $"Node {Node} hears a quorum, but does not know a leader yet.{Pending}",
         NodeState.Running => $"Node {Node} does not hear a quorum of the voters.{Problems}",
         NodeState.Forming => $"Node {Node} takes no part yet. {Reason}",
         NodeState.Recovering => $"Node {Node} is reading its journal.",
         _ => Reason ?? $"Node {Node} takes no part.",
     };
+
+    private string Pending => Groups.FirstOrDefault(group => group is { IsPending: true, IsOptional: false }) is { } pending
+        ? $" Group {pending.Group} waits until a majority of the voters has its state machine."
+        : "";
 
     private string Problems => string.Concat(Peers.Select(peer =>
         peer.Conflict is not null ? $" {peer.Conflict}"
@@ -97,6 +108,9 @@ public sealed record GroupStatus(
 
     /// <summary>True if the node can be ready while this group has no leader.</summary>
     public bool IsOptional { get; init; }
+
+    /// <summary>See <see cref="NodeStatus.WithoutPendingGroups"/>.</summary>
+    internal bool IsPending { get; init; }
 
     /// <summary>The protocol that keeps the log of the group: one of <see cref="ProtocolNames"/>.</summary>
     public string Protocol { get; init; } = ProtocolNames.Paxos;

@@ -17,7 +17,8 @@ internal sealed class StatusRoutes(Func<NodeStatus> status)
     {
         Resource.Map(app, Status, Rule.User).GetAndHead(ReadAsync);
         Resource.Map(app, Live, Rule.Open).GetAndHead(SayLiveAsync);
-        Resource.Map(app, Ready, Rule.Open).GetAndHead(async context => NotReady(status()) ?? await WriteAsync(context, "ready\n"));
+        Resource.Map(app, Ready, Rule.Open)
+            .GetAndHead(async context => NotReady(status().WithoutPendingGroups()) ?? await WriteAsync(context, "ready\n"));
     }
 
     private async Task<Problem?> ReadAsync(HttpContext context)

@@ -50,6 +50,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             ? Read(log.Group, Logs.Membership.Board) with
             {
                 IsOptional = log.IsOptional,
+                IsPending = board.Reported.Rollout.IsPending(log, board),
                 Reason = log.IsOptional ? null : why,
                 Leader = null,
                 Ballot = Ballot.None,
@@ -59,7 +60,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
                 IsStopped = false,
                 Lags = ImmutableDictionary<NodeId, ulong>.Empty,
             }
-            : Read(log.Group, log.Board) with { IsOptional = log.IsOptional };
+            : Read(log.Group, log.Board) with { IsOptional = log.IsOptional, IsPending = board.Reported.Rollout.IsPending(log, board) };
 
         GroupStatus Read(GroupId group, LogBoard log)
         {

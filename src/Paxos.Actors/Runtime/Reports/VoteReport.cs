@@ -28,7 +28,7 @@ internal sealed class VoteReport(PaxosSettings settings, StatusBoard board, Memb
                 return behind;
             if (first.State is not { InForce.Configuration: var current } state || state.Leader == default)
                 return null;
-            var groups = board.Logs.All.Where(log => Runs(log, current))
+            var groups = board.Logs.All.Where(log => Runs(log, current) && !board.Reported.Rollout.IsPending(log, board))
                 .Select(log => (log.Group, log.State.WhyClosed is null ? log.State.InForce?.Configuration : null));
             return readiness.WhyNotReady(current, groups, board.Decisions.OpenEpoch, HasRecentHeartbeat);
         }

@@ -29,6 +29,8 @@ internal sealed class ReportedNodeState(TimeProvider time)
     /// <inheritdoc cref="NodeStatus.Healing"/>
     public HealingStatus? Healing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    public GroupRollout Rollout { get; init; } = new(isNewNode: false, added: []);
+
     public Func<long?>? JournalBytes { get; init; }
 
     /// <summary>Returns the free space on the disk of the data directory, in bytes. Null: it is unknown.</summary>
