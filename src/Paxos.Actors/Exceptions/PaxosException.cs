@@ -14,7 +14,7 @@ public enum NotAppliedReason
     /// <summary>No quorum of voters answered before the deadline.</summary>
     NoQuorum,
 
-    /// <summary>This node is not a member of the cluster. Ask another node.</summary>
+    /// <summary>This node is not a member of the cluster, has failed, or has stopped its replica. Ask another node.</summary>
     NotMember,
 
     /// <summary>The nodes of a new cluster have not all found each other yet.</summary>

@@ -11,6 +11,7 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
     public const string Overloaded = Prefix + "overloaded";
     public const string NoLeader = Prefix + "no-leader";
     public const string NotMember = Prefix + "not-member";
+    public const string NotReady = Prefix + "not-ready";
     public const string Forming = Prefix + "forming";
     public const string Absent = Prefix + "absent";
     public const string Mismatch = Prefix + "version-mismatch";

@@ -42,7 +42,7 @@ internal sealed class StatusRoutes(Func<NodeStatus> status)
 
     private static Problem? NotReady(NodeStatus status) => status.Missing is not { } missing ? null : status.State switch
     {
-        NodeState.Running when status.Groups.Any(group => group.Reason is not null) => Problem.Unavailable(Problem.NotMember, missing),
+        NodeState.Running when status.Groups.Any(group => group.Reason is not null) => Problem.Unavailable(Problem.NotReady, missing),
         NodeState.Running or NodeState.Recovering => Problem.Unavailable(Problem.NoLeader, missing),
         NodeState.Forming => Problem.Unavailable(Problem.Forming, missing),
         _ => Problem.Unavailable(Problem.NotMember, missing),

@@ -265,6 +265,7 @@ public sealed class HttpServerTests : IAsyncLifetime, IDisposable
         using var ready = await http.GetAsync("/health/ready");
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.StatusCode);
+        Assert.Contains("not-ready", await ready.Content.ReadAsStringAsync());
         Assert.Contains("it is not deterministic", await ready.Content.ReadAsStringAsync());
     }
 
