@@ -342,8 +342,9 @@ internal sealed class Formation
         if (known == default)
         {
             strangers[from.Id] = from;
-            return $"Node {Name(from)} is not one of the members {Describe(Current!)}. To add it, keep its data directory, "
-                + "start it with a new, empty one and --join, and run 'paxos members add'.";
+            return $"Node {Name(from)} is not one of the members {Describe(Current!)}. " + (hello.Genesis is null
+                ? "To add it, keep its data directory, start it with a new, empty one and --join, and run 'paxos members add'."
+                : "It has been a member. If it was removed, stop its process.");
         }
         if (known != from)
         {
