@@ -42,7 +42,7 @@ internal sealed class DecisionCalls(NodeContext node, IActorRef endpoint)
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            throw request is Decision.Decide ? NodeEnd.Unknown() : NodeEnd.Unanswered();
+            throw NodeEnd.NoAnswer(request is Decision.Decide, node.Board.Ended);
         }
     }
 

@@ -94,7 +94,7 @@ internal sealed class DecisionLists(NodeContext node, IActorRef endpoint, Func<s
         endpoint.Tell(question, ActorRefs.NoSender);
         return await node.Board.IsAnsweredAsync(answer, limit, ct).ConfigureAwait(false)
             ? await answer.ConfigureAwait(false)
-            : throw NodeEnd.Unanswered();
+            : throw NodeEnd.NoAnswer(changes: false, node.Board.Ended);
     }
 
     /// <summary>The ranges that one list has met. Its reads run in parallel.</summary>

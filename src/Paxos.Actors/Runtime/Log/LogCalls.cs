@@ -104,7 +104,7 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
         }
         catch (TimeoutException) when (!asked.Answered.IsCompleted)
         {
-            throw NodeEnd.Unanswered();
+            throw NodeEnd.NoAnswer(changes: false, group.Ended);
         }
     }
 
@@ -157,7 +157,7 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
         }
         catch (TimeoutException)
         {
-            throw NodeEnd.Unknown();
+            throw NodeEnd.NoAnswer(changes: true, group.Ended);
         }
     }
 }

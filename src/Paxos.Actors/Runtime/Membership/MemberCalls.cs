@@ -53,7 +53,7 @@ internal sealed class MemberCalls(ActorSystem system, IActorRef endpoint, PaxosS
         NodeEnd.ThrowIfEnded(board.Ended);
         endpoint.Tell(call);
         if (!await board.IsAnsweredAsync(done, settings.OperationTimeout * 2, ct).ConfigureAwait(false))
-            throw NodeEnd.Unknown();
+            throw NodeEnd.NoAnswer(changes: true, board.Ended);
         await done.ConfigureAwait(false);
     }
 
