@@ -25,9 +25,10 @@ internal sealed class FormationReport(
         node.Board.Reported.Notices = notices;
         // An app may have nothing but its log to show why no cluster forms.
         var waits = node.Settings.AutoJoin && node.Board.Current is { State: NodeState.Forming, Reason: { } reason } ? notices.Append(reason) : notices;
-        beats = waits.Distinct().ToDictionary(line => line, line => beats.GetValueOrDefault(line) + 1);
+        List<string> preferences = [.. node.Board.Peers.Preferred.Notices(formation.Newest)];
+        beats = waits.Union(preferences).ToDictionary(line => line, line => beats.GetValueOrDefault(line) + 1);
         foreach (var (line, _) in beats.Where(each => each.Value == BeatsUntilLogged))
-            log.Log(notices.Contains(line) ? LogLevel.WarningLevel : LogLevel.InfoLevel, cause: null, "{0}", line);
+            log.Log(notices.Concat(preferences).Contains(line) ? LogLevel.WarningLevel : LogLevel.InfoLevel, cause: null, "{0}", line);
     }
 
     private IEnumerable<string> Notices()

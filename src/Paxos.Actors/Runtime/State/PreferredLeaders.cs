@@ -23,6 +23,8 @@ internal sealed class PreferredLeaders(PaxosSettings settings)
     {
         if (members is not null && Named.Count > 0 && Named.All(node => members.IndexOfVoter(node) < 0))
             yield return $"{Setting} has no effect, because it names no voter: {string.Join(", ", Named)}.";
+        else if (members is not null && Named.Where(node => members.FindOrEvicted(node) is null).ToList() is [_, ..] unknown)
+            yield return $"{Setting} names nodes that are not members: {string.Join(", ", unknown)}. Check their spelling.";
         foreach (var node in Named.Where(node => members?.IndexOfVoter(node) >= 0 && claims.TryGetValue(node, out var claim) && !claim))
             yield return $"Node {node} is not preferred, because its own {Setting} does not name it. Use the same list on all nodes.";
     }

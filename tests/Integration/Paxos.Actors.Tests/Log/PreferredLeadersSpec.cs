@@ -28,12 +28,14 @@ public sealed class PreferredLeadersSpec
     [Theory]
     [InlineData("b", "Node b is not preferred, because its own")]
     [InlineData("B", "has no effect, because it names no voter: B")]
+    [InlineData("a, bb", "names nodes that are not members: bb")]
     [Trait("Tier", "ci")]
     public Task A_list_without_effect_is_in_the_status(string list, string notice) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();
         await cluster.RestartAsync("a", more: $"paxos.election.preferred-leaders = [{list}]");
         await cluster.NoticedAsync("a", notice);
+        await cluster.UntilAsync(() => cluster.LogOf("a").Any(line => $"{line}".Contains(notice, StringComparison.Ordinal)), "a warns");
     });
 
     private static string Leaders(SimulatedCluster cluster) => string.Concat(cluster["a"].Status.Groups.Select(group => group.Leader));
