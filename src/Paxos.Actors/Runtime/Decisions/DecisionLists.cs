@@ -46,6 +46,9 @@ internal sealed class DecisionLists(NodeContext node, IActorRef endpoint, Func<s
 
     private async IAsyncEnumerable<Decision.Decided> AllAsync(MetRanges met, [EnumeratorCancellation] CancellationToken ct)
     {
+        // First, because a backup that has begun to stream cannot report why it fails.
+        foreach (var lost in node.Board.Decisions.Known?.Holes ?? [])
+            await ReadAsync(lost, met, ct).ConfigureAwait(false);
         var collect = new CollectNames(new(TaskCreationOptions.RunContinuationsAsynchronously));
         var collected = await AskAsync(collect, collect.Done.Task, Timeout.InfiniteTimeSpan, ct).ConfigureAwait(false);
         for (var after = ""; after is not null;)

@@ -127,6 +127,8 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
     /// <summary>Returns true if this node has found that it has lost the value of this name.</summary>
     public bool IsHole(string name) => store.Holes.Contains(name);
 
+    public IReadOnlyList<string> Holes => store.Holes;
+
     /// <summary>Returns all values that can be read, in no order. The learner must have stopped.</summary>
     public IEnumerable<ChosenRow> All()
     {

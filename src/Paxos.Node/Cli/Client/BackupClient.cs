@@ -20,7 +20,7 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         var refusing = new List<(Uri, string)>();
         await foreach (var (endpoint, silent) in SideBySide.AskAsync(endpoints, node.ProbeAsync, ct))
         {
-            var answer = silent ?? await FetchAsync(endpoint.At(BackupRoute.Path), path, ct);
+            var answer = silent ?? await FetchAsync(endpoint, BackupRoute.Path, path, ct);
             if (answer is Answer.Settled settled)
                 return new Outcome(ExitCode.Done, settled, endpoint, said);
             var failure = (Answer.Unsettled)answer;
@@ -32,7 +32,7 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         }
         foreach (var (endpoint, refusal) in refusing)
         {
-            var answer = await FetchAsync(endpoint.At(BackupRoute.LastCopyPath), path, ct);
+            var answer = await FetchAsync(endpoint, BackupRoute.LastCopyPath, path, ct);
             if (answer is Answer.Settled settled)
                 return new Outcome(ExitCode.Done, settled, endpoint, said);
             // That refusal advises this very command.
@@ -42,11 +42,11 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         return new Outcome(refusing.Count > 0 ? ExitCode.Refused : ExitCode.Usage, null, null, said);
     }
 
-    private async Task<Answer> FetchAsync(Uri route, string path, CancellationToken ct)
+    private async Task<Answer> FetchAsync(Uri endpoint, string route, string path, CancellationToken ct)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
         patience.CancelAfter(Patience);
-        using var request = new HttpRequestMessage(HttpMethod.Get, route);
+        using var request = new HttpRequestMessage(HttpMethod.Get, endpoint.At(route));
         var (response, failure) = await node.OpenAsync(request, BackupRoute.ContentType, patience.Token);
         if (response is null)
             return failure!;
@@ -75,7 +75,7 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         }
         catch (Exception e) when (e is HttpRequestException or IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            return new Answer.Refused($"the copy broke off ({e.Message})");
+            return await RefusalAsync(endpoint, route, patience.Token) ?? new Answer.Refused($"the copy broke off ({e.Message})");
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
@@ -86,6 +86,17 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
             if (File.Exists(part))
                 File.Delete(part);
         }
+    }
+
+    // A node can only break off a copy that has begun. If it has found a lost value, it has a notice, and refuses the next copy.
+    private async Task<Answer?> RefusalAsync(Uri endpoint, string route, CancellationToken ct)
+    {
+        if (await node.StatusAsync(endpoint, ct) is not { Status.Notices: [_, ..] })
+            return null;
+        using var request = new HttpRequestMessage(HttpMethod.Get, endpoint.At(route));
+        var (response, failure) = await node.OpenAsync(request, BackupRoute.ContentType, ct);
+        response?.Dispose();
+        return failure as Answer.Refused;
     }
 
     // No other node could help with this failure.
