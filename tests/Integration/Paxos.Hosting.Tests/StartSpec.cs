@@ -73,6 +73,27 @@ public sealed class StartSpec : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "ci")]
+    public async Task With_the_option_a_start_does_not_wait_for_a_machine_that_the_others_lack()
+    {
+        using var b = Build(options => (options.Node, options.DataDirectory) = ("b", directory["b"]));
+        using (var before = Build())
+        {
+            await Task.WhenAll(before.StartAsync(Ct), b.StartAsync(Ct));
+            await before.StopAsync(Ct);
+        }
+        var release = PaxosSetup.Empty.WithMachine("echo", () => new Echo());
+        using var a = Build(options => (options.Setup, options.WaitIgnoresPendingGroups) = (release, true));
+
+        await a.StartAsync(Ct);
+
+        Assert.False(a.Services.GetRequiredService<PaxosExtension>().Status.IsReady);
+        var probe = new AkkaHealthCheckContext(a.Services.GetRequiredService<ActorSystem>());
+        Assert.Equal("The node serves calls.", (await new PaxosReadinessCheck().CheckHealthAsync(probe, Ct)).Description);
+        await Task.WhenAll(a.StopAsync(Ct), b.StopAsync(Ct));
+    }
+
+    [Fact]
     public async Task A_member_of_a_cluster_refuses_the_directory_of_a_single_node()
     {
         using (var single = Build(options => options.SingleNode = true))
@@ -161,5 +182,14 @@ public sealed class StartSpec : IDisposable
             more?.Invoke(akka);
         });
         return builder.Build();
+    }
+
+    private sealed class Echo : Actors.StateMachines.StateMachine<int, int>
+    {
+        public override int Apply(int command, in Protocol.Log.Context context) => command;
+
+        public override Action<Stream> Freeze() => _ => { };
+
+        public override void Restore(Stream snapshot) { }
     }
 }

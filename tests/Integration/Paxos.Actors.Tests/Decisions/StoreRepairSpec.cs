@@ -1,3 +1,4 @@
+using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Offline;
@@ -115,6 +116,22 @@ public sealed class StoreRepairSpec
         var failed = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].ReadDecisionAsync("color"));
         Assert.Contains("has lost the value of 'color'", failed.Message, StringComparison.Ordinal);
         Assert.Equal("round", await cluster["b"].DecideAsync("shape", "round"));
+    });
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task A_backup_that_needs_a_lost_row_fails_before_its_first_byte() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await StartWithOnlyRowOnAAsync();
+        await cluster.NoticedAsync("a", "'color'");
+        for (var i = 0; i <= DecisionPage.ReadsAtOnce; i++)
+            await cluster["b"].DecideAsync($"before/{i}", "v");
+        using var backup = new MemoryStream();
+
+        var failed = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].BackupAsync(backup));
+
+        Assert.Contains("has lost the value of 'color'", failed.Message, StringComparison.Ordinal);
+        Assert.Equal(0, backup.Length);
     });
 
     [Fact]
