@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using Paxos.Actors;
 using Paxos.Actors.Platforms;
 
 namespace Paxos.Hosting;

@@ -40,6 +40,9 @@ internal sealed class Rounds
         return issued;
     }
 
+    /// <summary>Makes all later rounds higher than this one.</summary>
+    public void Skip(ulong round) => issued = Math.Max(issued, round);
+
     public void Recover(RoundsReserved reservation)
     {
         reserved = Math.Max(reserved, reservation.Through);

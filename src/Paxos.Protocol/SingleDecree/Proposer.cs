@@ -36,6 +36,16 @@ internal sealed class Proposer(NodeId self, Configuration configuration, Rounds 
     /// <summary>True if an Accept was sent. From then on, the value may be chosen, even if no node ever learns that.</summary>
     public bool MayHaveHappened { get; private set; }
 
+    /// <summary>The host calls this for each nack, also if its call has ended.</summary>
+    /// <remarks>
+    /// A restarted acceptor refuses all names below its floor. It would otherwise not vote for as long as the others are a quorum.
+    /// </remarks>
+    public static void LiftRounds(Rounds rounds, Nack nack, Configuration inForce)
+    {
+        if (Epoch.Of(nack.Promised) == inForce.VoterEpoch)
+            rounds.Skip(nack.Promised.Round);
+    }
+
     public void Propose(Value value, Effects effects)
     {
         wish = value;
@@ -112,14 +122,17 @@ internal sealed class Proposer(NodeId self, Configuration configuration, Rounds 
             Prepare(effects);
     }
 
-    // A nack does not end the round, because a quorum may still answer.
+    // An ordinary nack does not end the round, because a quorum may still answer.
     private void OnNack(Nack nack, Effects effects)
     {
         var first = outbid <= Ballot;
         if (nack.Promised > outbid)
             outbid = nack.Promised;
+        // The end of a block is the floor of a restarted acceptor, so there is no other proposer to wait for.
+        if (outbid > Ballot && outbid == PromiseBlocks.Default.EndOf(outbid) && Epoch.Of(outbid) == configuration.VoterEpoch)
+            Prepare(effects);
         // The random delay begins at zero, so one of two competing proposers soon gets ahead of the other.
-        if (first && outbid > Ballot)
+        else if (first && outbid > Ballot)
             effects.StartTimer(Timer.Retry, TimeSpan.Zero, patience);
     }
 

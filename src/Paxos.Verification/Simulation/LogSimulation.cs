@@ -166,6 +166,8 @@ public sealed class LogSimulation
         else if (message is OfInstance sent)
         {
             Decisions.Sent(from.Node.Id, sent);
+            if (sent.Message is Paxos.Protocol.SingleDecree.Promise promise && from == from.Node.Decisions!.Store?.Acceptor)
+                from.Node.Decisions.Store.CheckDurable(sent.Name, promise);
         }
         else
         {

@@ -154,6 +154,10 @@ public sealed record SimulationOptions
     [JsonInclude]
     internal ulong RoundTripMs { get; init; }
 
+    /// <summary>Null: the acceptors of decisions write each promise.</summary>
+    [JsonInclude]
+    internal Paxos.Protocol.SingleDecree.PromiseBlocks? Blocks { get; init; }
+
     // A storm file has only the public options of the log.
     [JsonInclude]
     internal int BurstPages { get => Log.BurstPages; init => Log = Log with { BurstPages = Math.Max(1, value) }; }
@@ -220,6 +224,7 @@ public sealed record SimulationOptions
             WaitsForDecisions = new Random(~seed / 53).Next(8) != 0,
             EndsAreSeen = new Random(~seed / 37).Next(4) == 0,
             RoundTripMs = new Random(~(seed * 193)).Next(12) switch { 0 => 4, 1 => 8, 2 or 3 => 80, _ => 0 },
+            Blocks = new Random(~(seed * 197)).Next(4) switch { 0 => null, 1 => new(4, 0), 2 => new(16, 3), _ => new(1024, 1) },
             Groups = new Random(~(seed * 179)).Next(8) switch { 0 => 3, 1 => 2, _ => 1 },
         };
         // A generator of its own keeps the other values of a seed the same.

@@ -4,6 +4,8 @@ internal static class StoreMarks
 {
     public const string Answered = "the store answered for a closed instance";
     public const string FloorRaised = "an idle promise became the floor";
+    public const string PromiseWritten = "a promise had its own event";
+    public const string PromiseInBlock = "a block of ballots covered a promise";
     public const string Abandoned = "a voter proposed an abandoned value";
     public const string HandedOverAgain = "a chosen value was handed to the learner again";
     public const string HalfCompacted = "the acceptor of decisions crashed during a compaction";
@@ -27,6 +29,7 @@ internal static class StoreMarks
     public static readonly string[] All =
     [
         Answered, FloorRaised, Abandoned, HandedOverAgain, HalfCompacted, Unmarked, RowsLost, Replicated, Inferred, SecondPage, AwaitedRows,
-        PageRepeated, VoteHeld, Lagged, Imported, Rotted, HoleRead, RangeStored, RangeCopied, RowDeleted, CallRetired,
+        PageRepeated, VoteHeld, Lagged, Imported, Rotted, HoleRead, RangeStored, RangeCopied, RowDeleted, CallRetired, PromiseWritten,
+        PromiseInBlock,
     ];
 }

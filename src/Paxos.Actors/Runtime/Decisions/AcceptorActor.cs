@@ -23,7 +23,7 @@ internal sealed class AcceptorActor(GroupContext group, KnownValues known)
     // An instance is idle after this many sweeps.
     private const int IdleSweeps = 4;
 
-    private readonly OpenInstances instances = new(known);
+    private readonly OpenInstances instances = new(known, PromiseBlocks.Default);
     private readonly List<Event> batch = [];
     private int batchBytes;
     private int writes;

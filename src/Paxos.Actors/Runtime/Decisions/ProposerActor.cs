@@ -31,6 +31,8 @@ internal sealed class ProposerActor(GroupContext group) : CompactingRoleActor(gr
 
     protected override void On(object message)
     {
+        if (message is Delivery { Message: Nack nack })
+            Proposer.LiftRounds(rounds, nack, Group.Configuration);
         switch (message)
         {
             case Call call:

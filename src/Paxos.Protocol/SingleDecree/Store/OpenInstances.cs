@@ -10,11 +10,16 @@ namespace Paxos.Protocol.SingleDecree;
 /// Invariant: nothing is forgotten. An instance with a value is dropped only when a mark covers its row or its range, and the store answers
 /// from then on. An instance with only a promise is dropped only then, or under the floor, which is a promise for all names.
 /// </remarks>
-internal sealed class OpenInstances(IKnownValues known)
+/// <param name="blocks">Null: each promise is written.</param>
+internal sealed class OpenInstances(IKnownValues known, PromiseBlocks? blocks = null)
 {
     private readonly Dictionary<string, Instance> instances = new(StringComparer.Ordinal);
     private readonly Effects step = new();
     private Ballot floor;
+
+    // No promise that is only in memory is above it. The journal has it as the floor, so it takes effect only after a restart.
+    private Ballot ceiling;
+    private int exactNames = blocks?.ExactNames ?? 0;
 
     public int Count => instances.Count;
 
@@ -139,7 +144,7 @@ internal sealed class OpenInstances(IKnownValues known)
     /// <summary>Writes the whole state again. When these events are durable, the host may delete all earlier ones.</summary>
     public void Checkpoint(Effects effects)
     {
-        effects.Persist(new FloorRaised(floor));
+        effects.Persist(new FloorRaised(ceiling > floor ? ceiling : floor));
         foreach (var instance in Sorted())
         {
             foreach (var @event in instance.Acceptor.Restate())
@@ -173,6 +178,8 @@ internal sealed class OpenInstances(IKnownValues known)
     public void Write(CanonicalWriter writer)
     {
         writer.Ballot(floor);
+        writer.Ballot(ceiling);
+        writer.Number((ulong)exactNames);
         writer.Number((ulong)instances.Count);
         foreach (var instance in Sorted())
         {
@@ -186,6 +193,8 @@ internal sealed class OpenInstances(IKnownValues known)
     {
         Sorted().ForEach(Drop);
         floor = reader.Ballot();
+        ceiling = reader.Ballot();
+        exactNames = (int)reader.Number();
         for (var count = reader.Number(); count > 0; count--)
         {
             var instance = new Instance(reader.Text());
@@ -217,13 +226,31 @@ internal sealed class OpenInstances(IKnownValues known)
             }
             else if (effect is Effect.Persist { Event: var change })
             {
-                Keep(instance);
+                if (change is Promised promise)
+                    Cover(instance.Name, promise, effects);
                 // The learner stores the chosen value. After a crash before that, the votes in the journal are still valid.
-                if (change is not ValueChosen)
+                else if (change is not ValueChosen)
                     effects.Persist(new InstanceChanged(instance.Name, change));
+                Keep(instance);
             }
         }
         step.Clear();
+    }
+
+    // The outbox holds a Promise until all earlier events are durable, so also until its ceiling is.
+    private void Cover(string name, Promised promise, Effects effects)
+    {
+        if (blocks is null || exactNames > 0)
+        {
+            effects.Persist(new InstanceChanged(name, promise));
+            if (exactNames > 0 && !IsOpen(name))
+                exactNames--;
+        }
+        else if (promise.Ballot > ceiling)
+        {
+            ceiling = blocks.EndOf(promise.Ballot);
+            effects.Persist(new FloorRaised(ceiling));
+        }
     }
 
     private void Keep(Instance instance)

@@ -17,6 +17,7 @@ internal sealed class CopyModel
 
     private readonly Configuration next;
     private readonly bool relays;
+    private readonly PromiseBlocks? blocks;
     private readonly Interner<StoreNode> nodes = new();
     private readonly Interner<StoreLetter> letters = new();
     private readonly Dictionary<(int Node, int Letter), (int After, int[] Sent)> turns = [];
@@ -24,7 +25,7 @@ internal sealed class CopyModel
 
     public CopyModel(StoreCheckOptions options)
     {
-        relays = options.Relays > 0;
+        (relays, blocks) = (options.Relays > 0, options.Blocks());
         Members = options.Nodes == 2 ? [A, B] : [A, B, D];
         next = new Configuration(2, [C, .. Members.Skip(1)], []) { HasStore = true };
     }
@@ -45,7 +46,7 @@ internal sealed class CopyModel
 
     public int Begin(int place)
     {
-        var node = Do(nodes.Id(new StoreNode(Members[place])), Letter(place, place, StoreAction.RestartWithoutRows)).After;
+        var node = Do(nodes.Id(new StoreNode(Members[place], blocks)), Letter(place, place, StoreAction.RestartWithoutRows)).After;
         var (ballot, value) = Members[place] == A ? Decided : Outdated;
         foreach (var row in Members[place] == D ? [] : Decisions)
             node = Do(node, Letter(place, place, new ForName(row.Name, new Accept(ballot, value)))).After;
@@ -58,7 +59,7 @@ internal sealed class CopyModel
             return known;
         var turn = new StoreTurn(nodes[node], letters[letter], First, next);
         // The order of events of different names does not matter.
-        var journal = turn.Node.Journal.OrderBy(@event => ((InstanceChanged)@event).Name, StringComparer.Ordinal);
+        var journal = turn.Node.Journal.OrderBy(@event => (@event as InstanceChanged)?.Name, StringComparer.Ordinal);
         var sent = turn.Sent.Where(MayArrive).Select(letters.Id).Distinct();
         return turns[(node, letter)] = (nodes.Id(turn.Node with { Journal = new([.. journal]) }), [.. sent]);
     }
@@ -74,13 +75,13 @@ internal sealed class CopyModel
             : JudgeCursor(own, nodes[source]) ?? JudgeRange(own, nodes[source]);
     }
 
-    private bool MayArrive(StoreLetter letter) =>
-        letter.To != C.Id && (!relays || letter.Input is not (Copy or FetchRows) || PlaceOf(letter.To) == PlaceOf(letter.From) - 1);
+    private bool MayArrive(StoreLetter letter) => letter.Input is not (Promise or Nack)
+        && letter.To != C.Id && (!relays || letter.Input is not (Copy or FetchRows) || PlaceOf(letter.To) == PlaceOf(letter.From) - 1);
 
     // Statement (B) of the proof in Epochs. MoveCheck shows with proposers that it suffices.
     private BrokenInvariant? JudgeVotes(StoreNode node)
     {
-        var (id, ballot) = (node.Self.Id, new Ballot(Epoch.Floor(next.VoterEpoch) + 1, node.Self.Id));
+        var (id, ballot) = (node.Self.Id, new Ballot(Epoch.Floor(next.VoterEpoch) + (blocks?.Rounds ?? 1), node.Self.Id));
         foreach (var row in node.VotingEpoch == next.VoterEpoch ? Decisions : [])
         {
             var prepare = new StoreLetter(id, id, new ForName(row.Name, new Prepare(ballot)));

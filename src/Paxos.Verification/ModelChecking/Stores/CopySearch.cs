@@ -1,3 +1,4 @@
+using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.TestKit.Checking.Stores;
@@ -77,6 +78,12 @@ internal sealed class CopySearch(StoreCheckOptions options, IProgress<CheckProgr
     {
         if (options.Changes > 0)
             yield return (model.Letter(place, place, StoreAction.MoveOrRetry), Due);
+        // A promise for a third name, in the last block of the old epoch or in the first one of the new epoch.
+        if (options.Block > 0 && node.VotingEpoch > 0)
+        {
+            var round = node.VotingEpoch == 1 ? Epoch.Floor(2) - 2 : Epoch.Floor(2) + 1;
+            yield return (model.Letter(place, place, new ForName("z", new Prepare(new Ballot(round, node.Self.Id)))), Due);
+        }
         foreach (var restart in options.Relays == 0 || place == options.Nodes - 1 ? Restarts : [])
             yield return (model.Letter(place, place, restart), Crashes);
         foreach (var row in CopyModel.Decisions)

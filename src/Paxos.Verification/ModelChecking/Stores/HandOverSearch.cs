@@ -37,7 +37,7 @@ internal sealed class HandOverSearch(StoreCheckOptions options, IProgress<CheckP
 
     public StoreCheckResult Run()
     {
-        var node = Turn(new StoreNode(Self), StoreAction.RestartWithoutRows).Node;
+        var node = Turn(new StoreNode(Self, options.Blocks()), StoreAction.RestartWithoutRows).Node;
         Visit([states.Id(new State(node, options.Crashes, options.Sweeps, options.Checkpoints, options.Rots, options.Retires))]);
         return new StoreCheckResult(options, States.Count, Depth, goals, Elapsed, IsComplete, Violation());
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.TestKit.Checking.Stores;
 
@@ -32,6 +33,12 @@ internal sealed record StoreCheckOptions
     /// <summary>How often a node is asked to retire the name x. Once it has marked the range, it may delete the row at any time.</summary>
     public int Retires { get; init; }
 
+    /// <summary>The rounds in a block of promises, which is a power of two. 0: each promise is written.</summary>
+    public int Block { get; init; }
+
+    /// <summary>The names whose promises are written after each start, before the blocks begin.</summary>
+    public int ExactNames { get; init; }
+
     public int Heartbeats { get; init; }
 
     /// <summary>The messages or marks that are put aside for any length of time, one after the other.</summary>
@@ -39,6 +46,8 @@ internal sealed record StoreCheckOptions
 
     /// <summary>The check gives up after this many states.</summary>
     public int MaxStates { get; init; } = 10_000_000;
+
+    public PromiseBlocks? Blocks() => Block == 0 ? null : new((ulong)Block, ExactNames);
 }
 
 /// <param name="Goals">The number of states in which the hand-over or the copy is complete. 0: the check proves nothing.</param>

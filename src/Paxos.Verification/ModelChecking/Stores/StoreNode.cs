@@ -4,7 +4,7 @@ using Paxos.Protocol.SingleDecree;
 namespace Paxos.TestKit.Checking.Stores;
 
 /// <summary>The state of a node with an acceptor, a learner and <see cref="Protocol.SingleDecree.Epochs"/>.</summary>
-internal sealed record StoreNode(Member Self)
+internal sealed record StoreNode(Member Self, PromiseBlocks? Blocks = null)
 {
     /// <summary>The acceptor in canonical form. Null: it is empty.</summary>
     public Value? Instances { get; init; }

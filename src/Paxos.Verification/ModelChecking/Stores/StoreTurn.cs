@@ -148,7 +148,7 @@ internal sealed class StoreTurn
 
     private void AsAcceptor(Action<OpenInstances, Effects> act)
     {
-        var (acceptor, effects, writer) = (new OpenInstances(store), new Effects(), new CanonicalWriter(64));
+        var (acceptor, effects, writer) = (new OpenInstances(store, Node.Blocks), new Effects(), new CanonicalWriter(64));
         if (Node.Instances is { } bytes)
         {
             var reader = new CanonicalReader(bytes.Bytes.Span);

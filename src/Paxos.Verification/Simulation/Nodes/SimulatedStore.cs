@@ -63,7 +63,7 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
         isAcceptorDue = markedLife != node.Life;
         if (isAcceptorDue)
             return;
-        instances = new OpenInstances(store);
+        instances = new OpenInstances(store, world.Options.Blocks);
         role.Start(new OfOpenInstances(instances, world.Marks), instances.HandOver);
     }
 
@@ -156,6 +156,22 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
             instances.On(node.Id, name, new Query(Ballot.None), effects);
             return effects.OfType<Effect.Send>().Single().Message;
         });
+    }
+
+    /// <summary>Checks that the journal covers a promise that leaves. A crash would show a forgotten one only rarely.</summary>
+    public void CheckDurable(string name, Promise promise)
+    {
+        var events = Acceptor.Journal.Events;
+        var isExact = events.OfType<InstanceChanged>().Any(each => each.Name == name && promise.Ballot <= each.Change switch
+        {
+            Promised e => e.Ballot,
+            ValueAccepted e => e.Ballot,
+            ValueCopied e => e.Ballot,
+            _ => Ballot.None,
+        });
+        world.Marks.Hit(isExact ? StoreMarks.PromiseWritten : StoreMarks.PromiseInBlock);
+        if (!isExact && !events.OfType<FloorRaised>().Any(raised => raised.Floor >= promise.Ballot))
+            world.Invariants.Break(LogInvariant.Promise, $"{name}: {node.Id} sent {promise}, which its journal does not cover");
     }
 
     public void Told(Effect.Told told)

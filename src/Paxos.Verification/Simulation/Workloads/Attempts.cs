@@ -56,6 +56,8 @@ internal sealed class Attempts(SimulatedRole role, Configuration first, LogSimul
     public void On(NodeId from, Message message, Now now, Effects effects)
     {
         var (name, inner) = (OfInstance)message;
+        if (inner is Nack nack)
+            Proposer.LiftRounds(rounds, nack, configuration);
         foreach (var attempt in attempts.FindAll(each => each.Name == name))
         {
             World.Marks.Hit(inner is Nack, DecisionMarks.Outbid);

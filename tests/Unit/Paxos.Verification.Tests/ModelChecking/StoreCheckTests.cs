@@ -67,6 +67,23 @@ public sealed class StoreCheckTests(ITestOutputHelper output)
     public void No_cursor_passes_a_missing_range() =>
         Check(new() { Nodes = 3, Changes = 0, Learns = 2, Heartbeats = 2, Retires = 1 }, 179_622, 21);
 
+    [Theory]
+    [InlineData(4, 0, 193_598, 17)]
+    [Trait("Tier", "ci")]
+    public void No_promise_in_a_block_is_forgotten(int block, int exactNames, int states, int depth) =>
+        Check(new() { Crashes = 1, Sweeps = 1, Checkpoints = 1, Block = block, ExactNames = exactNames }, states, depth);
+
+    [Fact]
+    [Trait("Tier", "nightly")]
+    public void No_promise_is_forgotten_when_the_blocks_begin() => No_promise_in_a_block_is_forgotten(2, 1, 390_360, 18);
+
+    [Theory]
+    [InlineData(2, 462, 27)]
+    [InlineData(3, 11_580, 53)]
+    [Trait("Tier", "ci")]
+    public void No_block_of_promises_hides_a_decision_from_the_next_voters(int nodes, int states, int depth) =>
+        Check(new() { Nodes = nodes, Relays = nodes - 2, Crashes = 1, Block = 4 }, states, depth);
+
     private void Check(StoreCheckOptions options, int states, int depth)
     {
         var result = StoreCheck.Run(options);
