@@ -38,6 +38,12 @@ public sealed record LogOptions
     /// <summary>The maximum number of pages or chunks that answer one request, see <see cref="BurstSize"/>.</summary>
     internal int BurstPages { get; init; } = 1;
 
+    /// <summary>
+    /// True: a near follower vouches for its reads too, and the leader then asks no other node. Nodes set it. Scenarios show the full round
+    /// unless they ask for it.
+    /// </summary>
+    internal bool HasShortReads { get; init; }
+
     /// <summary>Writing this many bytes of a snapshot costs about as much as one slot in the log.</summary>
     public const int SlotBytes = 4096;
 

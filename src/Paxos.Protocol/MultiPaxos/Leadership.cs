@@ -40,6 +40,9 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
     // Retries since the last entry was chosen, up to StallPatience + 1.
     private int stalls;
 
+    // This node's acceptor has not confirmed a short read, so reads ask all voters until it confirms one.
+    private bool isOwnAcceptorSilent;
+
     public Ballot Ballot => own.Ballot;
 
     public ulong ProposedThrough => next - 1;
@@ -142,7 +145,10 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
     {
         if (Service is not null && reads.TryStart(group.Configuration, chosenThrough, now))
         {
-            AskToConfirm(effects);
+            if (context.IsReadShort && !isOwnAcceptorSilent)
+                effects.SendNow(self, new Confirm(own.Ballot, reads.Round));
+            else
+                AskToConfirm(effects);
             context.Retry.Start(effects);
         }
         PaceWaiting(now, effects);
@@ -150,6 +156,7 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
 
     public void On(NodeId from, Confirmed confirmed, Now now, Effects effects)
     {
+        isOwnAcceptorSilent &= from != self;
         reads.Confirm(from, confirmed.Round, group.Configuration, effects);
         StartReads(now, effects);
     }
@@ -210,7 +217,10 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
         context.Clock.Follow(TimePasses, now, effects);
         Repeat(now, effects);
         if (reads.IsUnderWay)
+        {
+            isOwnAcceptorSilent |= context.IsReadShort;
             AskToConfirm(effects);
+        }
         if (Service is null && barrier > 0 && barrier <= chosenThrough)
             effects.SendNow(self, new WhenApplied(barrier));
         if (Service is { } service)
@@ -323,6 +333,7 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
         progress.Write(writer);
         foreach (var number in (ReadOnlySpan<ulong>)[first, next, chosenThrough, toldThrough, learnersToldThrough, barrier, fence, (ulong)stalls])
             writer.Number(number);
+        writer.Flag(isOwnAcceptorSilent);
         writer.Flag(Service is not null);
         Service?.Write(writer);
     }
@@ -341,6 +352,7 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
         barrier = reader.Number();
         fence = reader.Number();
         stalls = (int)reader.Number();
+        isOwnAcceptorSilent = reader.Flag();
         if (!reader.Flag())
             return;
         Service = new LeaderService(context, progress, new Applied(0, 0));

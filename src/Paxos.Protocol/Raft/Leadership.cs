@@ -103,7 +103,8 @@ internal sealed class Leadership(ulong term, ServerLog log, CommittedEntries com
     {
         if (Service is not null && reads.TryStart(group.Configuration, log.Committed, now))
         {
-            AskToConfirm(effects);
+            if (!context.IsReadShort)
+                AskToConfirm(effects);
             reads.Confirm(self, reads.Round, group.Configuration, effects);
             context.Retry.Start(effects);
         }

@@ -162,6 +162,9 @@ public sealed record SimulationOptions
     [JsonInclude]
     internal int BurstPages { get => Log.BurstPages; init => Log = Log with { BurstPages = Math.Max(1, value) }; }
 
+    [JsonInclude]
+    internal bool HasShortReads { get => Log.HasShortReads; init => Log = Log with { HasShortReads = value }; }
+
     /// <summary>True: nodes come and go, and only self-healing changes the members. <see cref="NewVersionFrom"/> must be zero.</summary>
     public bool Heals { get; init; }
 
@@ -192,6 +195,7 @@ public sealed record SimulationOptions
                 RetainSlots = random.Next(0, 30),
                 PromoteWithin = random.Next(0, 30),
                 BurstPages = 4,
+                HasShortReads = new Random(~(seed * 199)).Next(4) > 0,
             },
             Loss = calm ? 0 : random.NextDouble() * 0.1,
             Duplication = random.NextDouble() * 0.1,

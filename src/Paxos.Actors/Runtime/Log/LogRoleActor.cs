@@ -115,6 +115,10 @@ internal sealed class LogRoleActor : RoleActor, IHost
             case OpenGate:
                 PassWaitingCommands();
                 return;
+            // A vouched read would depend on this node's acceptor, which keeps restarting.
+            case Delivery { Message: ConfirmRead { IsVouched: true } read } delivery when log.Board.Readiness.JournalTrouble is not null:
+                message = delivery with { Message = new ConfirmRead(read.Id) };
+                break;
             case TryToWrite:
                 if (log.Board.Readiness.JournalTrouble is not null)
                     Write(new JournalKept(KeptFrom));

@@ -6,8 +6,8 @@ namespace Paxos.Protocol.Log;
 /// </summary>
 internal sealed class ClientReads(LogClientOptions settings)
 {
-    // After a round without an answer, reads avoid the local acceptor for this many retry intervals, because it may be down.
-    private const ulong DirectRetries = 16;
+    // While reads avoid the local acceptor, it gets a probe after this many retry intervals.
+    private const ulong ProbeRetries = 4;
 
     // Sorted, so that outcomes are reported in the order of the calls.
     private readonly SortedDictionary<ulong, Waiting> reads = [];
@@ -25,7 +25,9 @@ internal sealed class ClientReads(LogClientOptions settings)
 
     // This node, if its acceptor is to vouch for the rounds. Otherwise default.
     private NodeId voucher;
-    private ulong directUntilMs;
+
+    // After a round without an answer, reads avoid the local acceptor until a probe through it is answered. Null: they use it.
+    private (ulong Id, ulong SentMs)? probe;
 
     public int Count => reads.Count;
 
@@ -66,7 +68,7 @@ internal sealed class ClientReads(LogClientOptions settings)
         patienceMs = onlyOverdue ? Math.Min(patienceMs * 2, settings.RetryAfterMs * 16) : settings.RetryAfterMs;
         hops = 0;
         if (onlyOverdue)
-            directUntilMs = now.MonotonicMs + (DirectRetries * settings.RetryAfterMs);
+            probe = (0, now.MonotonicMs);
         rounds.Clear();
         Ask(leader, ref lastId, now, effects);
     }
@@ -82,6 +84,8 @@ internal sealed class ClientReads(LogClientOptions settings)
 
     public void OnConfirmed(ReadConfirmed confirmed, Effects effects)
     {
+        if (confirmed.Id == probe?.Id)
+            probe = null;
         var isAnyLeft = false;
         foreach (var read in reads.Values)
         {
@@ -129,13 +133,19 @@ internal sealed class ClientReads(LogClientOptions settings)
 
     private void Ask(NodeId leader, ref ulong lastId, Now now, Effects effects)
     {
+        var mayVouch = voucher != default && voucher != leader;
+        if (mayVouch && now.MonotonicMs - probe?.SentMs >= ProbeRetries * settings.RetryAfterMs)
+        {
+            probe = (++lastId, now.MonotonicMs);
+            effects.Send(voucher, new Vouch(lastId, leader));
+        }
         var round = ++lastId;
         rounds.Enqueue((round, now.MonotonicMs));
         pacing.OnStarted(now.MonotonicMs);
         foreach (var read in unasked)
             read.FirstRound = round;
         unasked.Clear();
-        if (voucher != default && voucher != leader && now.MonotonicMs >= directUntilMs)
+        if (mayVouch && probe is null)
             effects.Send(voucher, new Vouch(round, leader));
         else
             effects.Send(leader, new ConfirmRead(round));

@@ -28,6 +28,9 @@ internal sealed class LeaderContext(NodeId self, Configuration configuration, Lo
 
     public BatchLimits Limits { get; set; }
 
+    /// <summary>True if the newest round of reads needs no confirmation but this leader's own.</summary>
+    public bool IsReadShort => options.HasShortReads && Reads.NeedsOnly(self, Group.Configuration);
+
     /// <summary>Adapts the pacing to the distance of the voters, and tells the clients their route. Called after each step.</summary>
     public void FollowDistances(NodeId leader, Effects effects)
     {
@@ -37,7 +40,8 @@ internal sealed class LeaderContext(NodeId self, Configuration configuration, Lo
         measured = (view, members, leader);
         var (toQuorum, toLeader) = (Group.QuorumRoundTripMs(), view.RoundTripMs(leader));
         Slots.RoundTripMs = Reads.Pacing.RoundTripMs = toQuorum;
-        var vouches = toLeader > 0 && members.Rule.Phase2 <= 2 && members.IndexOfVoter(self) >= 0;
+        var isWorthIt = toLeader > 0 || (options.HasShortReads && leader != self && leader != default);
+        var vouches = isWorthIt && members.Rule.Phase2 <= 2 && members.IndexOfVoter(self) >= 0;
         // The leader's distance to a quorum is unknown here, and this node's own is the best guess.
         var next = new ReadRoute(vouches ? toLeader : toLeader + toQuorum, vouches);
         if (next != route)

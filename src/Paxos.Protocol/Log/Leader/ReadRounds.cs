@@ -43,6 +43,18 @@ internal sealed class ReadRounds
         return true;
     }
 
+    /// <summary>Returns true if each read of the newest round has a quorum with this voter and its own asker.</summary>
+    public bool NeedsOnly(NodeId voter, Configuration configuration)
+    {
+        foreach (var read in started[^1].Reads)
+        {
+            var quorum = new Quorum(configuration);
+            if (!read.IsVouched || !quorum.Add(voter) || !quorum.Add(read.From) || quorum.Count < configuration.Rule.Phase2)
+                return false;
+        }
+        return true;
+    }
+
     public bool IsConfirmedBy(NodeId voter) => started[^1].Confirmed.Contains(voter);
 
     /// <summary>A voter confirms the leader in a round, and so in the earlier ones. The reads that have a quorum are answered.</summary>

@@ -20,6 +20,7 @@ internal sealed class LogCast
             throw new ArgumentException($"The exhaustive check of '{options.Protocol}' takes no snapshots and does not change the members.");
         Storing = Protocol.ReceiverOf(new Trim(0), isOwn: true, votes: true)!.Value;
         Log = new LogOptions { Window = options.Window, PageBytes = options.Pages > 0 || Check.NeedsPages ? 1 : 1 << 20, BatchCommands = 1, RetainSlots = 0 };
+        Log = Log with { HasShortReads = options.Reads > 1 };
         Nodes = [.. (options.Reconfigurations > 0 ? "abcd" : "abc").Select(name => new NodeId($"{name}"))];
         Genesis = Of(1, [0, 1, 2]);
         if (options.Reconfigurations > 0)

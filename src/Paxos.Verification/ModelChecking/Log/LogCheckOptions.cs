@@ -48,7 +48,8 @@ public sealed record LogCheckOptions
 
     /// <summary>
     /// 1: when the last slot is applied, node c begins a read, vouches for it, and asks every node that may lead. If the configuration
-    /// changes, c is the voter that is removed, and the other nodes stand only for the last slot.
+    /// changes, c is the voter that is removed, and the other nodes stand only for the last slot. 2: the same, with
+    /// <see cref="Paxos.Protocol.Log.LogOptions.HasShortReads"/>.
     /// </summary>
     internal int Reads { get; init; }
 

@@ -66,6 +66,14 @@ public sealed class LogCheckTests(ITestOutputHelper output)
             depth);
 
     [Theory]
+    [InlineData("paxos", 0, 105_621, 23)]
+    [InlineData("raft", 1, 232_130, 27)]
+    [Trait("Tier", "ci")]
+    public void A_read_with_two_messages_is_linearizable(string protocol, int crashes, int states, int depth) =>
+        Every_invariant_holds_in_every_state_of_the_log(
+            LogCheckOptions.For(protocol) with { Reads = 2, Slots = 2, Crashes = crashes }, states, depth);
+
+    [Theory]
     [InlineData(2, 1, 0, 2_986_287, 27)]
     [InlineData(4, 0, 1, 4_722_672, 35)]
     [Trait("Tier", "nightly")]
