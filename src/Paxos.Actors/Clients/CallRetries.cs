@@ -18,6 +18,8 @@ internal sealed class CallRetries(ClientSettings settings, PendingCalls pending,
             OnResult(call, reply, member, now);
             return;
         }
+        if (call.Hedge?.Member == member)
+            call.Hedge = null;
         var isRefused = call.IsOfOneCopy(failed);
         if (isRefused)
             call.Copies--;
@@ -69,7 +71,6 @@ internal sealed class CallRetries(ClientSettings settings, PendingCalls pending,
     {
         if (!hasStranded || routes.Home is null)
             return;
-        // A write that its caller has canceled must not get another chance.
         var stranded = pending.Where(call => call.RepeatAt is not null && !call.Done.IsCompleted);
         hasStranded = stranded.Count > 0;
         foreach (var call in stranded.Where(call => call.RepeatAt <= now))
@@ -105,8 +106,7 @@ internal sealed class CallRetries(ClientSettings settings, PendingCalls pending,
         // The later copy has won, so the member with the first one is slow.
         else if (call.SentTo is { } slow && slow != member && call.CopiedTo.Contains(member))
         {
-            route.Suspect(slow, now);
-            route.Trust(member);
+            route.OnHedgeWon(member, against: slow, now);
             Reroute([route], now, isUrgent: true);
             RepeatStranded(now);
         }
@@ -130,7 +130,7 @@ internal sealed class CallRetries(ClientSettings settings, PendingCalls pending,
         if (CallFailure.IsOfMember(failed) && NextTry(call, failed, member, isServing, now) is { } repeatAt)
             Strand(call, repeatAt);
         // The answer to a hedge tells whether the outcome is known.
-        else if (call.Hedge is null || call.Copies == 0)
+        else if (call.Hedge is null || call.Copies == 0 || !call.Changes)
             End(call, reply, member, now);
     }
 
@@ -140,11 +140,11 @@ internal sealed class CallRetries(ClientSettings settings, PendingCalls pending,
         var lacksMachine = CallFailure.LacksMachine(failed);
         if (!isServing)
             return now;
-        if (routes.Find(member) is { ReportsFitness: false } && !lacksMachine && !failed.RefusesNumber)
+        if (routes.Home is { ReportsFitness: false } old && old.Address == member && !lacksMachine && !failed.RefusesNumber)
             return null;
         call.Route.Suspect(member, now);
         Reroute([call.Route], now);
-        if ((call.Route.Detour ?? routes.Home) is { } next && call.Route.IsServedBy(next, now))
+        if (routes.Home is { } home && call.Route.IsServed(home, now))
             return now;
         if (failed.RefusesNumber)
             return now + settings.PingInterval;

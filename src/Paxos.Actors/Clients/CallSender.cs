@@ -125,6 +125,10 @@ internal sealed class CallSender(
     // Returns null if this member must not get the call.
     private Proto.Call? CopyFor(SelectedMember member, PendingCall call, TimeSpan now)
     {
+        // A write that its caller has canceled must not get another chance.
+        if (call.FirstSentTo is not null && call.Done.IsCompleted)
+            return null;
+        call.Refusal = null;
         if (call.SentTo is null)
         {
             (call.SentTo, call.FirstSentTo, call.SentAt, call.RepeatAt, call.Copies) = (member.Address, member.Address, now, null, 1);

@@ -12,6 +12,10 @@ internal sealed class MemberFitness(
     // Far less than readiness allows, because a client that moves loses little.
     private const int MaxLagMs = 500;
 
+    private static readonly TimeSpan CacheTime = TimeSpan.FromMilliseconds(20);
+
+    private (Fitness Fitness, long At)? ofRegisters;
+
     public static Fitness Of(LogGroup group, StatusBoard board)
     {
         var (state, readiness) = (group.State, group.Board.Readiness);
@@ -27,12 +31,19 @@ internal sealed class MemberFitness(
     {
         var own = service switch
         {
-            // A client does not know which group has a key.
-            Services.Registers => registers.Max(group => Of(group, board)),
+            Services.Registers => OfRegisters(),
             Services.Decisions => board.Decisions.Reported.WhyNotReady is null ? Fitness.Serves : Fitness.Delays,
             _ => machines.TryGetValue(service, out var machine) ? Of(machine.Group, board) : Fitness.Lacks,
         };
         var delaysAll = !hearsQuorum || (users is not null && Of(users, board) != Fitness.Serves);
         return own == Fitness.Serves && delaysAll ? Fitness.Delays : own;
+    }
+
+    // A client does not know which group has a key. The result is cached, because there may be many groups and many clients.
+    private Fitness OfRegisters()
+    {
+        if (ofRegisters is not { } last || board.Time.GetElapsedTime(last.At) > CacheTime)
+            ofRegisters = (registers.Max(group => Of(group, board)), board.Time.GetTimestamp());
+        return ofRegisters.Value.Fitness;
     }
 }

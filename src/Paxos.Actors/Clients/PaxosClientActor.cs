@@ -183,7 +183,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         retries.Reroute(routes.All, Monotonic);
         if (routes.IsOwn(member))
         {
-            foreach (var overdue in routes.All.Select(route => route.TakeHedge(member, Monotonic)).OfType<PendingCall>())
+            foreach (var overdue in routes.All.Select(route => route.TakeHedge(member, Home!, Monotonic)).OfType<PendingCall>())
                 sender.SendHedge(overdue, member, Monotonic);
         }
         retries.RepeatStranded(Monotonic);
@@ -261,7 +261,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         // Thousands of clients must not flood a cluster that is down, so each tick pings only while a caller waits for a quick failover.
         if (!isPingDue && !(pending.IsAnyAwaited && Monotonic - settledAt <= settings.SilentAfter))
             return;
-        if (isInDoubt || pending.Overdue.IsAny(Monotonic) || routes.IsAnyInDoubt(Monotonic))
+        if (isInDoubt || pending.Overdue.IsAny(Monotonic) || routes.TakeSearch(Monotonic))
             PingContacts();
         else
             Ping([Home!.Leader!]);

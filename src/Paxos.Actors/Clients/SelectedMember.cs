@@ -87,8 +87,9 @@ internal sealed class SelectedMember(Address address, IActorRef receptionist, Ti
         // A receipt for calls has no services.
         if (standing.Services.Count > 0)
             report = standing;
-        // A member that lags may not know the rules yet. A write without a number could never leave it for another member.
-        TakesNumbers = standing.Rules >= LogRules.AppsNumberWrites || FitnessFor(Services.Registers) > Proto.Fitness.Serves;
+        // A member that restores does not know the rules yet. A write without a number could never leave it for another member.
+        TakesNumbers = standing.Rules >= LogRules.AppsNumberWrites
+            || (standing.Rules == 0 && FitnessFor(Services.Registers) > Proto.Fitness.Serves);
         if (leader is not null)
             LeaderRound = standing.LeaderRound;
         if (standing.AskedAtMs == 0)

@@ -17,6 +17,7 @@ internal sealed class ServiceRoute(string service, TimeSpan patience)
     private const int SuspicionFactor = 10;
 
     private readonly Dictionary<Address, TimeSpan> suspectedUntil = [];
+    private Address? winner;
     private TimeSpan lastLatency;
     private TimeSpan hedgedAt;
 
@@ -24,6 +25,9 @@ internal sealed class ServiceRoute(string service, TimeSpan patience)
     {
         Serves,
         Suspected,
+
+        /// <summary>A member of an earlier version, other than the home member.</summary>
+        Unreported,
         Delays,
         Refuses,
         Lacks,
@@ -42,7 +46,7 @@ internal sealed class ServiceRoute(string service, TimeSpan patience)
     /// <summary>The call that is to be hedged, or null.</summary>
     public PendingCall? Overdue { get; set; }
 
-    /// <summary>Returns the best member. Among equals, the calls stay where they are.</summary>
+    /// <summary>Returns the best member. Among equals, the winner of a hedge comes first, and then the present member.</summary>
     public SelectedMember Choose(SelectedMember home, IEnumerable<SelectedMember> others, TimeSpan now)
     {
         var present = Detour ?? home;
@@ -51,16 +55,23 @@ internal sealed class ServiceRoute(string service, TimeSpan patience)
             if (member.FitnessFor(service) > Fitness.Serves)
                 Suspect(member.Address, now);
         }
-        if (RankOf(home, now) == Rank.Serves)
+        (var favorite, winner) = (winner, null);
+        if (RankOf(home, home, now) == Rank.Serves)
             return home;
-        return others.Where(other => IsKnown(other, now)).Prepend(home).Prepend(present).MinBy(member => RankOf(member, now))!;
+        return others.Where(other => IsKnown(other, now)).Prepend(home).Prepend(present)
+            .MinBy(member => (RankOf(member, home, now), member.Address != favorite))!;
     }
 
-    public bool IsServedBy(SelectedMember member, TimeSpan now) => RankOf(member, now) == Rank.Serves;
+    /// <summary>Returns true if nothing is known against the member that gets the calls.</summary>
+    public bool IsServed(SelectedMember home, TimeSpan now) => RankOf(Detour ?? home, home, now) is Rank.Serves or Rank.Unreported;
 
     public void Suspect(Address member, TimeSpan now) => suspectedUntil[member] = now + (SuspicionFactor * patience);
 
-    public void Trust(Address member) => suspectedUntil.Remove(member);
+    public void OnHedgeWon(Address by, Address against, TimeSpan now)
+    {
+        Suspect(against, now);
+        suspectedUntil.Remove(winner = by);
+    }
 
     /// <summary>Calls that are slow everywhere are hedged later, but still well before their deadline.</summary>
     public void OnLatency(TimeSpan latency) => lastLatency = latency < 3 * patience ? latency : 3 * patience;
@@ -72,11 +83,13 @@ internal sealed class ServiceRoute(string service, TimeSpan patience)
     }
 
     /// <summary>Returns the call of which this member is to get a copy, or null. Each member gets a call once.</summary>
-    public PendingCall? TakeHedge(SelectedMember member, TimeSpan now)
+    public PendingCall? TakeHedge(SelectedMember member, SelectedMember home, TimeSpan now)
     {
-        if (Overdue is not { MayHedge: true } call || call.SentTo == member.Address || member.FitnessFor(service) != Fitness.Serves)
-            return null;
-        if (!call.CopiedTo.Add(member.Address))
+        var present = (Detour ?? home).FitnessFor(service);
+        // The fitness for the registers is that of their worst group, which may not be the call's.
+        var mayServe = member.FitnessFor(service) is { } fitness
+            && (fitness == Fitness.Serves || (service == Services.Registers && member.Leader is not null && fitness <= present));
+        if (!mayServe || Overdue is not { MayHedge: true } call || call.SentTo == member.Address || !call.CopiedTo.Add(member.Address))
             return null;
         (Overdue, hedgedAt) = (null, now);
         return call;
@@ -86,12 +99,13 @@ internal sealed class ServiceRoute(string service, TimeSpan patience)
     private bool IsKnown(SelectedMember member, TimeSpan now) => now - member.HeardAt <= patience
         && (member.ReportsFitness ? member.FitnessFor(service) is not null : member.Leader is not null);
 
-    private Rank RankOf(SelectedMember member, TimeSpan now) => member.FitnessFor(service) switch
+    private Rank RankOf(SelectedMember member, SelectedMember home, TimeSpan now) => member.FitnessFor(service) switch
     {
         Fitness.Delays => Rank.Delays,
         Fitness.Refuses => Rank.Refuses,
         > Fitness.Refuses => Rank.Lacks,
         _ when member.ReportsFitness && member.HasMissedPing(now, patience) => Rank.Delays,
-        _ => suspectedUntil.GetValueOrDefault(member.Address) > now ? Rank.Suspected : Rank.Serves,
+        _ when suspectedUntil.GetValueOrDefault(member.Address) > now => member.ReportsFitness ? Rank.Suspected : Rank.Delays,
+        _ => member.ReportsFitness || member == home ? Rank.Serves : Rank.Unreported,
     };
 }

@@ -13,6 +13,8 @@ internal sealed class ServiceRoutes(ClientSettings settings, KnownCluster cluste
 
     // The idle services that the cluster is known to have.
     private readonly HashSet<string> served = new(StringComparer.Ordinal);
+    private TimeSpan? searchBeganAt;
+    private TimeSpan searchedAt;
 
     /// <summary>The member that gets the calls by default, which is the leader of the first group if the client reaches it.</summary>
     public SelectedMember? Home { get; set; }
@@ -69,9 +71,17 @@ internal sealed class ServiceRoutes(ClientSettings settings, KnownCluster cluste
         return best == before ? null : before;
     }
 
-    /// <summary>Returns true if some service may have a better member than its present one.</summary>
-    public bool IsAnyInDoubt(TimeSpan now) =>
-        Home is not null && All.Any(route => route.Overdue is not null || !route.IsServedBy(route.Detour ?? Home, now));
+    /// <summary>Returns true if all members are to be pinged, because some service may have a better one than its present member.</summary>
+    /// <remarks>A lasting search slows down, because thousands of clients may wait for the same machine.</remarks>
+    public bool TakeSearch(TimeSpan now)
+    {
+        var isInDoubt = Home is not null && All.Any(route => route.Overdue is not null || !route.IsServed(Home, now));
+        searchBeganAt = isInDoubt ? searchBeganAt ?? now : null;
+        if (!isInDoubt || (now - searchBeganAt > settings.SilentAfter && now - searchedAt < 1.25 * settings.PingInterval))
+            return false;
+        searchedAt = now;
+        return true;
+    }
 
     public void OnTick(PendingCalls pending, TimeSpan now)
     {
@@ -84,6 +94,10 @@ internal sealed class ServiceRoutes(ClientSettings settings, KnownCluster cluste
         if (Home is not { } home)
             return;
         foreach (var call in pending.Where(call => call.MayHedge && call.Route.IsOverdue(call, call.Route.Detour ?? home, now)))
-            call.Route.Overdue ??= call;
+        {
+            // The oldest call may have been to all members.
+            if (call.Route.Overdue is not { } older || call.CopiedTo.Count < older.CopiedTo.Count)
+                call.Route.Overdue = call;
+        }
     }
 }

@@ -103,7 +103,29 @@ public sealed class SickMemberSpec
         var client = cluster.StartApp(more: "paxos.client.contacts = [\"a:1\"]");
 
         for (var count = 1; count <= 3; count++)
-            Assert.Equal([count, count, count], await Task.WhenAll(names.Select(name => client.StateMachine<int, int>(name).ApplyAsync(1))));
+        {
+            var results = await Task.WhenAll(names.Select(name => client.StateMachine<int, int>(name).ApplyAsync(1)));
+            Assert.Equal([count, count, count], results);
+        }
+    });
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task A_group_that_has_stopped_everywhere_does_not_tie_a_client_to_a_sick_member() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync($"paxos.protocol = paxos\npaxos.registers.groups = 2\n{FixedLeaders}");
+        var key = Enumerable.Range(0, 20).Select(i => $"k{i}").First(key => cluster["a"].Settings.KeyLayout.GroupOf(key) == 0);
+        var (register, disk) = (cluster.StartApp().Register<int>(key), cluster.DiskOf(await cluster.LeaderAsync()));
+        await register.WriteAsync(0);
+        foreach (var node in cluster.Names)
+            StopReplica(cluster, node, "registers-1");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+
+        disk.FailSyncs();
+
+        for (var i = 1; i <= 20; i++)
+            await register.WriteAsync(i);
+        Assert.NotEqual(0, disk.Failures);
     });
 
     [Theory]
