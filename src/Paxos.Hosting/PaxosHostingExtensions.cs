@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Event;
 using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -38,7 +37,7 @@ public static class PaxosHostingExtensions
         builder.WithGuard(NodeListenGuard.Check).WithDefaults();
         if (options.UseSleepingScheduler)
             builder.AddHocon(Hocon.Section("akka.scheduler", ("implementation", SleepingScheduler)), HoconAddMode.Prepend);
-        builder.AddStartup((system, _) => LogCostOfScheduler(system));
+        builder.AddStartup((system, _) => SpeedAdvice.Log(system));
         return ClusterRole.In(builder.Configuration.Value) is ""
             ? builder.WithPaxosExtension<PaxosExtensionProvider>(options.WaitUntilReady, options.WaitIgnoresPendingGroups)
             : builder.WithPaxosExtension<PaxosByRoleProvider>(options.WaitUntilReady);
@@ -141,16 +140,6 @@ public static class PaxosHostingExtensions
 
     private static InvalidOperationException Missing(string method) =>
         new($"The actor system was created without Paxos. Call {method} in AddAkka.");
-
-    // The scheduler belongs to the app. It is the only default of an app that costs a node more than 15 % (tests/Benchmarks/compare).
-    private static void LogCostOfScheduler(ActorSystem system)
-    {
-        if (system.Scheduler is not HashedWheelTimerScheduler)
-            return;
-        system.Log.Info(
-            "Akka's scheduler wakes up with every tick, which takes most of an idle node's CPU time. To save it, set the option "
-            + $"{nameof(PaxosOptions.UseSleepingScheduler)} of WithPaxos.");
-    }
 
     // Akka.NET creates the extensions in this order.
     private static AkkaConfigurationBuilder WithPaxosExtension<T>(

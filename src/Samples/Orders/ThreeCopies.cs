@@ -19,7 +19,9 @@ internal static class ThreeCopies
     private static Process Start(char node, string url, string[] args)
     {
         var program = typeof(ThreeCopies).Assembly.Location;
-        var copy = Process.Start("dotnet", [program, $"--Paxos:Node={node}", $"--Paxos:DataDirectory=data-{node}", "--urls", url, .. args]);
+        // A new copy keeps its data outside the content root, which ASP.NET Core watches.
+        var data = Directory.Exists($"data-{node}") ? $"data-{node}" : $"../orders-data/{node}";
+        var copy = Process.Start("dotnet", [program, $"--Paxos:Node={node}", $"--Paxos:DataDirectory={data}", "--urls", url, .. args]);
         Console.WriteLine($"Copy {node} is process {copy.Id}, at {url}");
         return copy;
     }

@@ -2,8 +2,7 @@
 # Builds the README's app with the defaults of `dotnet new web`, and runs three copies of it. compare sources this file.
 # Environment:
 #   APP    a directory for the build. If it has one, that build is used
-#   TUNED  the variables of the system app-tuned, such as DOTNET_gcServer=0. Default: it has SleepingScheduler
-sleeping='HOCON=akka.scheduler.implementation="Paxos.Remoting.SleepingScheduler,Paxos.Remoting"'
+#   TUNED  the variables of the system app-tuned, such as DOTNET_gcServer=0
 app_folder=${APP:-$work/app-build}
 
 build_app() {
@@ -15,6 +14,7 @@ build_app() {
   sed -n '/^```csharp$/,/^```$/{/^```$/q;/```/!p}' "$root/README.md" | sed -E \
     -e 's/\["(.)"\] = "127[^"]*"/["\1"] = builder.Configuration["\1"]!/g' \
     -e 's/PaxosJournal\.Segments/builder.Configuration.GetValue<PaxosJournal>("journal")/' \
+    -e 's/(UseSleepingScheduler = )true/\1builder.Configuration["TICKS"] is null/' \
     -e 's/akka => akka\.WithPaxos/akka => _ = builder.Configuration["journal"] == "none" ? akka.WithTimer() : akka.Tuned().WithPaxos/' \
     -e 's|^app\.Run|app.MapPost("/load/{op}/{callers}/{total}", Load.RunAsync);\n&|' >"$app_folder/Program.cs"
   dotnet publish "$app_folder" --nologo -v q -p:RunAnalyzers=false -o "$app_folder/bin/out"
@@ -23,7 +23,7 @@ build_app() {
 have_app() { [[ -f $app_folder/bin/out/app.dll ]] || build_app >&2 || fail "the README's app does not build."; }
 
 start_app_with() { # JOURNAL [VARIABLE=VALUE...]
-  local id members=() folder=$work/${ids[0]%-a} deadline=$((SECONDS + 120)) fails=(-f)
+  local id members=() folder=$work/${ids[0]%-a}/root deadline=$((SECONDS + 120)) fails=(-f)
   [[ $1 != none ]] || fails=()
   mkdir -p "$folder"
   cp "$app_folder/appsettings.json" "$folder"
@@ -48,8 +48,10 @@ start_app-sql() { start_app_with Sql; }
 bench_app-sql() { bench_app "$@"; }
 have_app-tuned() { have_app; }
 # shellcheck disable=SC2086 # TUNED may have several words.
-start_app-tuned() { start_app_with Segments ${TUNED:-$sleeping}; }
+start_app-tuned() { start_app_with Segments ${TUNED:-}; }
 bench_app-tuned() { bench_app "$@"; }
+have_app-ticks() { have_app; }
+start_app-ticks() { start_app_with Segments TICKS=1; }
 have_app-bare() { have_app; }
 start_app-bare() { start_app_with none; }
 have_app-timer() { have_app; }

@@ -93,6 +93,29 @@ public sealed class StartSpec : IDisposable
         await Task.WhenAll(a.StopAsync(Ct), b.StopAsync(Ct));
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("app", false)]
+    [Trait("Tier", "ci")]
+    public async Task A_data_directory_inside_the_content_root_is_logged(string root, bool isInside)
+    {
+        using var host = Build(options => options.SingleNode = true);
+        await host.StartAsync(Ct);
+        host.Services.GetRequiredService<IHostEnvironment>().ContentRootPath = directory[root];
+        var system = host.Services.GetRequiredService<ActorSystem>();
+        using var inbox = Inbox.Create(system);
+        system.EventStream.Subscribe(inbox.Receiver, typeof(Akka.Event.Info));
+
+        SpeedAdvice.Log(system);
+
+        inbox.Receiver.Tell("end");
+        var lines = new List<string>();
+        while (await inbox.ReceiveAsync(TimeSpan.FromMinutes(1)) is Akka.Event.Info line)
+            lines.Add($"{line.Message}");
+        Assert.Equal(isInside, lines.Exists(line => line.Contains("content root", StringComparison.Ordinal)));
+        await host.StopAsync(Ct);
+    }
+
     [Fact]
     public async Task A_member_of_a_cluster_refuses_the_directory_of_a_single_node()
     {
