@@ -97,7 +97,8 @@ def main(rounds, path):
                     for system in systems if decide[system])
         print(f"p50 of one client's `decide` relative to its `write`: {'; '.join(relative)}.")
     short = {f"{SYSTEMS[system]}: {op} by {clients:,} clients {len(of_row[system])}"
-             for (op, clients), of_row in rows.items() for system in SYSTEMS if 0 < len(of_row[system]) < rounds}
+             for (op, clients), of_row in rows.items() for system in SYSTEMS
+             if op != "first-write" and 0 < len(of_row[system]) < rounds}
     if short:
         print("From fewer rounds, since others failed: " + "; ".join(sorted(short)) + ".")
 

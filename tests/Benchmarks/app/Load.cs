@@ -34,10 +34,13 @@ internal static class Load
 
     private static async Task<float[]> MeasureAsync(IPaxos paxos, string op, int callers, int total)
     {
+        var status = ((PaxosExtension)paxos).Status;
+        if (op == (status.Groups[0].Leader == status.Node ? "follower-read" : "leader-read"))
+            return [];
         Func<int, Task> call = op switch
         {
             "write" => n => paxos.Register<string>($"k{n % Keys}").WriteAsync(Value),
-            "read" => n => paxos.Register<string>($"k{n % Keys}").ReadAsync(),
+            "read" or "leader-read" or "follower-read" => n => paxos.Register<string>($"k{n % Keys}").ReadAsync(),
             "decide" => _ => paxos.DecideAsync($"order/{Random.Shared.NextInt64():x16}", "worker-1"),
             _ => throw new ArgumentException($"There is no operation '{op}'.", nameof(op)),
         };
