@@ -78,7 +78,7 @@ internal static class NodeSetup
         {
             Reported = new ReportedNodeState(settings.Time)
             {
-                Rollout = new GroupRollout(isNewNode: !directory.IsFormed, directory.AddedGroups.ToHashSet()),
+                Rollout = new GroupRollout(isNewNode: !directory.IsFormed),
                 JournalBytes = directory.JournalBytes,
                 FreeBytes = () => DiskSpace.Of(Path.GetFullPath(settings.DataDirectory))?.FreeBytes,
             },

@@ -189,9 +189,6 @@ internal sealed class DataDirectory : IDisposable
         HasSeenCluster = true;
     }
 
-    /// <summary>The groups that this start has added to an existing node.</summary>
-    public IReadOnlyList<string> AddedGroups { get; private set; } = [];
-
     public bool IsClosed { get; private set; }
 
     public void Dispose()
@@ -263,7 +260,7 @@ internal sealed class DataDirectory : IDisposable
         if (identity.Node != node)
             throw OfAnother($"node '{identity.Node}', not to '{node}'");
         new RegisterGroupsFile(path, files).Check(registerGroups);
-        AddedGroups = new ProtocolsFile(path, files).Check(Protocols);
+        new ProtocolsFile(path, files).Check(Protocols);
         // The last process may have renamed a file, and then failed to sync the directory.
         files.SyncDirectory(path);
         (Identity, IsFormed, HasStore) = (identity, isFormed, IdentityFile.HasStore(bytes));

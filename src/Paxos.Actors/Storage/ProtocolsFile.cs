@@ -30,8 +30,8 @@ internal sealed class ProtocolsFile(string directory, DurableFile files)
         return File.Exists(path) ? Decode(File.ReadAllBytes(path)) : [];
     }
 
-    /// <summary>Refuses another protocol for a known group, and adds new groups. Returns those.</summary>
-    public IReadOnlyList<string> Check(IReadOnlyDictionary<string, string> protocols)
+    /// <summary>Refuses another protocol for a known group, and adds new groups.</summary>
+    public void Check(IReadOnlyDictionary<string, string> protocols)
     {
         var exists = File.Exists(path);
         if ((exists ? Decode(File.ReadAllBytes(path)) : []) is not { } known)
@@ -46,13 +46,11 @@ internal sealed class ProtocolsFile(string directory, DurableFile files)
             if (made != wanted)
                 throw Other(group, made, wanted);
         }
-        List<string> added = [.. protocols.Keys.Except(known.Keys)];
-        if (added.Count == 0)
-            return added;
+        if (protocols.Keys.All(known.ContainsKey))
+            return;
         foreach (var (group, wanted) in protocols)
             known[group] = wanted;
         Write(known);
-        return added;
     }
 
     private PaxosConfigurationException Other(string group, string made, string wanted)

@@ -17,6 +17,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly NodeContext node;
+    private readonly LogGroup group;
     private readonly LogBoard board;
     private readonly LogClient client;
     private readonly VersionGate versions;
@@ -41,7 +42,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     public LogClientActor(NodeContext node, LogGroup log)
     {
         this.node = node;
-        board = log.Board;
+        (group, board) = (log, log.Board);
         versions = new VersionGate(node, log);
         client = new LogClient(Incarnations.Draw(node.Platform).Number, node.Settings.Log.Clients, node.Settings.Log.Sessions);
     }
@@ -402,8 +403,12 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         ? new NotAppliedException(NotAppliedReason.Overloaded, "Too many calls are in progress (paxos.log.max-in-flight, max-in-flight-bytes, queue-bytes). Try again later.")
         : new NotAppliedException(
             NotAppliedReason.NoQuorum,
-            "There is no leader, or the leader is unreachable. Nothing was proposed. Check that enough nodes are up."
-            + node.Board.Reported.QuarantineCause);
+            "There is no leader, or the leader is unreachable. Nothing was proposed. " + (IsPending
+                ? $"Group {group.Group} waits until a majority of the voters has its state machine."
+                : $"Check that enough nodes are up.{node.Board.Reported.QuarantineCause}"));
+
+    private bool IsPending =>
+        node.Board.Reported.Rollout.IsPending(group, node.Board) && node.Board.HasHeartbeatsOfQuorum(board.State, node.Self);
 
     private sealed record CheckVersions : INoSerializationVerificationNeeded
     {

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Paxos.Actors.Roles;
+using Paxos.Actors.Settings;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -17,7 +18,7 @@ internal sealed record OpenLog(LogContext Log, IActorRef Supervisor)
             var newest = Log.Group.Configuration;
             return new GroupLead(Log.Group.Group, board.State.Leader, board.State.InForce?.Configuration ?? newest, Lag)
             {
-                IsReady = other => Log.Group.Node.Board.Peers.LastOf(other)?.IsUnready != true,
+                IsReady = IsReady,
             };
 
             // A node that is no longer a voter gets no group, even if the group still counts its vote. It would soon lose the group.
@@ -32,4 +33,8 @@ internal sealed record OpenLog(LogContext Log, IActorRef Supervisor)
 
     /// <summary>Asks this node, which leads the log, to let another node lead.</summary>
     public void HandTo(NodeId successor) => Supervisor.Tell(new Delivery(Log.Group.Node.Self.Id, "", new Transfer(0, successor)));
+
+    // Heartbeats name only the first group of the registers, and those of the first release name no group.
+    private bool IsReady(NodeId other) => Log.Group.Node.Board.Peers.LastOf(other) is not { } peer || (!peer.IsUnready
+        && (PaxosSettings.IsRegisterGroup($"{Log.Group.Group}") || !peer.Groups.Any() || peer.Groups.Contains($"{Log.Group.Group}")));
 }

@@ -29,7 +29,7 @@ internal sealed class ReportedNodeState(TimeProvider time)
     /// <inheritdoc cref="NodeStatus.Healing"/>
     public HealingStatus? Healing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    public GroupRollout Rollout { get; init; } = new(isNewNode: false, added: []);
+    public GroupRollout Rollout { get; init; } = new(isNewNode: false);
 
     public Func<long?>? JournalBytes { get; init; }
 

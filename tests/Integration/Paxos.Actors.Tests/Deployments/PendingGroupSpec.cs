@@ -1,3 +1,4 @@
+using Paxos.Actors.Exceptions;
 using Paxos.Protocol;
 using Paxos.TestKit.Clusters;
 
@@ -29,23 +30,25 @@ public sealed class PendingGroupSpec
         var ready = cluster["a"].ReadyAsync();
         Assert.False(ready.IsCompleted);
         Assert.Contains("a majority of the voters", cluster["a"].Status.Missing, StringComparison.Ordinal);
+        var refused = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].StateMachine<int, int>("count").ApplyAsync(1));
+        Assert.Contains("a majority of the voters", refused.Message, StringComparison.Ordinal);
         await RollAsync(cluster, WithCount, "b", "c");
         await ready;
 
         Assert.Equal(1, await cluster["a"].StateMachine<int, int>("count").ApplyAsync(1));
         Assert.Equal(2, cluster["a"].Status.WithoutPendingGroups().Groups.Count);
         await RollAsync(cluster, PaxosSetup.Empty, "a", "b", "c");
+        await RollAsync(cluster, WithCount, "a", "b", "c");
+        Assert.Equal(2, await cluster["a"].StateMachine<int, int>("count").ApplyAsync(1));
     });
 
     [Fact]
-    public Task A_group_of_the_founders_is_never_pending() => VirtualTime.RunAsync(async () =>
+    public Task Founders_with_different_machines_are_no_rollout() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(setup: WithCount);
-        await cluster["a"].StateMachine<int, int>("count").ApplyAsync(1);
-        await cluster["a"].StateMachine<int, int>("count").ApplyAsync(1);
+        await using var cluster = Simulated.Create();
         await cluster.DeployAsync("b", PaxosSetup.Empty);
         await cluster.DeployAsync("c", PaxosSetup.Empty);
-        await cluster.RestartAsync("a");
+        await cluster.DeployAsync("a", WithCount);
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
 
         Assert.NotNull(cluster["a"].Status.Groups[0].Leader);
