@@ -23,6 +23,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
     private readonly RetryThrottle.Retrier retrier;
     private readonly AcceptSpans accepting = new();
     private readonly SubmitGate gate;
+    private readonly FullLogHandover handover;
     private readonly EntryIntake? intake;
     private ProposalSpans? proposing;
     private ElectionPermit? permit;
@@ -41,6 +42,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
         trimming = new JournalTrimming(log.Protocol, DeleteMessages);
         retrier = Node.Retries.NewRetrier();
         gate = new SubmitGate(log, Log);
+        handover = new FullLogHandover(new OpenLog(log, Context.Parent), Log);
         intake = role == log.Protocol.Storing ? log.Intake : null;
     }
 
@@ -171,6 +173,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
     {
         if (holdsTime != (log.Memory.IsFull && IsLeader))
             leading!.HoldTime(holdsTime = !holdsTime, Node.Now, Effects);
+        handover.Follow(leadsFullLog: holdsTime);
         if ((holdsTime || !gate.IsEmpty) && !Timers.IsTimerActive(OpenGate.Instance))
             Timers.StartSingleTimer(OpenGate.Instance, OpenGate.Instance, SubmitGate.Interval);
     }
@@ -182,6 +185,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
         switch (message)
         {
             case ConnectivityChanged changed:
+                handover.View = changed.View;
                 leading?.On(changed.View, Node.Now, Effects);
                 break;
             case Delivery delivery when IsOfThisConfiguration(delivery):

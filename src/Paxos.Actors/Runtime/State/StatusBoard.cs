@@ -136,9 +136,10 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
         : Peers.RecentOf(member.Id) is { } heartbeat ? new StoreCondition(Disk.HasRoom(member.Id), heartbeat.Obstacle)
         : null;
 
-    /// <summary>True if a problem of this node keeps it from being ready. A group without a leader is no such problem.</summary>
+    /// <summary>True if a problem of this node keeps it from serving writes. A group without a leader is no such problem.</summary>
     public bool IsUnready => State != NodeState.Running || Decisions.Reported.WhyNotReady is not null
-        || logs.Open.Any(log => !log.Board.Readiness.HasRestored || log.Board.WhyNotReady(Self) is not null);
+        || logs.Open.Any(log => !log.Board.Readiness.HasRestored || log.Board.WhyNotReady(Self) is not null)
+        || logs.Open.Any(log => Memory.LogOf(log.Group).IsFull);
 
     /// <summary>Returns true if this node is a learner, and has not caught up in one of the groups that have begun.</summary>
     public bool IsLaggingLearner(Configuration? current) => current?.IndexOfVoter(Self) < 0 && logs.Open.Any(log =>

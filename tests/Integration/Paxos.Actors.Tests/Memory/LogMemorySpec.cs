@@ -72,6 +72,20 @@ public sealed class LogMemorySpec
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
     [Trait("Tier", "ci")]
+    public Task A_leader_whose_snapshots_fail_hands_over_before_a_write_is_refused(string protocol) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Small + protocol);
+        var sick = await cluster.LeaderAsync();
+        cluster.DiskOf(sick).FailSyncs(file: ".snapshot");
+        for (var i = 0; i < 2 * Limit; i++)
+            await cluster[cluster.Others(sick)[0]].Registers.WriteAsync("key", new byte[ValueBytes]);
+        Assert.NotEqual(0, cluster.DiskOf(sick).Failures);
+        Assert.Single(cluster.LogOf(sick), line => $"{line.Message}".Contains("still wait for its snapshot", StringComparison.Ordinal));
+    });
+
+    [Theory]
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
     public Task A_follower_with_slow_snapshots_falls_behind_and_catches_up(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(Small + protocol);
