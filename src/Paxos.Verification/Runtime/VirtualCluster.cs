@@ -24,7 +24,7 @@ internal sealed class VirtualCluster : IRunPart
     public VirtualCluster(VirtualRun run)
     {
         this.run = run;
-        Network = new VirtualNetwork(run);
+        Network = new VirtualNetwork(run, Path.GetFileName(directory));
         run.Add(this);
     }
 

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Text;
 using Akka.Actor;
 using Akka.Remote;
 using Akka.Serialization;
@@ -25,11 +26,13 @@ internal interface INetworkFaults
 /// Carries messages between simulated processes. Each one is serialized, takes 0.1 to 1 ms, and stays in order with the others between the
 /// same two processes.
 /// </summary>
-internal sealed class VirtualNetwork(VirtualRun run)
+/// <param name="directoryName">The random name of the cluster's directory.</param>
+internal sealed class VirtualNetwork(VirtualRun run, string directoryName)
 {
     private static readonly TimeSpan MinLatency = TimeSpan.FromMicroseconds(100);
     private static readonly TimeSpan MaxLatency = TimeSpan.FromMilliseconds(1);
 
+    private readonly byte[] untraced = Encoding.UTF8.GetBytes(directoryName);
     private readonly VirtualLoop loop = run.Loop;
     private readonly SeededRandom random = run.Loop.Random.Fork();
     private readonly Dictionary<string, VirtualSystem> listening = [];
@@ -98,7 +101,9 @@ internal sealed class VirtualNetwork(VirtualRun run)
         }
 
         var bytes = EnvelopeFormat.ToProto(envelope).ToByteArray();
-        loop.Trace.Add(bytes);
+        // A heartbeat may name a file that cannot be written.
+        foreach (var part in MemoryExtensions.Split<byte>(bytes, untraced))
+            loop.Trace.Add(bytes.AsSpan(part));
         OnArrival(from, to, TimeSpan.Zero, () => Deliver(EnvelopeFormat.FromProto(Paxos.Actors.Wire.Proto.Envelope.Parser.ParseFrom(bytes))));
 
         void Deliver(NodeEnvelope arrived)
