@@ -106,7 +106,7 @@ public sealed class PackageTests(Packages packages)
         await a.KillAsync();
         Assert.Equal(written, await AnswerAsync(() => http.GetAsync($"http://127.0.0.1:{ports[5]}/lamp"), c));
         Assert.Equal("ann", await AnswerAsync(() => http.PostAsync($"http://127.0.0.1:{ports[5]}/orders/17/claim/bob", null), c));
-        Assert.DoesNotContain("segments", Directory.GetDirectories(Path.Combine(folder, "data-c")).Select(Path.GetFileName));
+        Assert.DoesNotContain("segments", Directory.GetDirectories(Path.Combine(folder, "..", "lamp-data", "c")).Select(Path.GetFileName));
         Assert.Contains("culture tr-TR", a.Printed);
 
         RunningProgram Node(string id, int port, string culture) => new(
