@@ -123,7 +123,7 @@ internal sealed class CallRetries(ClientSettings settings, PendingCalls pending,
             sender.Enqueue(call);
             return;
         }
-        // The name is no mistake of the caller, who may try again when the rollout has gone on.
+        // This machine has answered before, so its name is valid. Report a failure that the caller can retry.
         if (CallFailure.LacksMachine(failed) && call.Route.WasServed)
             reply = new() { Failed = CallFailure.ToProto(new NotAppliedException(NotAppliedReason.NoQuorum, failed.Message)) };
         call.Refusal = reply;

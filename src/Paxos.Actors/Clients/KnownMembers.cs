@@ -36,7 +36,7 @@ internal sealed class KnownMembers(ActorSystem system, ClientSettings settings)
 
     public void Add(Address member) => contacts.Add(member);
 
-    /// <summary>Takes a member's list of all members. Exact discovery knows better which of their addresses are still in use.</summary>
+    /// <summary>Stores the addresses that a member has reported. They are ignored if discovery lists exactly the members.</summary>
     public void OnListed(IList<string> addresses, Address by)
     {
         if (addresses.Count == 0 || settings.Discovery is { IsExact: true } || addresses.SequenceEqual(listed.Texts))

@@ -16,7 +16,7 @@ internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimite
     /// <summary>True if the call may be sent to another member, because it may run twice or the log applies one copy.</summary>
     public bool MayRepeat => mayRepeat || call.IsNumbered;
 
-    /// <summary>True if the call has only its idempotency key against a repetition, see <see cref="CallSender.Fresh"/>.</summary>
+    /// <summary>True if only its idempotency key keeps the call from being applied twice. See <see cref="CallSender.Fresh"/>.</summary>
     public bool ReliesOnKey => call is { IsNumbered: false, IdempotencyKey: not "" };
 
     /// <summary>True if a second member may get a copy while the first one works on the call. A retirement may rightly take long.</summary>

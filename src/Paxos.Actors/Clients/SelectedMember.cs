@@ -19,7 +19,7 @@ internal sealed class SelectedMember(Address address, IActorRef receptionist, Ti
 
     private readonly RoundTrip roundTrip = new();
 
-    // The numbers of the messages with calls that the member has not confirmed.
+    // The sequence numbers of the batches of calls that the member has not acknowledged.
     private readonly Queue<ulong> untaken = new();
 
     // The member's answer to the last ping.

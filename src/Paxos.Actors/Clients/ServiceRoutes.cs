@@ -5,7 +5,7 @@ namespace Paxos.Actors.Clients;
 /// <summary>The routes of the services that a client uses, and the members that have answered its pings.</summary>
 internal sealed class ServiceRoutes(ClientSettings settings, KnownCluster cluster)
 {
-    // Pings ask about a service for this long after its last call must have ended.
+    // Pings stop asking about a service this long after the deadline of its last call.
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<string, ServiceRoute> routes = new(StringComparer.Ordinal);

@@ -39,7 +39,7 @@ internal sealed class CatchUp(long patienceMs, int window)
 
     public void OnLearnerStopped() => (isLearnerDown, keepsUp, target) = (true, false, chosen);
 
-    /// <summary>Returns for how long the noted slot has waited for the learner, or 0.</summary>
+    /// <summary>Returns how long the learner has been catching up to its target slot, or 0 if it has applied all slots.</summary>
     public long LagMs(long nowMs) => applied < chosen ? nowMs - targetSinceMs : 0;
 
     /// <summary>Returns why this node cannot serve the group yet, or null.</summary>

@@ -17,7 +17,7 @@ internal sealed record Quarantine(Address Peer, bool IsByPeer, bool IsBypassed) 
 /// <remarks>Only a refused handshake counts, because Akka.Remote also quarantines each watched system that has died.</remarks>
 internal sealed class LinkQuarantine(Address peer, TimeProvider time)
 {
-    /// <summary>A refusal counts for this long. A link that is in use tries again sooner.</summary>
+    /// <summary>How long a refused handshake is taken as proof of a quarantine. A link in use retries within this time.</summary>
     public static readonly TimeSpan Memory = TimeSpan.FromSeconds(25);
 
     // A peer that refuses this system first accepts the association, and then ends it.

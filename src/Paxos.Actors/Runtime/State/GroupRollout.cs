@@ -16,7 +16,7 @@ internal sealed class GroupRollout(bool isNewNode)
         // Founders with different machines are a mistake, and no rollout.
         if (isNewNode && members.Epoch == Configuration.FirstEpoch)
             return false;
-        // A voter that is down counts with its last heartbeat.
+        // If a voter is down, its last heartbeat says whether it hosts the group.
         return !members.IsQuorumHeard(board.Self, voter => board.Peers.LastOf(voter)?.Groups.Contains(name) ?? board.Peers.HasJustStarted);
     }
 }

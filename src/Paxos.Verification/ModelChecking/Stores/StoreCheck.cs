@@ -33,7 +33,7 @@ internal sealed record StoreCheckOptions
     /// <summary>How often a node is asked to retire the name x. Once it has marked the range, it may delete the row at any time.</summary>
     public int Retires { get; init; }
 
-    /// <summary>The rounds in a block of promises, which is a power of two. 0: each promise is written.</summary>
+    /// <summary>The number of rounds that one stored promise covers. It is a power of two, or 0 to store each promise.</summary>
     public int Block { get; init; }
 
     /// <summary>The names whose promises are written after each start, before the blocks begin.</summary>
