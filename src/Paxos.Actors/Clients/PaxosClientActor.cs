@@ -308,5 +308,5 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     };
 
     public static Props Props(ClientSettings settings, KnownCluster cluster) =>
-        Akka.Actor.Props.Create(() => new PaxosClientActor(settings, cluster));
+        LocalProps.Create(() => new PaxosClientActor(settings, cluster));
 }

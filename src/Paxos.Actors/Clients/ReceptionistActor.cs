@@ -291,5 +291,5 @@ internal sealed class ReceptionistActor(
         IRegisterStore store,
         DecisionReception decisions,
         CallerCheck? check) =>
-        Akka.Actor.Props.Create(() => new ReceptionistActor(node, registers, machines, store, decisions, check));
+        LocalProps.Create(() => new ReceptionistActor(node, registers, machines, store, decisions, check));
 }

@@ -11,6 +11,7 @@ using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
@@ -77,7 +78,7 @@ internal static class NewCluster
         var failure = new TaskCompletionSource<IOException>(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
-            var watch = system.ActorOf(Props.Create(() => new FailureWatch(failure)));
+            var watch = system.ActorOf(LocalProps.Create(() => new FailureWatch(failure)));
             system.EventStream.Subscribe(watch, typeof(JournalFailed));
             system.EventStream.Subscribe(watch, typeof(Error));
             var forming = RunAsync(ending.Token);

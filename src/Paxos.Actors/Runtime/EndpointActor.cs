@@ -14,6 +14,7 @@ using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Healing;
+using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
@@ -73,7 +74,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         var (min, max) = (node.Settings.BackoffMin, node.Settings.BackoffMax);
         var jitter = node.Draw(min, min * 1.2) / min;
         return BackoffSupervisor.Props(Backoff.OnStop(child, name, min * jitter, max * jitter, randomFactor: 0, maxNrOfRetries: -1)
-            .WithSupervisorStrategy(new OneForOneStrategy(_ => Directive.Stop)));
+            .WithSupervisorStrategy(new OneForOneStrategy(_ => Directive.Stop))).WithDeploy(Deploy.Local);
     }
 
     protected override void PostStop()
@@ -342,5 +343,5 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     }
 
     public static Props Props(NodeContext node, DataDirectory directory, LogGroups logs) =>
-        Akka.Actor.Props.Create(() => new EndpointActor(node, directory, logs));
+        LocalProps.Create(() => new EndpointActor(node, directory, logs));
 }

@@ -4,6 +4,7 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
+using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
@@ -13,7 +14,7 @@ internal sealed class FileWatch(NodeContext node, DataDirectory directory) : Unt
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(NodeContext node, DataDirectory directory) =>
-        Akka.Actor.Props.Create(() => new FileWatch(node, directory)).WithDispatcher("paxos.journal-dispatcher");
+        LocalProps.Create(() => new FileWatch(node, directory)).WithDispatcher("paxos.journal-dispatcher");
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(FindLostFiles), new FindLostFiles(), HeldFiles.CheckInterval);
 

@@ -3,6 +3,7 @@ using Akka.Persistence;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
+using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
@@ -30,7 +31,7 @@ internal sealed class JournalAudit(NodeContext node, JournalEnds ends) : Untyped
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(NodeContext node, JournalEnds ends) =>
-        Akka.Actor.Props.Create(() => new JournalAudit(node, ends)).WithDispatcher("paxos.journal-dispatcher");
+        LocalProps.Create(() => new JournalAudit(node, ends)).WithDispatcher("paxos.journal-dispatcher");
 
     protected override void PreStart()
     {
@@ -95,7 +96,7 @@ internal sealed class JournalAudit(NodeContext node, JournalEnds ends) : Untyped
     {
         isAsking = due.Count > 0;
         if (due is [var end, ..])
-            Context.ActorOf(Akka.Actor.Props.Create(() => new Probe(node, ends, end)));
+            Context.ActorOf(LocalProps.Create(() => new Probe(node, ends, end)));
         else if (!hasStarted)
             Context.Parent.Tell(new JournalAudited());
         hasStarted |= !isAsking;

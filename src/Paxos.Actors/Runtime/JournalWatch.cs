@@ -3,6 +3,7 @@ using Akka.Event;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
+using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
@@ -84,5 +85,5 @@ internal sealed class JournalWatch(NodeContext node, PostgresSchema schema) : Un
     /// <param name="Problem">Null: the journal answers.</param>
     private sealed record Answer(string? Problem) : INoSerializationVerificationNeeded;
 
-    public static Props Props(NodeContext node, PostgresSchema schema) => Akka.Actor.Props.Create(() => new JournalWatch(node, schema));
+    public static Props Props(NodeContext node, PostgresSchema schema) => LocalProps.Create(() => new JournalWatch(node, schema));
 }

@@ -8,6 +8,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
+using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
@@ -41,7 +42,7 @@ internal sealed class ScrubActor(NodeContext node, DataDirectory directory) : Un
         node.Journal.OfLogs is var (plugin, _) ? Persistence.Instance.Apply(Context.System).JournalFor(plugin) : null;
 
     public static Props Props(NodeContext node, DataDirectory directory) =>
-        Akka.Actor.Props.Create(() => new ScrubActor(node, directory)).WithDispatcher("paxos.journal-dispatcher");
+        LocalProps.Create(() => new ScrubActor(node, directory)).WithDispatcher("paxos.journal-dispatcher");
 
     protected override void PreStart() => StepAfter(PacedScrub.FirstDelay);
 

@@ -57,5 +57,5 @@ internal sealed class ProcessWatch(Func<Address, NodeId> nodeAt, IActorRef told)
     private sealed record Answer(NodeId Node, bool IsRefused) : INoSerializationVerificationNeeded;
 
     public static Props Props(Func<Address, NodeId> nodeAt, IActorRef told) =>
-        Akka.Actor.Props.Create(() => new ProcessWatch(nodeAt, told));
+        LocalProps.Create(() => new ProcessWatch(nodeAt, told));
 }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Platforms;
 using Paxos.Node.Http;
+using Paxos.Remoting;
 
 namespace Paxos.Node.Hosting;
 
@@ -28,5 +29,5 @@ internal sealed class ActivityActor : ReceiveActor, IWithTimers
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, Interval);
     }
 
-    public static Props Props(RecentActivity activity) => Akka.Actor.Props.Create(() => new ActivityActor(activity));
+    public static Props Props(RecentActivity activity) => LocalProps.Create(() => new ActivityActor(activity));
 }

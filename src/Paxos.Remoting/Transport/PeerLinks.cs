@@ -31,7 +31,7 @@ internal sealed class PeerLinks
         // A node that Akka.Cluster has removed must lose its leases. A simulation has one actor system in each process.
         Bypasses = bypasses && !system.Settings.HasCluster && connections == Connections.Real;
         var bypass = Bypasses ? new QuarantineBypass(system, target) : null;
-        system.SystemActorOf(Props.Create(() => new Listener(links, associated, bypass)));
+        system.SystemActorOf(LocalProps.Create(() => new Listener(links, associated, bypass)));
     }
 
     public bool Bypasses { get; }

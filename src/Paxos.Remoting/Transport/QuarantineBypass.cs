@@ -54,7 +54,7 @@ internal sealed class QuarantineBypass(ExtendedActorSystem app, string target)
         {
             var system = await starting.ConfigureAwait(false);
             var peer = system.Provider.ResolveActorRef($"{link.Address}/user/{target}");
-            var courier = system.ActorOf(Props.Create(() => new Courier(link, peer, app.Log)).WithDeploy(Deploy.Local));
+            var courier = system.ActorOf(LocalProps.Create(() => new Courier(link, peer, app.Log)));
             await courier.WatchAsync().ConfigureAwait(false);
             app.EventStream.Publish(new BypassEnded(link.Address));
         }

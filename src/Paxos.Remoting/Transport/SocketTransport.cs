@@ -111,8 +111,8 @@ internal sealed class SocketTransport : Transport
         _ = listener.Task.ContinueWith(
             named => new Thread(() => Accept(named.Result)) { IsBackground = true, Name = "paxos-remoting-accept" }.UnsafeStart(),
             CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
-        ((ExtendedActorSystem)System).SystemActorOf(Props.Create(() => new HandoffWatch(this)));
-        ((ExtendedActorSystem)System).SystemActorOf(Props.Create(() => new AbandonedConnections()));
+        ((ExtendedActorSystem)System).SystemActorOf(LocalProps.Create(() => new HandoffWatch(this)));
+        ((ExtendedActorSystem)System).SystemActorOf(LocalProps.Create(() => new AbandonedConnections()));
         return (local, listener);
     }
 

@@ -47,7 +47,7 @@ public sealed class RoleHarness : IAsyncDisposable
             ? new Configuration(Configuration.FirstEpoch, [node.Self, .. others], []) { HasStore = true }
             : new Configuration(Configuration.FirstEpoch, others, [node.Self]) { HasStore = true };
         var group = new GroupContext(node, GroupId.Default, members);
-        Ref = system.ActorOf(Props.Create(() => new LoneRoleActor(role, group, directory, byId)), "a");
+        Ref = system.ActorOf(Props.Create(() => new LoneRoleActor(role, group, directory, byId)).WithDeploy(Deploy.Local), "a");
     }
 
     /// <summary>The role, which runs on the node "a". A proposer also takes a <see cref="Decision.Request"/> from any sender.</summary>

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Exceptions;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Messaging;
 
@@ -17,7 +18,7 @@ public sealed class PaxosGateway
     public static Props Props(IPaxos paxos, int maxWaiting = 1000)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxWaiting, 1);
-        return Akka.Actor.Props.Create(() => new GatewayActor(paxos, maxWaiting)).WithDeploy(Deploy.Local);
+        return LocalProps.Create(() => new GatewayActor(paxos, maxWaiting));
     }
 }
 

@@ -9,6 +9,7 @@ using Paxos.Actors.State;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -314,5 +315,5 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
 
     private sealed record Overdue(ulong Call) : INoSerializationVerificationNeeded;
 
-    public static Props Props(NodeContext node) => Akka.Actor.Props.Create(() => new DecisionsActor(node));
+    public static Props Props(NodeContext node) => LocalProps.Create(() => new DecisionsActor(node));
 }

@@ -3,6 +3,7 @@ using Paxos.Actors.Decisions;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -16,7 +17,7 @@ internal sealed class InquiryActor(GroupContext group) : UntypedActor, IWithTime
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(GroupContext group) => Akka.Actor.Props.Create(() => new InquiryActor(group));
+    public static Props Props(GroupContext group) => LocalProps.Create(() => new InquiryActor(group));
 
     protected override void OnReceive(object message)
     {

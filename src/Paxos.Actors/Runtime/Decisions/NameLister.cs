@@ -4,6 +4,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -28,7 +29,7 @@ internal sealed class NameLister(GroupContext group, FindNames request) : Untype
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(GroupContext group, FindNames request) => Akka.Actor.Props.Create(() => new NameLister(group, request));
+    public static Props Props(GroupContext group, FindNames request) => LocalProps.Create(() => new NameLister(group, request));
 
     protected override void PreStart()
     {

@@ -9,6 +9,7 @@ using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -68,7 +69,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     private KnownValues? Checked => isStoreChecked ? known : null;
 
     public static Props Props(GroupContext group, DataDirectory directory) =>
-        Akka.Actor.Props.Create(() => new RoleSupervisor(group, directory));
+        LocalProps.Create(() => new RoleSupervisor(group, directory));
 
     protected override void PreStart()
     {

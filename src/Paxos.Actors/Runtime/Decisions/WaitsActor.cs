@@ -6,6 +6,7 @@ using Paxos.Actors.State;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -48,7 +49,7 @@ internal sealed class WaitsActor(GroupContext group, IActorRef decisions) : Unty
     // In these cases, no page brings a value whose Chosen was lost.
     private bool StoresNothing => Board is not { HasStore: true, IsImporting: false, Store.TakesPages: true };
 
-    public static Props Props(GroupContext group, IActorRef decisions) => Akka.Actor.Props.Create(() => new WaitsActor(group, decisions));
+    public static Props Props(GroupContext group, IActorRef decisions) => LocalProps.Create(() => new WaitsActor(group, decisions));
 
     protected override void PostStop()
     {

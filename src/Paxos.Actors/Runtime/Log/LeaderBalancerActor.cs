@@ -3,6 +3,7 @@ using Akka.Event;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Log;
 
@@ -62,5 +63,5 @@ internal sealed class LeaderBalancerActor(NodeContext node, IReadOnlyCollection<
     }
 
     public static Props Props(NodeContext node, IReadOnlyCollection<OpenLog> logs, IReadOnlySet<GroupId> spread) =>
-        Akka.Actor.Props.Create(() => new LeaderBalancerActor(node, logs, spread));
+        LocalProps.Create(() => new LeaderBalancerActor(node, logs, spread));
 }

@@ -4,6 +4,7 @@ using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Log;
 
@@ -66,5 +67,5 @@ internal sealed class LeaderHandoverActor : UntypedActor, IWithTimers
     }
 
     public static Props Props(NodeId self, IReadOnlyDictionary<GroupId, OpenLog> logs, Connectivity view, TaskCompletionSource done) =>
-        Akka.Actor.Props.Create(() => new LeaderHandoverActor(self, logs, view, done));
+        LocalProps.Create(() => new LeaderHandoverActor(self, logs, view, done));
 }

@@ -8,6 +8,7 @@ using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Log;
 
@@ -415,5 +416,5 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         public static readonly CheckVersions Instance = new();
     }
 
-    public static Props Props(NodeContext node, LogGroup log) => Akka.Actor.Props.Create(() => new LogClientActor(node, log));
+    public static Props Props(NodeContext node, LogGroup log) => LocalProps.Create(() => new LogClientActor(node, log));
 }

@@ -7,6 +7,7 @@ using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Log;
 
@@ -395,5 +396,5 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     }
 
     public static Props Props(LogContext log, IActorRef client, IActorRef watches) =>
-        Akka.Actor.Props.Create(() => new LogLearnerActor(log, client, watches));
+        LocalProps.Create(() => new LogLearnerActor(log, client, watches));
 }

@@ -7,6 +7,7 @@ using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.Groups;
 using Paxos.Protocol.Log;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Log;
 
@@ -276,5 +277,5 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
     private sealed record Revive(Role Role) : INoSerializationVerificationNeeded;
 
     public static Props Props(LogContext log, GroupLife life, LogBoard.Opening published, IActorRef client) =>
-        Akka.Actor.Props.Create(() => new LogSupervisor(log, life, published, client));
+        LocalProps.Create(() => new LogSupervisor(log, life, published, client));
 }

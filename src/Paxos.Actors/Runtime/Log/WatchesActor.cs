@@ -2,6 +2,7 @@ using Akka.Actor;
 using Paxos.Actors.Limits;
 using Paxos.Actors.Settings;
 using Paxos.Protocol.Log;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Log;
 
@@ -192,5 +193,5 @@ internal sealed class WatchesActor(LogSection settings, long maxBytes, SharedBuf
     private sealed record AskAgain(Watcher Watcher) : INoSerializationVerificationNeeded;
 
     public static Props Props(LogSection settings, long maxBytes = long.MaxValue, SharedBuffer? memory = null) =>
-        Akka.Actor.Props.Create(() => new WatchesActor(settings, maxBytes, memory));
+        LocalProps.Create(() => new WatchesActor(settings, maxBytes, memory));
 }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Members;
 
@@ -10,7 +11,7 @@ internal sealed class DowningWatch(TaskCompletionSource downed) : UntypedActor
     private readonly Cluster cluster = Cluster.Get(Context.System);
 
     public static Props Props(TaskCompletionSource downed) =>
-        Akka.Actor.Props.Create(() => new DowningWatch(downed)).WithDeploy(Deploy.Local);
+        LocalProps.Create(() => new DowningWatch(downed));
 
     protected override void PreStart() => cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberDowned));
 

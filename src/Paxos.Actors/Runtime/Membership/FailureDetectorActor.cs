@@ -6,6 +6,7 @@ using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
@@ -128,5 +129,5 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
     }
 
     public static Props Props(NodeContext node, Membership membership, GroupId group, int groups) =>
-        Akka.Actor.Props.Create(() => new FailureDetectorActor(node, membership, group, groups));
+        LocalProps.Create(() => new FailureDetectorActor(node, membership, group, groups));
 }

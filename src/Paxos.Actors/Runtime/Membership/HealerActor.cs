@@ -7,6 +7,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
 using Paxos.Protocol.Healing;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Members;
 
@@ -106,5 +107,5 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
 
     private sealed record Ended(string? Failure) : INoSerializationVerificationNeeded;
 
-    public static Props Props(NodeContext node, HealingPolicy policy, IActorRef members) => Akka.Actor.Props.Create(() => new HealerActor(node, policy, members));
+    public static Props Props(NodeContext node, HealingPolicy policy, IActorRef members) => LocalProps.Create(() => new HealerActor(node, policy, members));
 }

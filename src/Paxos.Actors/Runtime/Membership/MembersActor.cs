@@ -10,6 +10,7 @@ using Paxos.Protocol.Groups;
 using Paxos.Protocol.Healing;
 using Paxos.Protocol.Members;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Members;
 
@@ -170,5 +171,5 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
             DecisionHandover.WhyHarmful(current, next, node.Board.ConditionOf);
     }
 
-    public static Props Props(NodeContext node, LogGroups logs) => Akka.Actor.Props.Create(() => new MembersActor(node, logs));
+    public static Props Props(NodeContext node, LogGroups logs) => LocalProps.Create(() => new MembersActor(node, logs));
 }

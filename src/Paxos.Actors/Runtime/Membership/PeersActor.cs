@@ -54,5 +54,5 @@ internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers
             log.Info("Node {0} is heard again.", peer.Id);
     }
 
-    public static Props Props(NodeContext node) => Akka.Actor.Props.Create(() => new PeersActor(node));
+    public static Props Props(NodeContext node) => LocalProps.Create(() => new PeersActor(node));
 }

@@ -64,5 +64,5 @@ internal sealed class QuarantineWatch(NodeContext node) : UntypedActor, IWithTim
             Context.GetLogger().Error("{0}", reason);
     }
 
-    public static Props Props(NodeContext node) => Akka.Actor.Props.Create(() => new QuarantineWatch(node));
+    public static Props Props(NodeContext node) => LocalProps.Create(() => new QuarantineWatch(node));
 }

@@ -1,5 +1,6 @@
 using System.Linq.Expressions;
 using Akka.Actor;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Roles;
 
@@ -8,5 +9,5 @@ internal static class JournaledProps
 {
     // Unbounded, as by default. Without an explicit capacity, Akka looks it up by merging all fallbacks of the system's settings again.
     public static Props Create<TActor>(Expression<Func<TActor>> create)
-        where TActor : JournaledActor => Props.Create(create).WithStashCapacity(int.MaxValue);
+        where TActor : JournaledActor => LocalProps.Create(create).WithStashCapacity(int.MaxValue);
 }

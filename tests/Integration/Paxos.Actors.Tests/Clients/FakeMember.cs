@@ -62,7 +62,7 @@ internal sealed class FakeMember
     public string AddAddress(SimulatedCluster cluster, string name)
     {
         cluster.StartApp(name);
-        cluster.System(name).ActorOf(Props.Create(() => new Forwarder($"{Address}/user/{ReceptionistActor.Name}")), ReceptionistActor.Name);
+        cluster.System(name).ActorOf(Paxos.Remoting.LocalProps.Create(() => new Forwarder($"{Address}/user/{ReceptionistActor.Name}")), ReceptionistActor.Name);
         return $"akka.tcp://app@{name}:1";
     }
 
@@ -81,7 +81,7 @@ internal sealed class FakeMember
         new Replies(new Proto.Replies { Caller = caller ?? last.Number, IsServing = true, Taken = last.Message, Items = { replies } }),
         receptionist);
 
-    private IActorRef Begin() => system.ActorOf(Props.Create(() => new FakeReceptionist(this)), ReceptionistActor.Name);
+    private IActorRef Begin() => system.ActorOf(Paxos.Remoting.LocalProps.Create(() => new FakeReceptionist(this)), ReceptionistActor.Name);
 
     private sealed record Heard(IActorRef Caller, ulong Number, ulong Message);
 

@@ -16,6 +16,7 @@ public static class Simulated
     private static readonly string Common = $$"""
         {{SpecJournal.Default}}
         akka.actor.serialize-messages = on
+        akka.actor.serialize-creators = on
         akka.actor.serialization-bindings { "System.Object" = refuse }
         akka.actor.serializers { refuse = "Paxos.Actors.Tests.RefusingSerializer, Paxos.Actors.Tests" }
         paxos.leases = off

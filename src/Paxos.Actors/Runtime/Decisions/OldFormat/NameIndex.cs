@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Wire;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -19,7 +20,7 @@ internal sealed class NameIndex(GroupContext group) : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(GroupContext group) => Akka.Actor.Props.Create(() => new NameIndex(group));
+    public static Props Props(GroupContext group) => LocalProps.Create(() => new NameIndex(group));
 
     protected override void OnReceive(object message)
     {

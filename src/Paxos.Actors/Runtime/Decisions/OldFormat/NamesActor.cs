@@ -4,6 +4,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -105,5 +106,5 @@ internal sealed class NamesReader(NodeContext node, string persistenceId, ReadNa
     }
 
     public static Props Props(NodeContext node, string persistenceId, ReadNames read, IActorRef asker) =>
-        Akka.Actor.Props.Create(() => new NamesReader(node, persistenceId, read, asker));
+        LocalProps.Create(() => new NamesReader(node, persistenceId, read, asker));
 }

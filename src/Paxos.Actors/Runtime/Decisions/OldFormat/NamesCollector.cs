@@ -3,6 +3,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -124,5 +125,5 @@ internal sealed class NamesCollector(GroupContext group, IActorRef roles, Collec
     }
 
     public static Props Props(GroupContext group, IActorRef roles, CollectNames request) =>
-        Akka.Actor.Props.Create(() => new NamesCollector(group, roles, request));
+        LocalProps.Create(() => new NamesCollector(group, roles, request));
 }

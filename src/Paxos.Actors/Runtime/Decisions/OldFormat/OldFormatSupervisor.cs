@@ -8,6 +8,7 @@ using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -284,5 +285,5 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
     private sealed record Revive(CachedRole Entry) : INoSerializationVerificationNeeded;
 
     public static Props Props(GroupContext group, KnownValues known) =>
-        Akka.Actor.Props.Create(() => new OldFormatSupervisor(group, known));
+        LocalProps.Create(() => new OldFormatSupervisor(group, known));
 }

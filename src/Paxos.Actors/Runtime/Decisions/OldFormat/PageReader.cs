@@ -3,6 +3,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -109,5 +110,5 @@ internal sealed class PageReader(GroupContext group, IActorRef roles, PageWanted
     }
 
     public static Props Props(GroupContext group, IActorRef roles, PageWanted page, KnownValues? known = null) =>
-        Akka.Actor.Props.Create(() => new PageReader(group, roles, page, known));
+        LocalProps.Create(() => new PageReader(group, roles, page, known));
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Paxos.Actors.Settings;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -55,5 +56,5 @@ internal sealed class PageTaker(PaxosSettings settings, IActorRef roles, CopiesA
     }
 
     public static Props Props(PaxosSettings settings, IActorRef roles, CopiesArrived page) =>
-        Akka.Actor.Props.Create(() => new PageTaker(settings, roles, page));
+        LocalProps.Create(() => new PageTaker(settings, roles, page));
 }

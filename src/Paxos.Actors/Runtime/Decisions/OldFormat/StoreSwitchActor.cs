@@ -3,6 +3,7 @@ using Paxos.Actors.Members;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -13,7 +14,7 @@ internal sealed class StoreSwitchActor(NodeContext node) : UntypedActor, IWithTi
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(NodeContext node) => Akka.Actor.Props.Create(() => new StoreSwitchActor(node));
+    public static Props Props(NodeContext node) => LocalProps.Create(() => new StoreSwitchActor(node));
 
     protected override void PreStart() => Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, node.Settings.HeartbeatInterval);
 

@@ -4,6 +4,7 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol.SingleDecree;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -75,5 +76,5 @@ internal sealed class StoredInstanceReader(GroupContext group) : UntypedActor
         public bool IsWhole(long highest) => !isDamaged && records.End(highest) is null;
     }
 
-    public static Props Props(GroupContext group) => Akka.Actor.Props.Create(() => new StoredInstanceReader(group));
+    public static Props Props(GroupContext group) => LocalProps.Create(() => new StoredInstanceReader(group));
 }

@@ -37,7 +37,7 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
     private NodeContext Node => group.Node;
 
     public static Props Props(GroupContext group, Decision.Retire request, LongCall call) =>
-        Akka.Actor.Props.Create(() => new RetirerActor(group, request, call));
+        LocalProps.Create(() => new RetirerActor(group, request, call));
 
     protected override void PreStart()
     {
