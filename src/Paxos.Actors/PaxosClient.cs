@@ -22,6 +22,7 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
     private readonly PaxosSetup setup;
     private readonly RemoteMachine leases;
     private readonly RemoteWaits waits;
+    private readonly ValueWarnings warnings;
 
     internal PaxosClient(ExtendedActorSystem system)
     {
@@ -31,9 +32,10 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
         DefaultsOnce.Inject(system, defaults);
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         Calls = new ClientCalls(system, new ClientSettings(system, system.Settings.Config.GetConfig("paxos.client")), setup.Clock);
+        warnings = new ValueWarnings(Logging.GetLogger(system, typeof(PaxosClient)));
         Registers = new ReplicatedRegisters(new RemoteRegisters(Calls))
         {
-            DroppedProperties = new DroppedProperties(Logging.GetLogger(system, typeof(PaxosClient))),
+            ValueWarnings = warnings,
             Observer = Calls.Sessions.Platform.Observer,
         };
         leases = new RemoteMachine(Calls, LeaseGroup.Name);
@@ -82,8 +84,11 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
         MachineSetup.CheckName(name);
         var machine = new RemoteMachine(Calls, name);
         if (setup.Machines.FirstOrDefault(each => each.Name == name) is not { } known)
-            return new StateMachineClient<TCommand, TResult>(name, machine, Codecs.For<TCommand>(), Codecs.For<TResult>(), _ => null);
-        return known.Connect(machine) as IStateMachineClient<TCommand, TResult> ?? throw known.WrongTypes<TCommand, TResult>();
+        {
+            var commands = warnings.Watch(Codecs.For<TCommand>());
+            return new StateMachineClient<TCommand, TResult>(name, machine, commands, Codecs.For<TResult>(), _ => null);
+        }
+        return known.Connect(machine, warnings) as IStateMachineClient<TCommand, TResult> ?? throw known.WrongTypes<TCommand, TResult>();
     }
 
     private Task<T> Observed<T>(string name, string? proposed, Task<T> outcome) => Calls.Sessions.Platform.Observer?.OnCallAsync(

@@ -24,7 +24,7 @@ public sealed class RecordedRegisters : IRegisterStore, IHasContext
 
     SessionContext? IHasContext.Context => (registers as IHasContext)?.Context;
 
-    DroppedProperties? IHasContext.DroppedProperties => (registers as IHasContext)?.DroppedProperties;
+    ValueWarnings? IHasContext.ValueWarnings => (registers as IHasContext)?.ValueWarnings;
 
     /// <inheritdoc/>
     public async Task<RegisterItem?> ReadAsync(string key, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Paxos.Actors.Registers.Json;
@@ -12,6 +13,7 @@ namespace Paxos.Actors.Registers;
 public sealed class JsonCodec<T> : ICodec<T>
 {
     private readonly JsonSerializerOptions options;
+    private long encoded;
 
     /// <param name="options">Null: the defaults of System.Text.Json. They must be the same on all nodes, and cannot be changed afterwards.</param>
     /// <exception cref="InvalidOperationException">Reflection is off, and the options have no resolver of their own.</exception>
@@ -31,22 +33,37 @@ public sealed class JsonCodec<T> : ICodec<T>
     /// <summary>Why some values of the type would not be read back whole, or null.</summary>
     internal string? TypeProblem => new TypeCheck(options).Problem(typeof(T));
 
+    /// <summary>Like <see cref="TypeProblem"/>, but also finds the changes that <see cref="Encode(T)"/> accepts.</summary>
+    internal string? TypeChange => new TypeCheck(options, isStrict: true).Problem(typeof(T));
+
     private JsonSerializerOptions Strict => field ??= new(options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
 
     private bool IsChecked { get; init; } = true;
 
     /// <exception cref="ArgumentException">The value would not be read back whole. The message names the member and the remedy.</exception>
-    public ReadOnlyMemory<byte> Encode(T value)
+    public ReadOnlyMemory<byte> Encode(T value) => Encode(value, onChange: null);
+
+    /// <param name="onChange">Gets the member and the remedy if the value is accepted, but is not read back exactly.</param>
+    internal ReadOnlyMemory<byte> Encode(T value, Action<string>? onChange)
     {
         if (!IsChecked)
-            return JsonSerializer.SerializeToUtf8Bytes(value, options);
+            return EncodeUnchecked(value, onChange);
         try
         {
             var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
-            var loss = new ValueCheck(options).Problem(value, JsonSerializer.Deserialize<T>(bytes, options), typeof(T));
-            return loss is null ? bytes : throw new ArgumentException($"The value would not be read back whole. {loss}");
+            var copy = JsonSerializer.Deserialize<T>(bytes, options);
+            string? change = null;
+            // The strict check includes the other one, so a usual value needs only one pass.
+            if (onChange is not null && TryStrictly(() => ChangeOf(value, copy), out change) && change is null)
+                return bytes;
+            if (new ValueCheck(options).Problem(value, copy, typeof(T)) is { } loss)
+                throw new ArgumentException($"The value would not be read back whole. {loss}");
+            if (change is not null)
+                onChange!(change);
+            return bytes;
         }
-        catch (Exception e) when (e is JsonException or NotSupportedException or InvalidOperationException)
+        // A getter of IPAddress throws SocketException.
+        catch (Exception e) when (e is JsonException or NotSupportedException or InvalidOperationException or SocketException)
         {
             throw new ArgumentException($"The value would not be read back whole. {TypeProblem ?? $"{e.Message} {Remedy.OwnCodec}"}", e);
         }
@@ -81,4 +98,34 @@ public sealed class JsonCodec<T> : ICodec<T>
 
     /// <summary>Returns a codec with the same bytes that refuses nothing. Nodes of all versions must give a command the same result.</summary>
     internal JsonCodec<T> Unchecked() => new(options) { IsChecked = false };
+
+    // The log waits for each result, so only the 1st, 2nd, 4th, 8th and so on are compared. The type tells of all other changes.
+    private byte[] EncodeUnchecked(T value, Action<string>? onChange)
+    {
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
+        var isSample = onChange is not null && long.IsPow2(Interlocked.Increment(ref encoded));
+        if (isSample && TryStrictly(() => Comparers.FindLost(value, Decode(bytes), Remedy.NameOf(typeof(T))), out var path)
+            && path is not null)
+        {
+            onChange!(Remedy.OfComparer(path));
+        }
+        return bytes;
+    }
+
+    private string? ChangeOf(T value, T? copy) => new ValueCheck(options, isStrict: true).Problem(value, copy, typeof(T));
+
+    // A strict check runs getters that JSON never calls. Their exceptions must not refuse a value.
+    private static bool TryStrictly(Func<string?> check, out string? change)
+    {
+        try
+        {
+            change = check();
+            return true;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            change = null;
+            return false;
+        }
+    }
 }

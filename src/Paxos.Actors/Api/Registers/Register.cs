@@ -18,16 +18,16 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T> co
         var ifUnchanged = options with { Condition = new Condition(old?.Version ?? 0) };
         var written = await PutAsync(update(old is null ? default : codec.Decode(old.Value)), ifUnchanged, ct).ConfigureAwait(false);
         if (written is not null && old is not null && codec is JsonCodec<T> json)
-            (store as IHasContext)?.DroppedProperties?.Check(key, old.Value, json);
+            (store as IHasContext)?.ValueWarnings?.CheckUpdate(key, old.Value, json);
         return written;
     }
 
     public async Task<Versioned<T>> WriteAsync(T value, CancellationToken ct = default) =>
-        new(value, (await store.WriteAsync(key, codec.Encode(value), ct: ct).ConfigureAwait(false)).Version);
+        new(value, (await store.WriteAsync(key, Encode(value), ct: ct).ConfigureAwait(false)).Version);
 
     public async Task<Versioned<T>?> TryReplaceAsync(ulong version, T value, CancellationToken ct = default)
     {
-        var written = await store.WriteAsync(key, codec.Encode(value), new Condition(version), ct: ct).ConfigureAwait(false);
+        var written = await store.WriteAsync(key, Encode(value), new Condition(version), ct: ct).ConfigureAwait(false);
         return written.Happened ? new Versioned<T>(value, written.Version) : null;
     }
 
@@ -35,7 +35,7 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T> co
         (await store.DeleteAsync(key, new Condition(version), ct: ct).ConfigureAwait(false)).Happened;
 
     public async Task<Versioned<T>?> PutAsync(T value, RegisterOptions options, CancellationToken ct = default) =>
-        await store.PutAsync(key, codec.Encode(value), options, ct).ConfigureAwait(false) is { Happened: true } written ? new(value, written.Version) : null;
+        await store.PutAsync(key, Encode(value), options, ct).ConfigureAwait(false) is { Happened: true } written ? new(value, written.Version) : null;
 
     public async Task<bool> RemoveAsync(RegisterOptions options, CancellationToken ct = default) =>
         (await store.RemoveAsync(key, options, ct).ConfigureAwait(false)).Happened;
@@ -45,6 +45,8 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T> co
 
     public IAsyncEnumerable<Change<T>> WatchLocalAsync(ulong? from = null, CancellationToken ct = default) =>
         WatchAsync(from, Consistency.Local, ct);
+
+    private ReadOnlyMemory<byte> Encode(T value) => ValueWarnings.Watch(store, codec).Encode(value);
 
     private async IAsyncEnumerable<Change<T>> WatchAsync(
         ulong? from, Consistency consistency, [EnumeratorCancellation] CancellationToken ct)

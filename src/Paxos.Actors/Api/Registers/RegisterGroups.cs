@@ -31,7 +31,7 @@ public static class RegisterGroups
         IRegisterCalls calls = groups.Count == 1
             ? new GroupCalls(groups[0], settings)
             : new PartitionedCalls([.. groups.Select(group => new GroupCalls(group, settings))], settings.KeyLayout);
-        return new(calls) { DroppedProperties = new DroppedProperties(logger), Observer = settings.Platform.Observer };
+        return new(calls) { ValueWarnings = new ValueWarnings(logger), Observer = settings.Platform.Observer };
     }
 
     /// <summary>Returns the index of the key's group, from 0. It must never change, because the key's data would be lost.</summary>

@@ -21,7 +21,7 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
 
     public IRegisterCalls Calls => calls;
 
-    public DroppedProperties? DroppedProperties { get; init; }
+    public ValueWarnings? ValueWarnings { get; init; }
 
     /// <summary>Null for the store that serves the clients, because their calls do not belong to this node's app.</summary>
     public IAppObserver? Observer { get; init; }
@@ -31,7 +31,7 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     /// <summary>Returns registers whose commands have these options.</summary>
     public ReplicatedRegisters With(CallOptions options) => options == CallOptions
         ? this
-        : new(calls, authorize) { CallOptions = options, DroppedProperties = DroppedProperties, Observer = Observer };
+        : new(calls, authorize) { CallOptions = options, ValueWarnings = ValueWarnings, Observer = Observer };
 
     public async Task<RegisterItem?> ReadAsync(string key, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
     {
@@ -194,7 +194,7 @@ internal interface IHasContext
     SessionContext? Context { get; }
 
     /// <summary>Null: the store has no logger.</summary>
-    DroppedProperties? DroppedProperties { get; }
+    ValueWarnings? ValueWarnings { get; }
 
     static Platform PlatformOf(IRegisterStore? store) => (store as IHasContext)?.Context?.Platform ?? Platform.Real;
 }

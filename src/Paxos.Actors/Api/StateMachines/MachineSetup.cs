@@ -33,12 +33,12 @@ internal abstract class MachineSetup(string name)
 
     /// <summary>Creates the group of the machine, with its log.</summary>
     /// <param name="clock">The node's clock for sessions.</param>
-    public abstract HostedMachine Host(PaxosSettings settings, TimeProvider clock);
+    public abstract HostedMachine Host(PaxosSettings settings, TimeProvider clock, ValueWarnings warnings);
 
     /// <summary>
     /// Returns an <see cref="IStateMachineClient{TCommand,TResult}"/> for the machine of a cluster of which this node is not a member.
     /// </summary>
-    public abstract object Connect(IMachineCalls calls);
+    public abstract object Connect(IMachineCalls calls, ValueWarnings warnings);
 }
 
 /// <summary>A state machine of an app on this node.</summary>
@@ -51,24 +51,29 @@ internal sealed class MachineSetup<TCommand, TResult>(
 {
     public override string Types => $"<{typeof(TCommand).Name}, {typeof(TResult).Name}>";
 
-    public override HostedMachine Host(PaxosSettings settings, TimeProvider clock)
+    public override HostedMachine Host(PaxosSettings settings, TimeProvider clock, ValueWarnings warnings)
     {
         var rules = NewMachine();
         var newest = rules.NewestVersion;
         if (newest < 0)
             throw new PaxosConfigurationException($"The NewestVersion of the state machine '{Name}' is {newest}, but must be 0 or more.");
+        warnings.Report(typeof(TResult), (results as JsonCodec<TResult>)?.TypeChange);
+        var watchedResults = warnings.Watch(results);
         // Each replica of this process has the version that its heartbeats have announced, even if the app's configuration changes.
-        IStateMachine NewAnnounced() => new MachineAdapter<TCommand, TResult>(create(), commands, results) { NewestVersion = newest };
+        IStateMachine NewAnnounced() =>
+            new MachineAdapter<TCommand, TResult>(create(), commands, watchedResults) { NewestVersion = newest };
         var group = new LogGroup(new GroupId(Name), NewAnnounced, settings, rules.Settings)
         {
             NewestVersion = newest,
             VersionOf = rules.VersionOf,
         };
         var calls = new LogCalls(group, settings, clock);
-        return new HostedMachine(group, new ReplicatedMachine<TCommand, TResult>(Name, calls, rules, commands, results), rules.Refuse);
+        var client = new ReplicatedMachine<TCommand, TResult>(Name, calls, rules, warnings.Watch(commands), results);
+        return new HostedMachine(group, client, rules.Refuse);
     }
 
-    public override object Connect(IMachineCalls calls) => new StateMachineClient<TCommand, TResult>(Name, calls, commands, results, NewMachine().Refuse);
+    public override object Connect(IMachineCalls calls, ValueWarnings warnings) =>
+        new StateMachineClient<TCommand, TResult>(Name, calls, warnings.Watch(commands), results, NewMachine().Refuse);
 
     private MachineAdapter<TCommand, TResult> NewMachine() => new(create(), commands, results);
 }

@@ -1,4 +1,7 @@
+using System.Net;
+using System.Reflection;
 using System.Runtime.CompilerServices;
+using Akka.Actor;
 
 namespace Paxos.Actors.Registers.Json;
 
@@ -18,12 +21,31 @@ internal static class Remedy
         { IsPublic: true } =>
             $"JSON loses {path}, because it cannot set it. Give it a public init accessor or a constructor parameter of the same name, or mark its "
             + $"private setter with [JsonInclude]. {OrIgnore}",
+        { Member: FieldInfo { IsInitOnly: true } } =>
+            $"JSON loses {path}, because it is not public. Mark it with [JsonInclude], and do not make it readonly. {OrIgnore}",
         _ => $"JSON loses {path}, because it is not public. Make it a public property, or mark it with [JsonInclude]. {OrIgnore}",
     };
 
     public static string OfSubtype(Type declared, Type derived, string path) =>
         $"JSON loses that {path} is a {NameOf(derived)}, because it is declared as {NameOf(declared)}. Mark {NameOf(declared)} with "
         + $"[JsonDerivedType(typeof({NameOf(derived)}), \"{NameOf(derived)}\")].";
+
+    public static string OfObject(string path) =>
+        $"JSON reads {path} back as a JsonElement, because it is declared as object. Declare it with its own type, with a base type that "
+        + "has [JsonDerivedType], or as JsonElement.";
+
+    public static string OfComparer(string path) =>
+        $"JSON loses the comparer of {path}, so the copy finds or orders its items differently. Keep the collection in a property "
+        + "whose init accessor restores the comparer. If it only ignores case, you can also store the keys in lower case.";
+
+    /// <summary>Returns the advice for a type of a library, which the app cannot change, or null.</summary>
+    public static string? OfLibraryType(Type type, string path) =>
+        type.IsAssignableTo(typeof(ICanTell)) || type.IsAssignableTo(typeof(ActorPath))
+            ? $"JSON cannot store {path}, because it is an {NameOf(type)}. Store the string actor.Path.ToStringWithAddress("
+                + "((ExtendedActorSystem)system).Provider.DefaultAddress), and send to system.ActorSelection(text)."
+        : type == typeof(IPAddress) || type == typeof(IPEndPoint) || type == typeof(IPNetwork)
+            ? $"JSON cannot store {path}, because it is an {type.Name}. Store its ToString(), and read that with {type.Name}.Parse."
+        : null;
 
     public static string OfChange(string path) => $"JSON changes {path}. {OwnCodec}";
 

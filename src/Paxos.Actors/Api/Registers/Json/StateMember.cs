@@ -1,5 +1,7 @@
+using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
@@ -14,8 +16,9 @@ internal sealed record StateMember(MemberInfo Member, Type Type, bool IsPublic, 
     private const string BackingField = ">k__BackingField";
 
     private static readonly ConditionalWeakTable<JsonTypeInfo, StateMember[]> Known = [];
+    private static readonly ConditionalWeakTable<JsonTypeInfo, StateMember[]> Hidden = [];
 
-    public string Name => Member.Name;
+    public string Name => SourceName(Member);
 
     public Type Owner => Member.DeclaringType!;
 
@@ -29,6 +32,24 @@ internal sealed record StateMember(MemberInfo Member, Type Type, bool IsPublic, 
 
     /// <summary>Leaves out members with [JsonIgnore], and those that a collection of .NET has.</summary>
     public static StateMember[] Of(JsonTypeInfo info) => Known.GetValue(info, static info => [.. Find(info)]);
+
+    /// <summary>Returns the private fields that <see cref="Of"/> leaves out. Each is either a cache, or data that JSON may lose.</summary>
+    public static StateMember[] HiddenIn(JsonTypeInfo info) => Hidden.GetValue(info, static info =>
+    [
+        .. from field in DataFields(info.Type)
+           where !field.Name.EndsWith(BackingField, StringComparison.Ordinal) && !Of(info).Any(member => member.Member == field)
+           select new StateMember(field, field.FieldType, IsPublic: false, IsStored: true, Json: null),
+    ]);
+
+    /// <summary>Returns the fields that the app has declared, except those with [JsonIgnore], and services such as locks.</summary>
+    public static IEnumerable<FieldInfo> DataFields(Type? type) => type is null || IsOfLibrary(type)
+        ? []
+        : type.GetFields(Declared)
+            .Where(field => Counts(field, field.FieldType) && IsData(field.FieldType))
+            .Concat(DataFields(type.BaseType));
+
+    /// <summary>Returns the name in the source. The compiler decorates those of properties and of captured parameters.</summary>
+    public static string SourceName(MemberInfo member) => member.Name.TrimStart('<').Split('>')[0];
 
     public static bool IsScalar(Type type) => (Nullable.GetUnderlyingType(type) ?? type) is var plain && (plain.IsPrimitive || plain.IsEnum || plain == typeof(string) || plain == typeof(decimal));
 
@@ -56,6 +77,10 @@ internal sealed record StateMember(MemberInfo Member, Type Type, bool IsPublic, 
         JsonPropertyInfo? JsonOf(MemberInfo member) =>
             isObject ? info.Properties.FirstOrDefault(each => (each.AttributeProvider as MemberInfo)?.Name == member.Name && each.Get is not null) : null;
     }
+
+    private static bool IsData(Type type) => !IsOfLibrary(type) || type.IsValueType || type == typeof(StringBuilder)
+        || type == typeof(Uri) || type == typeof(Version) || type == typeof(MemoryStream) || type.Name == typeof(PriorityQueue<,>).Name
+        || (type.IsAssignableTo(typeof(IEnumerable)) && type.Name != typeof(IEnumerable<>).Name);
 
     private static bool IsOfLibrary(Type type) => type.IsArray || type.Namespace?.Split('.')[0] is "System" or "Microsoft";
 

@@ -5,7 +5,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace Paxos.Actors.Registers.Json;
 
 /// <summary>Finds a part of a type that JSON would lose, without having a value of it.</summary>
-internal sealed class TypeCheck(JsonSerializerOptions options)
+/// <param name="isStrict">True: also finds the changes that a codec accepts with a warning.</param>
+internal sealed class TypeCheck(JsonSerializerOptions options, bool isStrict = false)
 {
     private readonly HashSet<Type> seen = [];
 
@@ -28,12 +29,16 @@ internal sealed class TypeCheck(JsonSerializerOptions options)
         }
         return info.Kind switch
         {
-            JsonTypeInfoKind.None => null,
-            JsonTypeInfoKind.Object => OfSubtypes(info, path) ?? OfObject(info, path),
+            JsonTypeInfoKind.None => isStrict && type == typeof(object) && IsBuiltIn(info) ? Remedy.OfObject(path) : null,
+            JsonTypeInfoKind.Object => Remedy.OfLibraryType(type, path) ?? OfSubtypes(info, path) ?? OfObject(info, path),
+            JsonTypeInfoKind.Dictionary when isStrict && options.GetTypeInfo(info.KeyType!).Kind != JsonTypeInfoKind.None =>
+                $"JSON cannot write the keys of {path}. Use strings, numbers, enums or Guids as keys.",
             _ when type.Name.Contains("Stack", StringComparison.Ordinal) => $"JSON reverses {path}, because it is a stack. Use a list.",
             _ => Problem(info.ElementType!, $"{path}[…]") ?? OfMembers(info, path),
         };
     }
+
+    private static bool IsBuiltIn(JsonTypeInfo info) => info.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
 
     private string? OfSubtypes(JsonTypeInfo info, string path)
     {
@@ -54,7 +59,7 @@ internal sealed class TypeCheck(JsonSerializerOptions options)
 
     private string? OfMembers(JsonTypeInfo info, string path)
     {
-        foreach (var member in StateMember.Of(info))
+        foreach (var member in StateMember.Of(info).Where(member => member.Json?.IsExtensionData != true))
         {
             var problem = member.IsRead ? (member.Json!.CustomConverter is null ? Problem(member.Type, $"{path}.{member.Name}") : null)
                 : IsLost(member, info) ? Remedy.Of(member, $"{path}.{member.Name}")
@@ -62,8 +67,15 @@ internal sealed class TypeCheck(JsonSerializerOptions options)
             if (problem is not null)
                 return problem;
         }
-        return null;
+        return isStrict && Array.Find(StateMember.HiddenIn(info), field => !BacksProperty(field, info)) is { } hidden
+            ? Remedy.Of(hidden, $"{path}.{hidden.Name}")
+            : null;
     }
+
+    /// <summary>True if JSON sets the field through a property. Only the name can tell, as with _items for Items.</summary>
+    public static bool BacksProperty(StateMember field, JsonTypeInfo info) =>
+        StateMember.Of(info).Any(member => member.IsRead && field.Name.EndsWith(member.Name, StringComparison.OrdinalIgnoreCase)
+            && field.Name[..^member.Name.Length] is "" or "_" or "m_");
 
     // A member without a setter is a constant, or follows from the constructor's arguments, if JSON calls the only constructor. A
     // collection can change all the same.
@@ -87,7 +99,8 @@ internal sealed class TypeCheck(JsonSerializerOptions options)
         && (!StateMember.Of(info).Any(member => member.IsRead)
             || (!field.IsInitOnly && field.Name.TrimStart('_').Equals(getter.Name, StringComparison.OrdinalIgnoreCase))));
 
-    private static IEnumerable<Type> SubtypesOf(Type type)
+    /// <summary>Returns the concrete subtypes in the assembly of the type.</summary>
+    public static IEnumerable<Type> SubtypesOf(Type type)
     {
         IEnumerable<Type?> all;
         try

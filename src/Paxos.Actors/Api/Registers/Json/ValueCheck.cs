@@ -6,12 +6,14 @@ using System.Text.Json.Serialization.Metadata;
 namespace Paxos.Actors.Registers.Json;
 
 /// <summary>Compares a value with the copy that JSON has made of it. Types with a converter are trusted, except strings.</summary>
-internal sealed class ValueCheck(JsonSerializerOptions options)
+/// <param name="isStrict">True: also finds the changes that a codec accepts with a warning.</param>
+internal sealed class ValueCheck(JsonSerializerOptions options, bool isStrict = false)
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> WithFields = [];
 
     // Values may refer to themselves if the options allow it.
     private readonly HashSet<object> open = new(ReferenceEqualityComparer.Instance);
+    private HashSet<object>? compared;
 
     /// <summary>Returns the first loss with its remedy, or null.</summary>
     public string? Problem(object? value, object? copy, Type declared) => Compare(value, copy, declared)?.Invoke(Remedy.NameOf(declared));
@@ -22,6 +24,8 @@ internal sealed class ValueCheck(JsonSerializerOptions options)
         if (value is null || copy is null)
             return value == copy || value is JsonElement ? null : Remedy.OfChange;
         var type = value.GetType();
+        if (isStrict && copy is JsonElement && value is not JsonElement)
+            return Remedy.OfObject;
         if (StateMember.IsScalar(type))
             return value.Equals(copy) || copy is JsonElement ? null : Remedy.OfChange;
         // JSON writes such a member by its actual type, and the app reads it from a JsonElement.
@@ -49,10 +53,17 @@ internal sealed class ValueCheck(JsonSerializerOptions options)
                     return path => loss($"{path}.{member.Name}");
             }
             // A getter whose value changes by itself, for example with the clock, stores nothing.
-            else if (!AreSame(own, other) && (member.IsStored || AreSame(own, member.Read(value))))
+            else if (!(isStrict && member.IsStored ? HaveSameFields(own, other) : AreSame(own, other))
+                && (member.IsStored || AreSame(own, member.Read(value))))
             {
                 return path => Remedy.Of(member, $"{path}.{member.Name}");
             }
+        }
+        // The getters have run by now, and have filled the caches of both.
+        foreach (var field in isStrict ? StateMember.HiddenIn(info) : [])
+        {
+            if (!HaveSameFields(field.Read(value), field.Read(copy)) && !TypeCheck.BacksProperty(field, info))
+                return path => Remedy.Of(field, $"{path}.{field.Name}");
         }
         return null;
     }
@@ -61,6 +72,8 @@ internal sealed class ValueCheck(JsonSerializerOptions options)
     {
         if (value is not IEnumerable items || copy is not IEnumerable others)
             return null;
+        if (isStrict && !Comparers.AreSame(value, copy))
+            return Remedy.OfComparer;
         // The order of a set or a dictionary may change. So each item is compared with a copy of its own.
         if (info.Kind == JsonTypeInfoKind.Dictionary || !IsOrdered(value))
         {
@@ -99,6 +112,11 @@ internal sealed class ValueCheck(JsonSerializerOptions options)
 
     // A stack is read back in reverse. Other sequences may be sets, or may compute their items.
     private static bool IsOrdered(object items) => items is IList || items.GetType().Name.Contains("Stack", StringComparison.Ordinal);
+
+    // Like AreSame, but also looks at the private fields of the app's types.
+    private bool HaveSameFields(object? value, object? copy) => ReferenceEquals(value, copy) || (AreSame(value, copy)
+        && (!(compared ??= new(ReferenceEqualityComparer.Instance)).Add(value!)
+            || StateMember.DataFields(value!.GetType()).All(field => HaveSameFields(field.GetValue(value), field.GetValue(copy)))));
 
     // For members that JSON does not set.
     private bool AreSame(object? value, object? copy)

@@ -1,0 +1,48 @@
+using System.Collections.Concurrent;
+using Akka.Event;
+using Paxos.Remoting;
+
+namespace Paxos.Actors.Registers;
+
+/// <summary>Warns once for each type if JSON changes a value on its way.</summary>
+internal sealed class ValueWarnings(ILoggingAdapter logger)
+{
+    private const int MaxCharacters = 300;
+
+    private readonly ConcurrentDictionary<Type, bool> dropped = new();
+    private readonly ConcurrentDictionary<Type, bool> changed = new();
+
+    /// <summary>Returns a codec with the same bytes that warns in the log of the store, if the store has one.</summary>
+    public static ICodec<T> Watch<T>(IRegisterStore store, ICodec<T> codec) => (store as IHasContext)?.ValueWarnings?.Watch(codec) ?? codec;
+
+    /// <summary>Returns a codec with the same bytes that warns of a changed value.</summary>
+    public ICodec<T> Watch<T>(ICodec<T> codec) => codec is JsonCodec<T> json ? new Watched<T>(json, this) : codec;
+
+    /// <param name="change">Names the member and the remedy. Null: nothing changes.</param>
+    public void Report(Type type, string? change)
+    {
+        if (change is not null && changed.TryAdd(type, true))
+            logger.Warning("A {0} is not read back as it was. {1} This is logged once for each type.", type, change);
+    }
+
+    /// <summary>Warns if an update has erased a stored property, which another release of the app may still use.</summary>
+    /// <param name="replaced">The stored value that the update has read, and has overwritten.</param>
+    public void CheckUpdate<T>(string key, ReadOnlyMemory<byte> replaced, JsonCodec<T> codec)
+    {
+        if (dropped.ContainsKey(typeof(T)) || codec.UnknownProperty(replaced) is not { } path || !dropped.TryAdd(typeof(T), true))
+            return;
+        logger.Warning(
+            "UpdateAsync has dropped the property {0} from the register '{1}', because the type {2} lacks it. If another release of the "
+            + "app uses it, give the type a [JsonExtensionData] property. This is logged once for each type.",
+            UntrustedText.Printable(path, MaxCharacters), UntrustedText.Printable(key, MaxCharacters), typeof(T));
+    }
+
+    private sealed class Watched<T>(JsonCodec<T> json, ValueWarnings warnings) : ICodec<T>
+    {
+        private readonly Action<string> report = change => warnings.Report(typeof(T), change);
+
+        public ReadOnlyMemory<byte> Encode(T value) => json.Encode(value, warnings.changed.ContainsKey(typeof(T)) ? null : report);
+
+        public T Decode(ReadOnlyMemory<byte> bytes) => json.Decode(bytes);
+    }
+}
