@@ -92,6 +92,19 @@ public sealed class PaxosSetup : Setup
         return new PaxosSetup(this) { Machines = Machines.Add(machine) };
     }
 
+    /// <inheritdoc cref="WithMachine{TCommand,TResult}" path="/*[not(self::exception)]"/>
+    /// <exception cref="ArgumentException">The name is invalid or in use, or JSON would lose a part of the state or a result.</exception>
+    public PaxosSetup WithMachine<TState, TCommand, TResult>(
+        string name,
+        Func<StateMachine<TState, TCommand, TResult>> create,
+        ICodec<TCommand>? commands = null,
+        ICodec<TResult>? results = null)
+    {
+        // The constructor checks the state.
+        _ = create();
+        return WithMachine<TCommand, TResult>(name, create, commands, results);
+    }
+
     /// <summary>Serves only these users, apart from the members. The cluster keeps them.</summary>
     internal PaxosSetup WithUsers(UserDirectory users) => new(WithMachine(UserDirectory.Group, users.NewMachine)) { Users = users };
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.Json;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
 
@@ -14,7 +13,8 @@ public sealed record Transfer(string From, string To, long Amount, bool MayOverd
 /// result of a transfer must depend only on the accounts and the transfer itself.
 /// </summary>
 /// <param name="newestVersion">0 stands for the first release of the bank. Version 1 adds overdrafts.</param>
-public sealed class Bank(int newestVersion = 1) : StateMachine<Transfer, long>, IVersionedMachine<Transfer>
+public sealed class Bank(int newestVersion = 1)
+    : StateMachine<ImmutableDictionary<string, long>, Transfer, long>(OpeningBalances()), IVersionedMachine<Transfer>
 {
     public const long Total = Accounts * Each;
 
@@ -24,15 +24,11 @@ public sealed class Bank(int newestVersion = 1) : StateMachine<Transfer, long>, 
     private const int Accounts = 10;
     private const long Each = 1000;
 
-    // Immutable, so that a snapshot does not change while transfers go on. Sorted, so that the order is the same on all nodes.
-    private ImmutableSortedDictionary<string, long> balances =
-        Enumerable.Range(0, Accounts).ToImmutableSortedDictionary(NameOf, _ => Each, StringComparer.Ordinal);
-
     // The version that is in force in the log. It may be lower than the newest one of this node.
     private int version;
 
-    /// <summary>The balances, for queries. A transfer does not change this dictionary, but replaces it by a new one.</summary>
-    public ImmutableSortedDictionary<string, long> Balances => balances;
+    /// <summary>The balances, for queries. They are sorted, so that the order is the same on all nodes.</summary>
+    public ImmutableSortedDictionary<string, long> Balances => State.ToImmutableSortedDictionary(StringComparer.Ordinal);
 
     public int NewestVersion => newestVersion;
 
@@ -60,20 +56,14 @@ public sealed class Bank(int newestVersion = 1) : StateMachine<Transfer, long>, 
             throw new InvalidOperationException($"{command.From} has {BalanceOf(command.From)}, which is less than {command.Amount}.");
         var received = BalanceOf(command.To);
         if (command.From != command.To)
-            balances = balances.SetItem(command.From, left).SetItem(command.To, received + command.Amount);
+            State = State.SetItem(command.From, left).SetItem(command.To, received + command.Amount);
         return BalanceOf(command.From);
     }
 
-    public override Action<Stream> Freeze()
-    {
-        var frozen = balances;
-        return snapshot => JsonSerializer.Serialize(snapshot, frozen);
-    }
+    private static ImmutableDictionary<string, long> OpeningBalances() =>
+        Enumerable.Range(0, Accounts).ToImmutableDictionary(NameOf, _ => Each);
 
-    public override void Restore(Stream snapshot) =>
-        balances = JsonSerializer.Deserialize<Dictionary<string, long>>(snapshot)!.ToImmutableSortedDictionary(StringComparer.Ordinal);
-
-    private long BalanceOf(string account) => balances.TryGetValue(account, out var balance)
+    private long BalanceOf(string account) => State.TryGetValue(account, out var balance)
         ? balance
         : throw new InvalidOperationException($"There is no {account}.");
 }

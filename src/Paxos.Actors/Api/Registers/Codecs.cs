@@ -1,4 +1,7 @@
 using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Paxos.Actors.Registers;
 
@@ -28,6 +31,21 @@ internal static class Codecs
         JsonCodec<T> json => json.Unchecked(),
         var other => other,
     };
+
+    /// <summary>Returns the codec for the state of a machine. It omits computed properties, so a release can add or remove them.</summary>
+    public static ICodec<T> ForState<T>() => For<T>() is not JsonCodec<T> and var plain ? plain : new JsonCodec<T>(WithoutComputed);
+
+    private static JsonSerializerOptions WithoutComputed =>
+        field ??= new() { TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(OmitComputed) };
+
+    private static void OmitComputed(JsonTypeInfo info)
+    {
+        foreach (var property in info.Properties.Where(each => each is { Set: null, AssociatedParameter: null, IsExtensionData: false }))
+        {
+            if (property.ObjectCreationHandling != JsonObjectCreationHandling.Populate)
+                property.ShouldSerialize = (_, _) => false;
+        }
+    }
 
     private sealed class Text : ICodec<string>
     {

@@ -57,6 +57,12 @@ internal sealed class MachineSetup<TCommand, TResult>(
         var newest = rules.NewestVersion;
         if (newest < 0)
             throw new PaxosConfigurationException($"The NewestVersion of the state machine '{Name}' is {newest}, but must be 0 or more.");
+        if (rules.Machine.MemberOutsideSnapshots is { } member)
+        {
+            warnings.Report(
+                rules.Machine.GetType(),
+                $"Its snapshots have only State, so a restart loses '{member}'. Move it into State, or mark it with [JsonIgnore].");
+        }
         warnings.Report(typeof(TResult), (results as JsonCodec<TResult>)?.TypeChange);
         var watchedResults = warnings.Watch(results);
         // Each replica of this process has the version that its heartbeats have announced, even if the app's configuration changes.

@@ -6,7 +6,8 @@ namespace Paxos.Actors.StateMachines;
 
 /// <summary>
 /// A state machine of an app. Every node has a copy, and applies the same commands in the same order. Name it in the
-/// <see cref="PaxosSetup"/>, and call it through <see cref="IReplicatedMachine{TCommand,TResult}"/>.
+/// <see cref="PaxosSetup"/>, and call it through <see cref="IReplicatedMachine{TCommand,TResult}"/>. Most machines derive from
+/// <see cref="StateMachine{TState,TCommand,TResult}"/>, which also writes and checks the snapshots.
 /// </summary>
 /// <remarks>
 /// The machine must be deterministic: what it does may depend only on its state, the command and the <see cref="Context"/>. So it must not
@@ -25,6 +26,9 @@ public abstract class StateMachine<TCommand, TResult>
 
     /// <inheritdoc cref="IStateMachine.Settings"/>
     internal virtual Value ReplicatedSettings { get => default; set { } }
+
+    /// <summary>Names a member that seems to hold state, although no snapshot has it. Null: none is known.</summary>
+    internal virtual string? MemberOutsideSnapshots => null;
 
     /// <summary>
     /// Returns why the command makes no sense, or null. It is called before the command is proposed, by any thread, on a machine that

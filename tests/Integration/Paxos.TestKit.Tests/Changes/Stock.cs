@@ -19,15 +19,16 @@ public sealed record Discard(string Item) : StockCommand(Item);
 
 public sealed record Level(int Count, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? Before = null);
 
-public sealed class Stock(int newestVersion) : StateMachine<StockCommand, Level>, IVersionedMachine<StockCommand>, IHashedMachine
+public sealed class Stock(int newestVersion)
+    : StateMachine<ImmutableDictionary<string, int>, StockCommand, Level>(ImmutableDictionary<string, int>.Empty),
+        IVersionedMachine<StockCommand>, IHashedMachine
 {
-    private ImmutableDictionary<string, int> counts = ImmutableDictionary<string, int>.Empty;
     private int version;
 
     public int NewestVersion => newestVersion;
 
     // A sum does not depend on the order of the items.
-    public ulong StateHash => counts.Aggregate(0UL, (sum, item) => unchecked(sum + HashOf(item)));
+    public ulong StateHash => State.Aggregate(0UL, (sum, item) => unchecked(sum + HashOf(item)));
 
     public void UseVersion(int version) => this.version = version;
 
@@ -36,12 +37,12 @@ public sealed class Stock(int newestVersion) : StateMachine<StockCommand, Level>
 
     public override Level Apply(StockCommand command, in Context context)
     {
-        var before = counts.GetValueOrDefault(command.Item);
+        var before = State.GetValueOrDefault(command.Item);
         var after = command is Move move ? before + move.Count : 0;
         // Change 2: another behavior.
         if (version >= 1 && after < 0)
             throw new InvalidOperationException("There are not that many.");
-        counts = counts.SetItem(command.Item, after);
+        State = State.SetItem(command.Item, after);
         // Change 3: a new field in the result.
         return new Level(after, Before: version >= 1 ? before : null);
     }
@@ -49,18 +50,18 @@ public sealed class Stock(int newestVersion) : StateMachine<StockCommand, Level>
     // Change 4: another format of the snapshot.
     public override Action<Stream> Freeze()
     {
-        var (frozen, isPacked) = (counts, version >= 1);
+        var (write, isPacked) = (base.Freeze(), version >= 1);
         return stream =>
         {
             using var packed = isPacked ? new GZipStream(stream, CompressionLevel.Fastest, leaveOpen: true) : null;
-            JsonSerializer.Serialize(packed ?? stream, frozen);
+            write(packed ?? stream);
         };
     }
 
     public override void Restore(Stream snapshot)
     {
         using var packed = version >= 1 ? new GZipStream(snapshot, CompressionMode.Decompress, leaveOpen: true) : null;
-        counts = JsonSerializer.Deserialize<ImmutableDictionary<string, int>>(packed ?? snapshot)!;
+        base.Restore(packed ?? snapshot);
     }
 
     private static ulong HashOf(KeyValuePair<string, int> item) =>

@@ -62,7 +62,8 @@ internal sealed class TypeCheck(JsonSerializerOptions options, bool isStrict = f
         foreach (var member in StateMember.Of(info).Where(member => member.Json?.IsExtensionData != true))
         {
             var problem = member.IsRead ? (member.Json!.CustomConverter is null ? Problem(member.Type, $"{path}.{member.Name}") : null)
-                : IsLost(member, info) ? Remedy.Of(member, $"{path}.{member.Name}")
+                : IsLost(member, info) || (isStrict && member.IsStored && !Immutability.Holds(member.Type))
+                    ? Remedy.Of(member, $"{path}.{member.Name}")
                 : null;
             if (problem is not null)
                 return problem;

@@ -1,0 +1,34 @@
+using System.Collections.Immutable;
+using System.Reflection;
+using System.Text.Json.Serialization;
+
+namespace Paxos.Actors.Registers.Json;
+
+/// <summary>Tells from declarations whether data can change.</summary>
+internal static class Immutability
+{
+    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    /// <summary>True if no part of such a value can change, so that another thread may read it. In doubt, it is false.</summary>
+    public static bool Holds(Type type) => Holds(type, seen: []);
+
+    /// <summary>True if the field is a variable, or has a mutable type. Constructor parameters are taken for options.</summary>
+    public static bool MayChange(FieldInfo field) => !field.Name.EndsWith(">P", StringComparison.Ordinal)
+        && field.DeclaringType!.GetProperty(StateMember.SourceName(field), Declared)?.IsDefined(typeof(JsonIgnoreAttribute)) != true
+        && (!field.IsInitOnly || !Holds(field.FieldType));
+
+    private static bool Holds(Type type, HashSet<Type> seen)
+    {
+        if (StateMember.IsScalar(type) || !seen.Add(type))
+            return true;
+        // The nested types are builders.
+        if (type.Namespace == typeof(ImmutableList).Namespace && !type.IsNested && !type.IsArray)
+            return type.GenericTypeArguments.All(item => Holds(item, seen));
+        if (type.HasElementType || type.IsInterface || type == typeof(object) || (type.IsGenericType && !type.IsSealed))
+            return false;
+        return FieldsOf(type).All(field => (field.IsInitOnly || type.IsValueType) && Holds(field.FieldType, seen))
+            && (type.IsSealed || TypeCheck.SubtypesOf(type).All(derived => Holds(derived, seen)));
+    }
+
+    private static IEnumerable<FieldInfo> FieldsOf(Type? type) => type?.GetFields(Declared).Concat(FieldsOf(type.BaseType)) ?? [];
+}

@@ -1,0 +1,69 @@
+using Paxos.Actors.Registers;
+using Paxos.Actors.Registers.Json;
+
+namespace Paxos.Actors.StateMachines;
+
+/// <summary>A state machine that keeps all its data in <see cref="State"/>. It writes, checks and restores its own snapshots.</summary>
+/// <remarks>
+/// <para>
+/// Prefer records and immutable collections, which are encoded in the background. The log waits while any other state is encoded.
+/// </para>
+/// <inheritdoc cref="StateMachine{TCommand,TResult}" path="/remarks/node()"/>
+/// </remarks>
+public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCommand, TResult>
+{
+    private static readonly bool IsImmutable = Immutability.Holds(typeof(TState));
+
+    private readonly ICodec<TState> codec;
+
+    /// <summary>Checks that a snapshot would have the whole state.</summary>
+    /// <param name="initial">The state before the first command. If it is mutable, each machine needs its own.</param>
+    /// <param name="codec">Null: UTF-8 for a string, bytes as they are, and otherwise JSON. Only a JSON codec is checked.</param>
+    /// <exception cref="ArgumentException">JSON would change such a state. The message names the member and the remedy.</exception>
+    protected StateMachine(TState initial, ICodec<TState>? codec = null)
+    {
+        this.codec = codec ?? Codecs.ForState<TState>();
+        if (this.codec is JsonCodec<TState> { TypeChange: { } change })
+            throw Changed(change);
+        _ = Encode(initial);
+        State = initial;
+    }
+
+    /// <summary>The replicated state. No other field or property of the machine is in a snapshot.</summary>
+    public TState State { get; protected set; }
+
+    // UseVersion sets the version before each restore.
+    internal override string? MemberOutsideSnapshots => StateMember.DataFields(GetType())
+        .Where(each => each.DeclaringType!.IsSubclassOf(typeof(StateMachine<TState, TCommand, TResult>)) && Immutability.MayChange(each))
+        .Select(StateMember.SourceName)
+        .FirstOrDefault(name => this is not IVersionedMachine<TCommand> || !name.Contains("version", StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Encodes <see cref="State"/>. If JSON would change it, the snapshot fails, and the log keeps its entries.</summary>
+    public override Action<Stream> Freeze()
+    {
+        var frozen = State;
+        if (IsImmutable)
+            return snapshot => snapshot.Write(Encode(frozen).Span);
+        // A codec may return memory that belongs to the state.
+        var bytes = Encode(frozen).ToArray();
+        return snapshot => snapshot.Write(bytes);
+    }
+
+    /// <summary>Replaces <see cref="State"/> with the one in the snapshot.</summary>
+    /// <exception cref="FormatException">The snapshot cannot be decoded, or has a JSON property that the state's type lacks.</exception>
+    public override void Restore(Stream snapshot)
+    {
+        using var buffer = new MemoryStream();
+        snapshot.CopyTo(buffer);
+        var bytes = buffer.GetBuffer().AsMemory(0, (int)buffer.Length);
+        var restored = codec.Decode(bytes);
+        if ((codec as JsonCodec<TState>)?.UnknownProperty(bytes) is { } unknown)
+            throw new FormatException($"The state's type lacks {unknown}. Declare that property again, with [JsonIgnore] to discard it.");
+        State = restored;
+    }
+
+    private ReadOnlyMemory<byte> Encode(TState state) =>
+        codec is JsonCodec<TState> json ? json.Encode(state, onChange: change => throw Changed(change)) : codec.Encode(state);
+
+    private ArgumentException Changed(string change) => new($"A snapshot would change the state of {GetType().Name}. {change}");
+}
