@@ -23,6 +23,7 @@ internal sealed class SnapshotFiles : IDisposable
     private const int ScrubBytes = 16 * 1024;
     private const string Extension = ".snapshot";
     private const string Unfinished = ".new";
+    private const string KeptCopy = ".kept";
 
     private readonly string directory;
     private readonly string cluster;
@@ -279,6 +280,31 @@ internal sealed class SnapshotFiles : IDisposable
     {
         if (!Directory.Exists(directory) && File.Exists(Path.Combine(Path.GetDirectoryName(directory)!, DataDirectory.IdentityName)))
             files.CreateDirectory(directory);
+    }
+
+    /// <summary>Copies a snapshot to a file that compaction leaves alone, unless the group has such a file. Returns that file.</summary>
+    public (ulong Slot, string Path) KeepOne(ulong slot)
+    {
+        lock (writing)
+        {
+            // The first one has the most data, because later snapshots are made from the restored state.
+            if (Slots(Extension + KeptCopy) is [var earlier, ..])
+                return (earlier, PathOf(earlier) + KeptCopy);
+            var path = PathOf(slot);
+            try
+            {
+                using var original = Open(path);
+                using var copy = PrivateFiles.Open(path + Unfinished, FileMode.Create);
+                original.CopyTo(copy);
+                copy.Flush();
+                files.Publish(copy, path + KeptCopy);
+                return (slot, path + KeptCopy);
+            }
+            finally
+            {
+                File.Delete(path + Unfinished);
+            }
+        }
     }
 
     /// <summary>Deletes a damaged snapshot that a newer one has replaced.</summary>

@@ -97,6 +97,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         SnapshotStore.WarmUp(replica.Freeze);
         var slot = snapshots.Start(effects);
         repair.OnLoaded(slot);
+        report.OnRestored();
         if (slot > 0)
             logger.Info("Group {0} goes on from the snapshot of slot {1}.", log.Group.Group, slot);
         if (InForce is { } inForce)
@@ -375,6 +376,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         if (!snapshots.Install(effects))
             return false;
         repair.OnDurable(replica.AppliedSlot);
+        report.OnRestored();
         logger.Info("Group {0} was restored from another node's snapshot of slot {1}.", log.Group.Group, replica.AppliedSlot);
         return true;
     }

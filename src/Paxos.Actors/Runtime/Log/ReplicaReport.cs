@@ -72,6 +72,18 @@ internal sealed class ReplicaReport
         }
     }
 
+    /// <summary>Call this after a restore, before the next entry. The replica goes on, because a release may change the hash.</summary>
+    public void OnRestored()
+    {
+        if (!replica.RestoreChangedHash)
+            return;
+        var notice = $"In group {Group}, node {Self} has restored the snapshot of slot {replica.AppliedSlot}, and the state has another "
+            + "hash than before. Unless this release computes StateHash differently, Freeze or Restore has lost data, so restart no other "
+            + $"node, and stop its commands before the log is compacted. {KeepSnapshot()} See docs/guide/changes.md.";
+        Notices = Notices with { ChangedByRestore = notice };
+        logger.Error("{0}", notice);
+    }
+
     public void OnDiverged()
     {
         Notices = Notices with { HasDiverged = true };
@@ -112,6 +124,21 @@ internal sealed class ReplicaReport
 
     // During a replay, the rules of old entries say nothing about those in force.
     private bool HasCaughtUp => log.Board.State.Leader != default && log.Board.WhyNotReady(Self) is null;
+
+    private string KeepSnapshot()
+    {
+        try
+        {
+            var (slot, path) = log.Snapshots.KeepOne(replica.AppliedSlot);
+            return slot == replica.AppliedSlot
+                ? $"The snapshot is kept as {path}."
+                : $"Only an earlier such snapshot is kept, as {path}. If you need this one too, copy it before compaction deletes it.";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return $"Copy the snapshot before compaction deletes it, because the node could not: {e.Message}";
+        }
+    }
 
     private void OnSettings()
     {

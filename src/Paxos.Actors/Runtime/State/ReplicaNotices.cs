@@ -14,9 +14,12 @@ internal sealed record ReplicaNotices
 
     public string? NoSnapshot { get; init; }
 
+    /// <summary>Says that the state has another hash than it had before its snapshot.</summary>
+    public string? ChangedByRestore { get; init; }
+
     public bool HasDiverged { get; init; }
 
     public bool Differs => HasDiverged || OtherResults is not null || OtherState is not null;
 
-    public IEnumerable<string> All => new[] { OtherResults, OtherState, OtherSettings, NoSnapshot }.OfType<string>();
+    public IEnumerable<string> All => new[] { OtherResults, OtherState, OtherSettings, NoSnapshot, ChangedByRestore }.OfType<string>();
 }

@@ -93,6 +93,9 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
     /// <inheritdoc cref="StateHashes.Failure"/>
     public Exception? HashFailure => hashes.Failure;
 
+    /// <summary>True if the last <see cref="Restore"/> gave a state with another hash than the frozen state had.</summary>
+    public bool RestoreChangedHash { get; private set; }
+
     public ulong Digest => digest.Digest;
 
     public Ballot Ballot { get; private set; }
@@ -180,6 +183,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
             Settings = Settings,
             Version = Version,
             ForgottenWrites = apps.Forgotten,
+            StateHash = hashes.Compute(),
         },
         sessions.Freeze(),
         keys.Freeze(),
@@ -207,6 +211,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         digest.Restore(state.Digest, state.Marks);
         machine.Restore(snapshot);
         machine.OnRestored(Index);
+        RestoreChangedHash = state.StateHash is { } frozen && hashes.Compute() is { } restored && restored != frozen;
     }
 
     private void Apply(Batch batch, Effects effects)

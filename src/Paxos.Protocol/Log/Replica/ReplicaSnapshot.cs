@@ -29,6 +29,9 @@ internal sealed record ReplicaState(
     public int Version { get; init; }
 
     public AppliedBefore ForgottenWrites { get; init; }
+
+    /// <inheritdoc cref="IStateMachine.StateHash"/>
+    public ulong? StateHash { get; init; }
 }
 
 /// <summary>The complete state of a replica at one moment. Equal replicas write equal bytes.</summary>
@@ -163,6 +166,9 @@ internal sealed class ReplicaSnapshot(
             writer.Number((ulong)state.Version);
         if (state.Rules >= LogRules.AppsNumberWrites)
             Write(writer, state.ForgottenWrites);
+        // Last in the frame, because earlier versions ignore trailing bytes.
+        if (state.StateHash is { } hash)
+            writer.Number(hash);
         SnapshotFrames.Write(snapshot, writer);
     }
 
@@ -203,6 +209,8 @@ internal sealed class ReplicaSnapshot(
             state = state with { Version = (int)Math.Min(reader.Number(), int.MaxValue) };
         if (rules >= LogRules.AppsNumberWrites)
             state = state with { ForgottenWrites = ReadTimes(ref reader) };
+        if (reader.Remaining > 0)
+            state = state with { StateHash = reader.Number() };
         return (state, sessions, keys);
     }
 

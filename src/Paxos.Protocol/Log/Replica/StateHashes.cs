@@ -26,7 +26,8 @@ internal sealed class StateHashes(IStateMachine machine)
     /// <summary>The last exception of the state machine's hash, or null.</summary>
     public Exception? Failure { get; private set; }
 
-    private ulong? Compute()
+    /// <summary>Returns the hash of the current state. Null: the state machine has none, or has thrown an exception.</summary>
+    public ulong? Compute()
     {
         try
         {
