@@ -141,6 +141,9 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
 
     internal LogGroups Logs => node.Board.Logs;
 
+    /// <summary>The machines in the <see cref="PaxosSetup"/>.</summary>
+    internal IReadOnlyCollection<HostedMachine> Machines => machines.Values;
+
     internal GroupsMemory Memory => node.Board.Memory;
 
     /// <summary>What the limits of the ports have refused.</summary>

@@ -44,7 +44,11 @@ internal abstract class MachineSetup(string name)
 /// <summary>A state machine of an app on this node.</summary>
 /// <param name="Client">An <see cref="IReplicatedMachine{TCommand,TResult}"/>.</param>
 /// <param name="Refuse">Says why a command makes no sense, or returns null. Any thread may call it.</param>
-internal sealed record HostedMachine(LogGroup Group, object Client, Func<Value, string?> Refuse);
+internal sealed record HostedMachine(LogGroup Group, object Client, Func<Value, string?> Refuse)
+{
+    /// <summary>An instance in its initial state, which applies no commands. Null: the machine is built in.</summary>
+    public IStateMachine? Spare { get; init; }
+}
 
 internal sealed class MachineSetup<TCommand, TResult>(
     string name, Func<StateMachine<TCommand, TResult>> create, ICodec<TCommand> commands, ICodec<TResult> results) : MachineSetup(name)
@@ -75,7 +79,7 @@ internal sealed class MachineSetup<TCommand, TResult>(
         };
         var calls = new LogCalls(group, settings, clock);
         var client = new ReplicatedMachine<TCommand, TResult>(Name, calls, rules, warnings.Watch(commands), results);
-        return new HostedMachine(group, client, rules.Refuse);
+        return new HostedMachine(group, client, rules.Refuse) { Spare = rules };
     }
 
     public override object Connect(IMachineCalls calls, ValueWarnings warnings) =>

@@ -70,6 +70,9 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
             case LogCommand or SessionCommand or LogRead:
                 OnCall(message);
                 break;
+            case TakeSnapshot:
+                open?.Supervisor.Tell(message);
+                break;
             case LogBatch batch:
                 foreach (var call in batch.Calls)
                     OnCall(call);

@@ -214,6 +214,9 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             case SnapshotDamaged found when repair.OnDamaged(found, learner.AppliedThrough) && !log.Memory.IsCompacting:
                 effects.Tell(new SnapshotWanted(learner.AppliedThrough));
                 break;
+            case TakeSnapshot when learner.AppliedThrough > log.Board.SnapshotSlot && !log.Memory.IsCompacting:
+                learner.WantSnapshot(effects);
+                break;
             case RenewRecords:
                 compaction.DiscardThrough(learner.AppliedThrough, "damaged records");
                 break;

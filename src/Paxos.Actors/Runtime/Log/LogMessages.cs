@@ -41,6 +41,9 @@ internal sealed record LogOpened(LogContext Log, IActorRef Supervisor) : INoSeri
 /// <summary>Asks the learner, which must have applied this slot. Otherwise the answer could be older than an earlier one.</summary>
 internal sealed record LocalQuery(Question Question, ulong Slot) : INoSerializationVerificationNeeded;
 
+/// <summary>Asks a group's learner for a snapshot before one is due.</summary>
+internal sealed record TakeSnapshot : INoSerializationVerificationNeeded;
+
 /// <param name="IsRestored">True if a snapshot was restored. The results of the skipped slots are unknown.</param>
 internal sealed record AppliedHere(ulong Slot, IReadOnlyList<Completed> Completed, bool IsRestored = false) : INoSerializationVerificationNeeded;
 

@@ -91,7 +91,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
                 log.Group.Node.Board.Reported.Damage.Report(
                     found.Path, $"The snapshot {found.Path} is damaged or missing. Replace the node.", logger);
                 break;
-            case LocalQuery or BeginWatch or AskProgress or SnapshotDamaged:
+            case LocalQuery or BeginWatch or AskProgress or SnapshotDamaged or TakeSnapshot:
                 Learner.Tell(message);
                 break;
             case RenewRecords { Of.Role: var name }:

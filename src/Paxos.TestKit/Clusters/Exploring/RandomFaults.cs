@@ -18,6 +18,7 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
     private readonly SpecRun run = cluster.Spec;
     private readonly FaultTargets targets = new(cluster, VirtualTime.Run.Loop.Random.Fork());
     private readonly FaultKinds[] kinds = [.. Enum.GetValues<FaultKinds>().Where(kind => int.IsPow2((int)kind) && allowed.HasFlag(kind))];
+    private readonly EarlySnapshots snapshots = new(cluster);
     private readonly List<RandomFault> happened = [];
     private readonly List<Task> running = [];
 
@@ -47,6 +48,7 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
         run.OnMoment += Offer;
         for (var tick = Shortest(Tick, duration / 8); loop.Now < end && !running.Exists(fault => fault.IsFaulted);)
         {
+            snapshots.OnTick();
             Offer(seen: null);
             await VirtualTime.DelayAsync(Shortest(tick, end - loop.Now));
         }
