@@ -18,6 +18,18 @@ public sealed class PaxosClientOptions
     /// <summary>The token from <c>paxos users add</c>, if the cluster has users. Without it, the user is the one in the app's certificate.</summary>
     public string? Token { get; set; }
 
+    /// <summary>
+    /// The file with the certificate and the private key of this app, such as <c>shop.pem</c> from <c>paxos certificates</c>. It turns
+    /// TLS on for Akka.Remote, whose addresses then begin with <c>akka.ssl.tcp</c>. A renewed file needs no restart.
+    /// </summary>
+    public string? Certificate { get; set; }
+
+    /// <summary>The file with the trusted CAs, such as <c>authority.pem</c>. The default is the CAs of the operating system.</summary>
+    public string? Authority { get; set; }
+
+    /// <summary>False: the client does not start without TLS. Otherwise, a client without a certificate uses plain TCP.</summary>
+    public bool? Insecure { get; set; }
+
     /// <summary>How long an operation may take.</summary>
     public TimeSpan? OperationTimeout { get; set; }
 

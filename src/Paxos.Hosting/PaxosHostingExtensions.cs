@@ -32,6 +32,10 @@ public static class PaxosHostingExtensions
         // Our own transport does this by itself, also after WithRemoting.
         if (options.SingleNode == true)
             builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("hostname", SingleNode.Host), ("port", 0)), HoconAddMode.Prepend);
+        else
+            TlsOptions.AddFiles(builder, options.Certificate, options.Authority);
+        if (options.Insecure is { } isInsecure)
+            TlsOptions.SetInsecure(builder, isInsecure);
         if (options.Setup is { } setup)
             builder.AddSetup(setup);
         builder.WithGuard(NodeListenGuard.Check).WithDefaults();
@@ -67,6 +71,9 @@ public static class PaxosHostingExtensions
     {
         builder.AddHocon(options.ToHocon(), HoconAddMode.Prepend);
         builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("port", 0)), HoconAddMode.Append);
+        TlsOptions.AddFiles(builder, options.Certificate, options.Authority);
+        if (options.Insecure == false)
+            builder.WithGuard(TlsOptions.Require);
         return builder.WithGuard(ClientSettings.Check).WithDefaults().WithPaxosExtension<PaxosClientProvider>(options.WaitUntilReady);
     }
 

@@ -58,12 +58,27 @@ public sealed class PaxosOptions
     /// <summary>Where a new node keeps its logs. Those of an existing node stay until <c>paxos journal move</c> moves them.</summary>
     public PaxosJournal? Journal { get; set; }
 
+    /// <summary>
+    /// The file with the certificate and the private key of this node, such as <c>a.pem</c> from <c>paxos certificates</c>. It turns
+    /// TLS on for Akka.Remote, whose addresses then begin with <c>akka.ssl.tcp</c>. A renewed file needs no restart.
+    /// </summary>
+    public string? Certificate { get; set; }
+
+    /// <summary>The file with the trusted CAs, such as <c>authority.pem</c>. The default is the CAs of the operating system.</summary>
+    public string? Authority { get; set; }
+
+    /// <summary>
+    /// True: the node may listen without TLS on an address that other machines reach. Everyone who reaches it can then read and write
+    /// everything, so use it only on a private network.
+    /// </summary>
+    public bool? Insecure { get; set; }
+
     /// <summary>How long an operation may take.</summary>
     public TimeSpan? OperationTimeout { get; set; }
 
     /// <summary>
     /// True, for development and tests: the app is a cluster of one, on a free port of 127.0.0.1. It ignores <see cref="Members"/> and all
-    /// other ways to find nodes, and refuses the data directory of a larger cluster.
+    /// other ways to find nodes, uses no <see cref="Certificate"/>, and refuses the data directory of a larger cluster.
     /// </summary>
     public bool? SingleNode { get; set; }
 

@@ -61,7 +61,8 @@ internal sealed record OpenPort(string Name, string Address, string Danger, stri
         var names = string.Join(", ", refused.Select(port => $"\"{port!.Name}\""));
         throw new PaxosConfigurationException(
             string.Concat(refused.Select(port => $"Everyone who reaches {port!.Address} could {port.Danger}. {port.Remedy} "))
-            + $"docs/operations/security.md shows how. If only systems that you trust reach this machine, set paxos.insecure = [{names}], or use --insecure.");
+            + $"docs/operations/security.md shows how. If only systems that you trust reach this machine, set paxos.insecure = [{names}], or use --insecure."
+            + (refused.Exists(port => port!.Name == Nodes) ? " WithPaxos has the options Certificate, Authority and Insecure." : ""));
     }
 
     /// <summary>Checks one port, and logs a warning if the settings permit it.</summary>

@@ -18,7 +18,7 @@ UP = re.compile(r'(paxos|--) up\b')
 
 def follow(account: Account, terminal: Terminal) -> None:
     for name, follow_page in [('README.md', readme), ('docs/guide/getting-started.md', getting_started),
-                              ('docs/guide/packages.md', packages), ('docs/guide/hosting.md', hosting)]:
+                              ('docs/guide/packages.md', packages), ('docs/guide/hosting.md', hosting), ('docs/guide/tls.md', tls)]:
         print(f'== {name}')
         require_free_ports(PORTS)
         terminal.open(account.clone)
@@ -88,16 +88,27 @@ def libraries_in(feed: Path) -> set[Path]:
 
 
 def hosting(page: Page, account: Account, terminal: Terminal) -> None:
-    terminal.open(account.home)
-    urls = []
+    web_app(page, account.home / 'lamp', {'Program.cs': 'csharp'}, terminal)
+    terminal.until(lambda: sum(job.process.poll() is None for job in terminal.servers) == 2, 'exactly two copies still run')
+
+
+def tls(page: Page, account: Account, terminal: Terminal) -> None:
+    web_app(page, account.home / 'secure-lamp', {'Program.cs': 'csharp', 'appsettings.json': 'json'}, terminal)
+    terminal.check(sum('akka.ssl.tcp://' in job.printed for job in terminal.servers) == 4, 'all four copies use TLS')
+
+
+def web_app(page: Page, folder: Path, languages: dict[str, str], terminal: Terminal) -> None:
+    """Runs the commands of a page. Before the first start, each file gets the page's first block in its language."""
+    terminal.open(folder.parent)
+    terminal.run(Command('export PATH="$PATH:$HOME/.dotnet/tools"'))
+    urls = re.findall(r'--urls (\S+)', page.text)
     for command in page.commands():
-        if not (url := re.search(r'--urls (\S+)', command.line)):
+        if '--urls' not in command.line:
             enter(terminal, command)
             continue
-        if not urls:
-            (account.home / 'lamp' / page.quote('Program.cs')).write_text(page.blocks('csharp')[0], encoding='utf-8')
+        if urls[0] in command.line:
+            for name, language in languages.items():
+                (folder / page.quote(name)).write_text(page.blocks(language)[0], encoding='utf-8')
         terminal.start(command, ready='Now listening on')
-        urls.append(url[1])
-        if len(urls) == 3:
+        if urls[-1] in command.line:
             terminal.until(lambda: all(terminal.succeeds(f'curl --fail {url}/lamp') for url in urls), 'the nodes form their cluster')
-    terminal.until(lambda: sum(job.process.poll() is None for job in terminal.servers) == 2, 'exactly two copies still run')

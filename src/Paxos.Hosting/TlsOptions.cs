@@ -1,0 +1,38 @@
+using Akka.Actor;
+using Akka.Hosting;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Settings;
+
+namespace Paxos.Hosting;
+
+/// <summary>Turns the options for TLS, which members and clients share, into settings.</summary>
+internal static class TlsOptions
+{
+    private const string Transport = "akka.remote.dot-netty.tcp";
+
+    /// <remarks>An empty text counts as unset, so that one configuration file can take back the value of another.</remarks>
+    public static void AddFiles(AkkaConfigurationBuilder builder, string? certificate, string? authority)
+    {
+        if (certificate is { Length: > 0 })
+        {
+            builder.AddHocon(Hocon.Section(Transport, ("enable-ssl", true)), HoconAddMode.Prepend);
+            builder.AddHocon(Hocon.Section($"{Transport}.ssl.certificate", ("path", certificate)), HoconAddMode.Prepend);
+        }
+        if (authority is { Length: > 0 })
+            builder.AddHocon(Hocon.Section("paxos.tls", ("authority", authority)), HoconAddMode.Prepend);
+    }
+
+    /// <summary>Permits or forbids plain TCP between the nodes. Other ports keep their permissions.</summary>
+    public static void SetInsecure(AkkaConfigurationBuilder builder, bool isInsecure)
+    {
+        var others = (SettingReader.TextsOf(builder.Configuration.Value.GetValue("paxos.insecure")) ?? []).Except([OpenPort.Nodes]);
+        builder.AddHocon(Hocon.Section("paxos", ("insecure", isInsecure ? others.Append(OpenPort.Nodes) : others)), HoconAddMode.Prepend);
+    }
+
+    /// <exception cref="PaxosConfigurationException">TLS is off.</exception>
+    public static void Require(ActorSystem system)
+    {
+        if (!system.Settings.Config.GetBoolean($"{Transport}.enable-ssl"))
+            throw new PaxosConfigurationException("The option Insecure is false, but TLS is off. Set Certificate and Authority.");
+    }
+}
