@@ -94,6 +94,21 @@ public static class PaxosHostingExtensions
         builder.WithPaxosClient(StrictBinder.Bind(section, configure));
 
     /// <summary>
+    /// Makes an Akka.Cluster app safe from partitions. The split brain resolver, all singletons and all shards use leases of Paxos, with
+    /// timeouts that fit together, and a removed node exits. Call it on all nodes, before or after <c>WithClustering</c>.
+    /// </summary>
+    /// <remarks>
+    /// In a running cluster, deploy <c>WithPaxos</c> first. The app's own options win, and so does HOCON that it has added before or
+    /// prepends later. Timeouts that are unsafe together get a warning at the start.
+    /// </remarks>
+    /// <param name="quickTakeover">
+    /// True: singletons and shards move after about 10 s instead of 45 s. This needs fencing tokens: each of their writes must carry
+    /// <see cref="Coordination.PaxosLease.FencingToken"/>, because nothing else stops a paused holder.
+    /// </param>
+    public static AkkaConfigurationBuilder WithPaxosSplitBrainProtection(
+        this AkkaConfigurationBuilder builder, bool quickTakeover = false) => SplitBrainProtection.Add(builder, quickTakeover);
+
+    /// <summary>
     /// Changes the times of the lease for the split brain resolver, cluster singletons and shards. The app names the lease as their
     /// <c>LeaseImplementation</c>. <c>WithPaxos</c> and <c>WithPaxosClient</c> include this call with the default times.
     /// </summary>

@@ -3,10 +3,10 @@ using System.Text.Json;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Hosting;
-using Akka.Cluster.Hosting.SBR;
 using Akka.Cluster.Sharding;
 using Akka.Coordination;
 using Akka.Hosting;
+using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Paxos.Actors;
@@ -82,7 +82,6 @@ internal static class ClusterNode
                 options.Members = Ports.Voters.ToDictionary(voter => $"{voter}", voter => $"127.0.0.1:{ports.Public(voter)}");
                 options.Bootstrap = true;
                 options.UseSleepingScheduler = true;
-                options.ExitOnQuarantine = true;
                 options.DataDirectory = Path.Combine(directory, $"{node}");
             });
         }
@@ -94,32 +93,17 @@ internal static class ClusterNode
                 options.Contacts = [.. Ports.Voters.Select(voter => $"127.0.0.1:{ports.Public(voter)}")];
             });
         }
-        QuickTakeover.Configure(akka);
+        akka.WithPaxosSplitBrainProtection(quickTakeover: true);
 
         var writer = $"{node} {Environment.ProcessId}";
-        var (lease, retry) = (new PaxosLeaseOption(), TimeSpan.FromSeconds(1));
-        akka.WithClustering(new ClusterOptions
-        {
-            SeedNodes = [.. seeds.Select(seed => $"akka.tcp://app@127.0.0.1:{ports.Public(seed)}")],
-            SplitBrainResolver = new LeaseMajorityOption { LeaseImplementation = lease },
-        });
-        akka.WithSingleton<Counter>(
-            Counter.Name,
-            Props.Create(() => new Counter(store, writer)),
-            new ClusterSingletonOptions { LeaseImplementation = lease, LeaseRetryInterval = retry });
+        akka.WithRemoting("127.0.0.1", ports.Own(node), publicPort: ports.Public(node));
+        akka.WithClustering(new() { SeedNodes = [.. seeds.Select(seed => $"akka.tcp://app@127.0.0.1:{ports.Public(seed)}")] });
+        akka.WithSingleton<Counter>(Counter.Name, Props.Create(() => new Counter(store, writer)));
         akka.WithShardRegion<Customer>(
             Customer.TypeName,
             _ => Props.Create(() => new Customer(store, writer)),
             HashCodeMessageExtractor.Create(Shards, message => message as string),
-            new ShardOptions { StateStoreMode = StateStoreMode.DData, LeaseImplementation = lease, LeaseRetryInterval = retry });
-
-        akka.AddHocon($$"""
-            akka.remote.dot-netty.tcp {
-              hostname = "127.0.0.1"
-              port = {{ports.Own(node)}}
-              public-port = {{ports.Public(node)}}
-            }
-            """, HoconAddMode.Prepend);
+            new ShardOptions { StateStoreMode = StateStoreMode.DData });
     }
 }
 

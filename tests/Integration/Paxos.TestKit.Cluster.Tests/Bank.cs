@@ -29,7 +29,7 @@ internal static class Bank
                 if (isByRole)
                     (options.ClusterRole, options.Founders, options.Healing) = ("consensus", ["bank-0"], new() { Voters = 3 });
             })
-            .WithRecipesOfSample()
+            .WithPaxosSplitBrainProtection(quickTakeover: true)
             .WithClustering(new ClusterOptions
             {
                 SeedNodes = ["akka.tcp://bank@10.0.0.1:4053"],
@@ -50,12 +50,6 @@ internal static class Bank
                     LeaseImplementation = new PaxosLeaseOption(),
                     LeaseRetryInterval = TimeSpan.FromSeconds(1),
                 }));
-
-    private static AkkaConfigurationBuilder WithRecipesOfSample(this AkkaConfigurationBuilder akka)
-    {
-        Paxos.Samples.Cluster.QuickTakeover.Configure(akka);
-        return akka;
-    }
 }
 
 public sealed record Deposit(string Account, int Amount);

@@ -8,16 +8,5 @@ public sealed class DocumentTests
         Read("docs/guide/test-akka-cluster.md"),
         StringComparison.Ordinal);
 
-    [Theory]
-    [InlineData("QuickTakeover.cs")]
-    public void Each_recipe_of_the_guide_is_the_tested_one(string file)
-    {
-        var body = Read($"src/Samples/Cluster/{file}").Split('\n')
-            .Where(line => line is "" || line.StartsWith("        ", StringComparison.Ordinal))
-            .Select(line => line is "" ? line : line[8..]);
-
-        Assert.Contains(string.Join('\n', body).Trim('\n'), Read("docs/guide/akka-cluster.md"), StringComparison.Ordinal);
-    }
-
     private static string Read(string path) => File.ReadAllText(Path.Combine(Repository.Root, path));
 }

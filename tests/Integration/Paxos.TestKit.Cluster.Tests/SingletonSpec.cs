@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Cluster.Hosting;
-using Akka.Cluster.Hosting.SBR;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Paxos.Hosting;
@@ -18,14 +17,9 @@ public sealed class SingletonSpec
         await using var cluster = await HostedCluster.StartAsync(nodes: 3, app => app.Services.AddAkka("shop", akka => akka
             .WithRemoting("10.0.0.1", 4053)
             .WithPaxos(options => options.DataDirectory = "/var/lib/shop/paxos")
-            .WithClustering(new ClusterOptions
-            {
-                SplitBrainResolver = new LeaseMajorityOption { LeaseImplementation = new PaxosLeaseOption() },
-            })
-            .WithSingleton<Clerk>(
-                "clerk",
-                Props.Create<Clerk>(app.Configuration["Paxos:Node"], starts),
-                new ClusterSingletonOptions { LeaseImplementation = new PaxosLeaseOption() })));
+            .WithPaxosSplitBrainProtection()
+            .WithClustering()
+            .WithSingleton<Clerk>("clerk", Props.Create<Clerk>(app.Configuration["Paxos:Node"], starts))));
         await cluster.UntilAsync(() => starts.Count == 1, "the singleton runs");
 
         cluster.Network.Isolate(starts[0]);

@@ -1,0 +1,97 @@
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Hosting.SBR;
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Paxos.Coordination;
+using Step = System.Action<Akka.Hosting.AkkaConfigurationBuilder>;
+
+namespace Paxos.Hosting.Tests;
+
+/// <summary>The settings are the same in every order of the calls, and those of the app win.</summary>
+public sealed class SplitBrainProtectionTests
+{
+    private const string Resolver = "akka.cluster.split-brain-resolver";
+    private const string Lease = PaxosLease.ConfigPath;
+
+    private static readonly Config Defaults =
+        ConfigurationFactory.FromResource<Akka.Cluster.Cluster>("Akka.Cluster.Configuration.Cluster.conf");
+
+    [Theory]
+    [InlineData(false, "15 3 5 20 40 5 5")]
+    [InlineData(true, "3 0.6 3 4 20 1 1")]
+    public void The_order_does_not_matter(bool isQuick, string seconds) => Assert.All(
+        InEachOrder(
+            akka => akka.WithPaxos(_ => { }),
+            akka => akka.WithClustering(),
+            akka => akka.WithShardRegion<int>("orders", _ => null!, HashCodeMessageExtractor.Create(1, _ => ""), new()),
+            akka => akka.WithPaxosSplitBrainProtection(isQuick)),
+        config =>
+        {
+            string[] times =
+            [
+                $"{Lease}.heartbeat-timeout", $"{Lease}.heartbeat-interval", $"{Lease}.lease-operation-timeout",
+                $"{Resolver}.stable-after", $"{Resolver}.down-all-when-unstable",
+                "akka.cluster.singleton.lease-retry-interval", "akka.cluster.sharding.lease-retry-interval",
+            ];
+            Assert.Equal(seconds, string.Join(' ', times.Select(it => FormattableString.Invariant($"{Seconds(config, it)}"))));
+            Assert.Equal("lease-majority", config.GetString($"{Resolver}.active-strategy"));
+            Assert.All(
+                [$"{Resolver}.lease-majority.lease-implementation", "akka.cluster.singleton.use-lease", "akka.cluster.sharding.use-lease"],
+                path => Assert.Equal(Lease, config.GetString(path)));
+            Assert.True(config.GetBoolean("paxos.quarantine.exit"));
+            Assert.Empty(SplitBrainProtection.Warnings(config));
+        });
+
+    [Fact]
+    public void The_settings_of_the_app_win() => Assert.All(
+        InEachOrder(
+            akka => akka.WithPaxos(it => it.ExitOnQuarantine = false).WithPaxosLease(it => it.HeartbeatTimeout = TimeSpan.FromSeconds(15)),
+            akka => akka.WithClustering(new() { SplitBrainResolver = new KeepOldestOption() }),
+            akka => akka.AddHocon($"{Resolver}.stable-after = 17s\nakka.cluster.sharding.use-lease = other", HoconAddMode.Prepend),
+            akka => akka.WithPaxosSplitBrainProtection(quickTakeover: true)),
+        config =>
+        {
+            Assert.False(config.GetBoolean("paxos.quarantine.exit"));
+            Assert.Equal((15, 17), (Seconds(config, $"{Lease}.heartbeat-timeout"), Seconds(config, $"{Resolver}.stable-after")));
+            Assert.Equal("keep-oldest", config.GetString($"{Resolver}.active-strategy"));
+            Assert.Equal("other", config.GetString("akka.cluster.sharding.use-lease"));
+        });
+
+    [Theory]
+    [InlineData($"{Resolver}.stable-after = 30s", "is not above stable-after")]
+    [InlineData($"{Resolver}.down-all-when-unstable = on", "is not above stable-after")]
+    [InlineData($"{Resolver}.active-strategy = keep-majority", "uses no lease")]
+    [InlineData($"{Lease}.heartbeat-timeout = 2s", "heartbeat-timeout is below")]
+    [InlineData($"{Lease}.lease-operation-timeout = 1s", "lease-operation-timeout is below")]
+    [InlineData("akka.cluster.sharding.use-lease = \"\"", "may run twice")]
+    public void Unsafe_settings_get_a_warning(string hocon, string warning)
+    {
+        var config = InEachOrder(akka => akka.WithPaxosSplitBrainProtection(quickTakeover: true).AddHocon(hocon, HoconAddMode.Prepend));
+
+        Assert.Contains(warning, Assert.Single(SplitBrainProtection.Warnings(config.Single())), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_app_without_Paxos_does_not_start()
+    {
+        await using var apps = new Apps();
+
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => apps.StartAsync(akka => akka.WithPaxosSplitBrainProtection()));
+
+        Assert.Contains("needs WithClustering, and WithPaxos", refusal.ToString(), StringComparison.Ordinal);
+    }
+
+    private static double Seconds(Config config, string path) => config.GetTimeSpan(path).TotalSeconds;
+
+    private static IEnumerable<Config> InEachOrder(params Step[] steps) => Orders(steps).Select(all =>
+    {
+        var builder = new AkkaConfigurationBuilder(new ServiceCollection(), "test");
+        all(builder);
+        return builder.Configuration.Value.WithFallback(Defaults);
+    });
+
+    private static IEnumerable<Step> Orders(Step[] steps) =>
+        steps.Length == 1 ? steps : steps.SelectMany(first => Orders([.. steps.Except([first])]), (first, rest) => first + rest);
+}
