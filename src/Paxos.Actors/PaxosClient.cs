@@ -38,6 +38,7 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
             ValueWarnings = warnings,
             Observer = Calls.Sessions.Platform.Observer,
         };
+        LeaseSources.Add(Registers, this);
         leases = new RemoteMachine(Calls, LeaseGroup.Name);
         waits = new RemoteWaits(Calls);
         OrderlyStop.Of(system).AwaitRelease([Calls.Sessions.Holdings]);

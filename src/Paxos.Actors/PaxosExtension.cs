@@ -71,6 +71,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         var registers = RegisterGroups.Create(Settings);
         var store = RegisterGroups.Open(registers, Settings, Logger);
         Registers = store;
+        LeaseSources.Add(Registers, this);
         machines = setup.Machines.ToDictionary(machine => machine.Name, machine => machine.Host(Settings, node.Time, store.ValueWarnings!));
         var hosted = new Dictionary<string, HostedMachine>(machines);
         if (Settings.KeepsLeases)

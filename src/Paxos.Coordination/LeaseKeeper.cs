@@ -15,7 +15,7 @@ internal sealed class LeaseKeeper
 {
     // How soon a failed call is repeated.
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
-    private static readonly ConditionalWeakTable<IPaxos, LeaseKeeper> Keepers = [];
+    private static readonly ConditionalWeakTable<ILeaseSource, LeaseKeeper> Keepers = [];
 
     private readonly IMachineCalls calls;
     private readonly LeaseClock clock;
@@ -33,9 +33,12 @@ internal sealed class LeaseKeeper
     public Platform Platform => calls.Sessions.Platform;
 
     /// <exception cref="PaxosConfigurationException"><c>paxos.leases</c> is off.</exception>
-    public static LeaseKeeper Of(IPaxos paxos) => Keepers.GetValue(paxos, static paxos => paxos is not ILeaseSource source
-        ? throw new ArgumentException($"Leases need a {nameof(PaxosExtension)} or a {nameof(PaxosClient)}, not a {paxos.GetType().Name}.", nameof(paxos))
-        : new LeaseKeeper(
+    public static LeaseKeeper Of(IPaxos paxos) => Keepers.GetValue(
+        LeaseSources.Behind(paxos) ?? throw new ArgumentException(
+            $"A {paxos.GetType().Name} has no leases. Let it implement {nameof(ICoordination)} for locks and elections, or let it return "
+            + $"the Registers of a {nameof(PaxosExtension)} or a {nameof(PaxosClient)}.",
+            nameof(paxos)),
+        static source => new LeaseKeeper(
             source.Leases ?? throw new PaxosConfigurationException("paxos.leases is off. Remove this setting on all nodes to use leases, locks and elections."),
             source.Clock));
 

@@ -8,15 +8,19 @@ namespace Paxos.Coordination;
 /// <summary>Locks and elections for apps, on a node of the cluster or elsewhere.</summary>
 public static class PaxosCoordination
 {
+    /// <summary>Returns the lock with this name. It does not acquire it.</summary>
     /// <param name="name">Any text. The same name is the same lock everywhere in the cluster.</param>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is out of range.</exception>
-    public static ILock Lock(this IPaxos paxos, string name, LockOptions? options = null) =>
-        new LeasedLock(LeaseKeeper.Of(paxos), name, (options ?? new LockOptions()).Times);
+    public static ILock Lock(this IPaxos paxos, string name, LockOptions? options = null) => paxos is ICoordination own
+        ? own.Lock(name, options)
+        : new LeasedLock(LeaseKeeper.Of(paxos), name, (options ?? new LockOptions()).Times);
 
+    /// <summary>Returns the election with this name. It does not campaign.</summary>
     /// <param name="name">Any text. The same name is the same election everywhere in the cluster.</param>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is out of range.</exception>
-    public static IElection Election(this IPaxos paxos, string name, LockOptions? options = null) =>
-        new LeasedElection(LeaseKeeper.Of(paxos), name, (options ?? new LockOptions()).Times);
+    public static IElection Election(this IPaxos paxos, string name, LockOptions? options = null) => paxos is ICoordination own
+        ? own.Election(name, options)
+        : new LeasedElection(LeaseKeeper.Of(paxos), name, (options ?? new LockOptions()).Times);
 
     // Each call is an owner of its own, so that two calls in one process exclude each other too.
     private static string NewOwner(Platform platform) => $"{platform.ProcessName}/{platform.UniqueName()}";

@@ -8,8 +8,10 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Paxos.Actors;
 using Paxos.Actors.Clients;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Members;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
+using Paxos.Coordination;
 using Paxos.Remoting;
 
 namespace Paxos.Hosting;
@@ -103,7 +105,7 @@ public static class PaxosHostingExtensions
     /// </remarks>
     /// <param name="quickTakeover">
     /// True: singletons and shards move after about 10 s instead of 45 s. This needs fencing tokens: each of their writes must carry
-    /// <see cref="Coordination.PaxosLease.FencingToken"/>, because nothing else stops a paused holder.
+    /// <see cref="PaxosLease.FencingToken"/>, because nothing else stops a paused holder.
     /// </param>
     public static AkkaConfigurationBuilder WithPaxosSplitBrainProtection(
         this AkkaConfigurationBuilder builder, bool quickTakeover = false) => SplitBrainProtection.Add(builder, quickTakeover);
@@ -141,8 +143,9 @@ public static class PaxosHostingExtensions
         builder.WithHealthCheck("paxos.ready", new PaxosReadinessCheck(), failureStatus, tags ?? ["ready"]);
 
     /// <summary>
-    /// Lets the app inject <see cref="IPaxos"/>, <see cref="IRegisterStore"/>, and <see cref="PaxosExtension"/> or
-    /// <see cref="PaxosClient"/>. The actor system must have <c>WithPaxos</c> or <c>WithPaxosClient</c>.
+    /// Lets the app inject <see cref="IPaxos"/>, <see cref="IRegisterStore"/> and <see cref="ICoordination"/>. A member can also inject
+    /// <see cref="IMembers"/> and <see cref="PaxosExtension"/>, and a client <see cref="PaxosClient"/>. The actor system must have
+    /// <c>WithPaxos</c> or <c>WithPaxosClient</c>.
     /// </summary>
     public static IServiceCollection AddPaxos(this IServiceCollection services)
     {
@@ -150,11 +153,16 @@ public static class PaxosHostingExtensions
             ? Missing("WithPaxos")
             : new InvalidOperationException("This node is a client, because it lacks the role in paxos.cluster-role. Inject IPaxos.")));
         services.TryAddSingleton(provider => Started<PaxosClient>(provider) ?? throw Missing("WithPaxosClient"));
-        services.TryAddSingleton<IPaxos>(provider =>
-            RegisteredGateway.PaxosOf(provider.GetRequiredService<ActorSystem>()) ?? throw Missing("WithPaxos or WithPaxosClient"));
+        services.TryAddSingleton(RealPaxos);
+        // Not through the injected IPaxos, because its decorator may inject ICoordination.
+        services.TryAddSingleton<ICoordination>(provider => new InjectedCoordination(RealPaxos(provider)));
+        services.TryAddSingleton(provider => provider.GetRequiredService<PaxosExtension>().Members);
         services.TryAddSingleton(provider => provider.GetRequiredService<IPaxos>().Registers);
         return services;
     }
+
+    private static IPaxos RealPaxos(IServiceProvider provider) =>
+        RegisteredGateway.PaxosOf(provider.GetRequiredService<ActorSystem>()) ?? throw Missing("WithPaxos or WithPaxosClient");
 
     private static T? Started<T>(IServiceProvider provider)
         where T : class, IExtension =>

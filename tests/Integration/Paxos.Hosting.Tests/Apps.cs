@@ -10,11 +10,10 @@ internal sealed class Apps : IAsyncDisposable
 
     public TemporaryDirectory Directory { get; } = new();
 
-    public async Task<IServiceProvider> StartAsync(Action<AkkaConfigurationBuilder> akka, Action<HostApplicationBuilder>? more = null)
+    public async Task<IServiceProvider> StartAsync(Action<AkkaConfigurationBuilder> akka)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddPaxos().AddAkka("orders", akka);
-        more?.Invoke(builder);
         var host = builder.Build();
         hosts.Add(host);
         await host.StartAsync(TestContext.Current.CancellationToken);
