@@ -1,9 +1,11 @@
 using System.Collections;
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace Paxos.Protocol;
 
 /// <summary>An immutable list that is compared by its elements.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct EquatableArray<T>(ImmutableArray<T> items) : IEquatable<EquatableArray<T>>, IReadOnlyList<T>
     where T : IEquatable<T>
 {

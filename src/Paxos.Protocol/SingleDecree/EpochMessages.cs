@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Paxos.Protocol.SingleDecree;
 
 /// <summary>A message between nodes while the voters of the decisions change. It concerns all instances at once.</summary>
@@ -41,6 +43,7 @@ public sealed record Copies(
 }
 
 /// <summary>The host must read this page, and then call <see cref="Epochs.OnPage"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PageWanted(NodeId To, uint Epoch, Configuration? Opened, ulong After) : Effect.Told
 {
     /// <inheritdoc cref="Configuration.HasStore"/>
@@ -48,6 +51,7 @@ public sealed record PageWanted(NodeId To, uint Epoch, Configuration? Opened, ul
 }
 
 /// <summary>The host must pass these to the acceptors. When they are durable, it must call <see cref="Epochs.OnTaken"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CopiesArrived(uint Epoch, Member Source, ulong After, EquatableArray<InstanceCopy> Items) : Effect.Told
 {
     /// <inheritdoc cref="Configuration.HasStore"/>
@@ -63,4 +67,5 @@ public sealed record CopiesArrived(uint Epoch, Member Source, ulong After, Equat
 /// <summary>Where a page ends, and which epoch its source had opened.</summary>
 internal readonly record struct PageExtent(uint OpenEpoch, ulong Next, bool IsLast);
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EpochIsOpen(uint Epoch) : Effect.Told;
