@@ -11,6 +11,10 @@ public interface IElection
     /// <exception cref="OperationCanceledException">The wait was cancelled. This process is not the leader.</exception>
     Task<ILeadership> CampaignAsync(string value, CancellationToken ct = default);
 
+    /// <summary>
+    /// Returns the current leader, without campaigning. While there is no quorum, the call waits. To follow the changes, use
+    /// <see cref="ObserveAsync"/>.
+    /// </summary>
     /// <returns>Null: there is no leader now.</returns>
     /// <exception cref="OperationCanceledException">The wait for the answer was cancelled.</exception>
     Task<ElectedLeader?> GetLeaderAsync(CancellationToken ct = default);

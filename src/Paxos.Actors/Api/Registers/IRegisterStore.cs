@@ -113,9 +113,13 @@ public interface IRegisterStore
 {
     const int MaxValueBytes = RegisterCommand.MaxValueBytes;
 
+    /// <summary>Reads a register. By default, it sees every write that was acknowledged before.</summary>
     /// <returns>Null: the key is absent.</returns>
+    /// <exception cref="ArgumentException">An argument is invalid or too large.</exception>
+    /// <exception cref="NotAppliedException">There was no answer in time. A retry is safe.</exception>
     Task<RegisterItem?> ReadAsync(string key, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default);
 
+    /// <summary>Writes a register, and detaches it from its session. For sessions or fencing, use <see cref="PutAsync"/>.</summary>
     /// <param name="ttl">
     /// At least 1 ms. The key is deleted after this time, not sooner. Null: the key stays, even if it had a TTL before.
     /// </param>
@@ -123,10 +127,20 @@ public interface IRegisterStore
     /// 1 to 128 bytes as UTF-8. A repeated call with the same key returns the first result, and is not applied again. The key is remembered
     /// for <c>paxos.log.idempotency-keep</c> after its last use.
     /// </param>
+    /// <returns><see cref="Written.Happened"/> is false if the condition did not hold.</returns>
+    /// <exception cref="ArgumentException">An argument is invalid or too large.</exception>
+    /// <exception cref="NotAppliedException">Nothing has changed, for example because there was no quorum. A retry is safe.</exception>
+    /// <exception cref="OutcomeUnknownException">The change may be applied, now or later. Read before you retry.</exception>
+    /// <exception cref="KeyConflictException">The idempotency key belongs to another command.</exception>
     Task<Written> WriteAsync(
         string key, ReadOnlyMemory<byte> value, Condition condition = default, TimeSpan? ttl = null, string? idempotencyKey = null, CancellationToken ct = default);
 
+    /// <summary>Deletes a register. For a fencing token, use <see cref="RemoveAsync"/>.</summary>
     /// <returns><see cref="Written.Happened"/> is true if the key existed and the condition held.</returns>
+    /// <exception cref="ArgumentException">An argument is invalid or too large.</exception>
+    /// <exception cref="NotAppliedException">Nothing has changed, for example because there was no quorum. A retry is safe.</exception>
+    /// <exception cref="OutcomeUnknownException">The change may be applied, now or later. Read before you retry.</exception>
+    /// <exception cref="KeyConflictException">The idempotency key belongs to another command.</exception>
     Task<Written> DeleteAsync(string key, Condition condition = default, string? idempotencyKey = null, CancellationToken ct = default);
 
     /// <summary>Returns the registers with this prefix, in the order of the keys' UTF-8 bytes.</summary>
