@@ -111,6 +111,7 @@ internal sealed class SocketTransport : Transport
         _ = listener.Task.ContinueWith(
             named => new Thread(() => Accept(named.Result)) { IsBackground = true, Name = "paxos-remoting-accept" }.UnsafeStart(),
             CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
+        CreatorCheckExemption.InstallIfNeeded((ExtendedActorSystem)System);
         ((ExtendedActorSystem)System).SystemActorOf(LocalProps.Create(() => new HandoffWatch(this)));
         ((ExtendedActorSystem)System).SystemActorOf(LocalProps.Create(() => new AbandonedConnections()));
         return (local, listener);

@@ -8,15 +8,13 @@ namespace Paxos.Hosting.Tests;
 /// <summary>Members and clients serve with Akka's switches for checking and debugging.</summary>
 public sealed class AkkaSwitchesSpec
 {
-    private const string AllSwitches = """
+    private const string Debugging = """
         akka {
           loglevel = DEBUG
           log-config-on-start = on
           log-dead-letters = on
           log-dead-letters-during-shutdown = on
           actor {
-            serialize-messages = on
-            serialize-creators = on
             telemetry.enabled = on
             debug { receive = on, autoreceive = on, lifecycle = on, fsm = on, event-stream = on, unhandled = on, log-timers = on }
             debug.router-misconfiguration = on
@@ -40,11 +38,12 @@ public sealed class AkkaSwitchesSpec
 
     [Theory]
     [Trait("Tier", "ci")]
-    [InlineData(PaxosJournal.Sql, "")]
-    [InlineData(PaxosJournal.Segments, "")]
-    [InlineData(PaxosJournal.Sql, "akka.actor.provider = cluster")]
-    [InlineData(PaxosJournal.Sql, "akka.actor { serialize-messages = off, serialization-settings.allow-unregistered-types = off }")]
-    public async Task Members_and_a_client_serve(PaxosJournal journal, string more)
+    [InlineData(PaxosJournal.Sql, "serialize-creators = on")]
+    [InlineData(PaxosJournal.Sql, "serialize-messages = on")]
+    [InlineData(PaxosJournal.Sql, "serialization-settings.allow-unregistered-types = off")]
+    [InlineData(PaxosJournal.Segments, "serialize-creators = on, serialize-messages = on")]
+    [InlineData(PaxosJournal.Segments, "serialize-messages = on, provider = cluster")]
+    public async Task Members_and_a_client_serve(PaxosJournal journal, string checks)
     {
         await using var apps = new Apps();
         var members = FreePorts.Take(2).ToDictionary(port => $"node-{port}", port => $"127.0.0.1:{port}");
@@ -73,6 +72,6 @@ public sealed class AkkaSwitchesSpec
 
         AkkaConfigurationBuilder Switched(AkkaConfigurationBuilder akka) => akka
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-            .AddHocon($"{AllSwitches}\n{more}", HoconAddMode.Prepend);
+            .AddHocon($"{Debugging}\nakka.actor {{ {checks} }}", HoconAddMode.Prepend);
     }
 }

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Paxos.Actors.Clients;
 using Paxos.Actors.Wire;
 using Paxos.Protocol.Registers;
+using Paxos.Remoting;
 using Paxos.TestKit.Clusters;
 using Proto = Paxos.Actors.Wire.Proto;
 
@@ -62,7 +63,8 @@ internal sealed class FakeMember
     public string AddAddress(SimulatedCluster cluster, string name)
     {
         cluster.StartApp(name);
-        cluster.System(name).ActorOf(Paxos.Remoting.LocalProps.Create(() => new Forwarder($"{Address}/user/{ReceptionistActor.Name}")), ReceptionistActor.Name);
+        cluster.System(name).ActorOf(
+            LocalProps.Create(() => new Forwarder($"{Address}/user/{ReceptionistActor.Name}")), ReceptionistActor.Name);
         return $"akka.tcp://app@{name}:1";
     }
 
@@ -81,7 +83,7 @@ internal sealed class FakeMember
         new Replies(new Proto.Replies { Caller = caller ?? last.Number, IsServing = true, Taken = last.Message, Items = { replies } }),
         receptionist);
 
-    private IActorRef Begin() => system.ActorOf(Paxos.Remoting.LocalProps.Create(() => new FakeReceptionist(this)), ReceptionistActor.Name);
+    private IActorRef Begin() => system.ActorOf(LocalProps.Create(() => new FakeReceptionist(this)), ReceptionistActor.Name);
 
     private sealed record Heard(IActorRef Caller, ulong Number, ulong Message);
 
