@@ -46,6 +46,18 @@ public sealed class ChangedValuesSpec
     }
 
     [Fact]
+    public void Changes_behind_equal_members_are_found()
+    {
+        var (cart, constant) = (new Cart(), new Box<int>(1));
+
+        Assert.Contains("two objects of Box.Item[1]", Change<Cart[]>([cart, cart]));
+        Assert.Null(Change<Box<int>[]>([constant, constant]));
+        Assert.Contains("back as a list", Change<ICollection<int>>(new HashSet<int>()));
+        Assert.Contains("content of Box.Item", Change(new System.Text.StringBuilder("ab")));
+        Assert.Contains("a key of Box.Item", Change(new Dictionary<string, int> { ["a😀"[..2]] = 1 }));
+    }
+
+    [Fact]
     public void The_check_of_a_result_does_not_run_its_iterator_again()
     {
         var next = 0;

@@ -1,6 +1,8 @@
 using System.Net;
+using System.Numerics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text;
 using Akka.Actor;
 
 namespace Paxos.Actors.Registers.Json;
@@ -37,6 +39,17 @@ internal static class Remedy
     public static string OfComparer(string path) =>
         $"JSON loses the comparer of {path}, so the copy finds or orders its items differently. Keep the collection in a property "
         + "whose init accessor restores the comparer. If it only ignores case, you can also store the keys in lower case.";
+
+    public static string OfShared(string path) =>
+        $"JSON makes two objects of {path}, because another member refers to it too. Keep it in one place, and refer to it by its key.";
+
+    public static string OfSet(string path) => $"JSON reads the set {path} back as a list. Declare it as a set.";
+
+    public static string OfOpaque(string path) => $"JSON loses the content of {path}. Store it as a string, a number or a list.";
+
+    /// <summary>True for the types of .NET whose properties do not show their content.</summary>
+    public static bool IsOpaque(Type type) => type == typeof(StringBuilder) || type == typeof(BigInteger) || type == typeof(Random)
+        || type.Name == typeof(PriorityQueue<,>).Name;
 
     /// <summary>Returns the advice for a type of a library, which the app cannot change, or null.</summary>
     public static string? OfLibraryType(Type type, string path) =>

@@ -30,6 +30,7 @@ internal sealed class TypeCheck(JsonSerializerOptions options, bool isStrict = f
         return info.Kind switch
         {
             JsonTypeInfoKind.None => isStrict && type == typeof(object) && IsBuiltIn(info) ? Remedy.OfObject(path) : null,
+            JsonTypeInfoKind.Object when isStrict && Remedy.IsOpaque(type) => Remedy.OfOpaque(path),
             JsonTypeInfoKind.Object => Remedy.OfLibraryType(type, path) ?? OfSubtypes(info, path) ?? OfObject(info, path),
             JsonTypeInfoKind.Dictionary when isStrict && options.GetTypeInfo(info.KeyType!).Kind != JsonTypeInfoKind.None =>
                 $"JSON cannot write the keys of {path}. Use strings, numbers, enums or Guids as keys.",

@@ -14,6 +14,7 @@ internal sealed class ValueCheck(JsonSerializerOptions options, bool isStrict = 
     // Values may refer to themselves if the options allow it.
     private readonly HashSet<object> open = new(ReferenceEqualityComparer.Instance);
     private HashSet<object>? compared;
+    private HashSet<object>? visited;
 
     /// <summary>Returns the first loss with its remedy, or null.</summary>
     public string? Problem(object? value, object? copy, Type declared) => Compare(value, copy, declared)?.Invoke(Remedy.NameOf(declared));
@@ -34,11 +35,31 @@ internal sealed class ValueCheck(JsonSerializerOptions options, bool isStrict = 
         var info = options.GetTypeInfo(Nullable.GetUnderlyingType(declared) ?? declared);
         if (info.Kind == JsonTypeInfoKind.None || !open.Add(value))
             return null;
-        var loss = info.Kind != JsonTypeInfoKind.Object ? CompareItems(value, copy, info) ?? CompareMembers(value, copy, info)
+        var loss = isStrict && ChangeOf(value, copy, info) is { } change ? change
+            : info.Kind != JsonTypeInfoKind.Object ? CompareItems(value, copy, info) ?? CompareMembers(value, copy, info)
             : type != copy.GetType() ? path => Remedy.OfSubtype(declared, type, path)
             : CompareMembers(value, copy, options.GetTypeInfo(type));
         open.Remove(value);
         return loss;
+    }
+
+    // Finds the changes that no comparison of members or items shows.
+    private Func<string, string>? ChangeOf(object value, object copy, JsonTypeInfo info)
+    {
+        if (info.Kind == JsonTypeInfoKind.Object)
+        {
+            var isShared = options.ReferenceHandler is null && !(visited ??= new(ReferenceEqualityComparer.Instance)).Add(value);
+            return Remedy.IsOpaque(info.Type) ? Remedy.OfOpaque
+                : isShared && StateMember.DataFields(value.GetType()).Any(field => !field.IsInitOnly) ? Remedy.OfShared
+                : null;
+        }
+        if (!Comparers.AreSame(value, copy))
+            return Remedy.OfComparer;
+        if (info.Type.Name == typeof(ICollection<>).Name && value.GetType().GetInterface(typeof(ISet<>).Name) is not null)
+            return Remedy.OfSet;
+        return (value, copy) is (IDictionary own, IDictionary other) && !own.Keys.OfType<string>().All(other.Contains)
+            ? path => Remedy.OfChange($"a key of {path}")
+            : null;
     }
 
     private Func<string, string>? CompareMembers(object value, object copy, JsonTypeInfo info)
@@ -72,8 +93,6 @@ internal sealed class ValueCheck(JsonSerializerOptions options, bool isStrict = 
     {
         if (value is not IEnumerable items || copy is not IEnumerable others)
             return null;
-        if (isStrict && !Comparers.AreSame(value, copy))
-            return Remedy.OfComparer;
         // The order of a set or a dictionary may change. So each item is compared with a copy of its own.
         if (info.Kind == JsonTypeInfoKind.Dictionary || !IsOrdered(value))
         {
