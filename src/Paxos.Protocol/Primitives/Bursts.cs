@@ -22,12 +22,15 @@ internal sealed class BurstSize(int maxPages)
     private const ulong GrowBelowMs = 100;
     private const ulong ShrinkAboveMs = 200;
 
-    // A link that reorders messages loses the rest of each burst, so this many single pages follow a timeout.
-    private const int PagesAfterTimeout = 32;
+    // A link that reorders messages loses the rest of each burst, so single pages follow a timeout. Their number doubles each time,
+    // because the download of a snapshot begins again, and would never get beyond a fixed number. Whole bursts lower it again.
+    private const int MinPagesAfterTimeout = 32;
+    private const int MaxPagesAfterTimeout = 1 << 20;
 
     private ulong askedMs;
     private int asked = 1;
     private int singlePages;
+    private int pagesAfterTimeout = MinPagesAfterTimeout;
 
     // The request whose pages arrive now.
     private (ulong End, ulong AskedMs, int Pages)? arriving;
@@ -58,6 +61,7 @@ internal sealed class BurstSize(int maxPages)
     /// <summary>So many pages have arrived, this long after they were asked for or sent.</summary>
     public void OnArrived(int pages, ulong tookMs, ulong roundTripMs)
     {
+        pagesAfterTimeout = Math.Max(MinPagesAfterTimeout, pagesAfterTimeout - (pages - 1));
         if (roundTripMs == 0 || singlePages > 0)
             (Pages, singlePages) = (1, Math.Max(0, singlePages - 1));
         else if (tookMs < roundTripMs + GrowBelowMs)
@@ -69,7 +73,7 @@ internal sealed class BurstSize(int maxPages)
     public void OnTimeout()
     {
         if (Pages > 1)
-            singlePages = PagesAfterTimeout;
+            (singlePages, pagesAfterTimeout) = (pagesAfterTimeout, Math.Min(2 * pagesAfterTimeout, MaxPagesAfterTimeout));
         (Pages, arriving) = (1, null);
     }
 }
