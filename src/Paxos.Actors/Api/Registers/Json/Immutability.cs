@@ -1,25 +1,25 @@
 using System.Collections.Immutable;
 using System.Reflection;
 using System.Text.Json.Serialization;
+using static Paxos.Actors.Registers.Json.StateMember;
 
 namespace Paxos.Actors.Registers.Json;
 
 /// <summary>Tells from declarations whether data can change.</summary>
+/// <remarks>It checks the types and modifiers of private fields, and looks up none by name.</remarks>
 internal static class Immutability
 {
-    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
-
     /// <summary>True if no part of such a value can change, so that another thread may read it. In doubt, it is false.</summary>
     public static bool Holds(Type type) => Holds(type, seen: []);
 
-    /// <summary>True if the field is a variable, or has a mutable type. Constructor parameters are taken for options.</summary>
+    /// <summary>True if the field is not readonly, or has a mutable type. Captured constructor parameters are ignored.</summary>
     public static bool MayChange(FieldInfo field) => !field.Name.EndsWith(">P", StringComparison.Ordinal)
-        && field.DeclaringType!.GetProperty(StateMember.SourceName(field), Declared)?.IsDefined(typeof(JsonIgnoreAttribute)) != true
+        && field.DeclaringType!.GetProperty(SourceName(field), Declared)?.IsDefined(typeof(JsonIgnoreAttribute)) != true
         && (!field.IsInitOnly || !Holds(field.FieldType));
 
     private static bool Holds(Type type, HashSet<Type> seen)
     {
-        if (StateMember.IsScalar(type) || !seen.Add(type))
+        if (IsScalar(type) || !seen.Add(type))
             return true;
         // The nested types are builders.
         if (type.Namespace == typeof(ImmutableList).Namespace && !type.IsNested && !type.IsArray)

@@ -12,7 +12,7 @@ namespace Paxos.Actors.Registers.Json;
 /// <param name="Json">How JSON treats the member. Null: JSON does not know it.</param>
 internal sealed record StateMember(MemberInfo Member, Type Type, bool IsPublic, bool IsStored, JsonPropertyInfo? Json)
 {
-    private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+    public const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
     private const string BackingField = ">k__BackingField";
 
     private static readonly ConditionalWeakTable<JsonTypeInfo, StateMember[]> Known = [];
@@ -33,11 +33,12 @@ internal sealed record StateMember(MemberInfo Member, Type Type, bool IsPublic, 
     /// <summary>Leaves out members with [JsonIgnore], and those that a collection of .NET has.</summary>
     public static StateMember[] Of(JsonTypeInfo info) => Known.GetValue(info, static info => [.. Find(info)]);
 
-    /// <summary>Returns the private fields that <see cref="Of"/> leaves out. Each is either a cache, or data that JSON may lose.</summary>
+    /// <summary>Returns the private fields that <see cref="Of"/> omits and no property sets. Each is a cache, or lost data.</summary>
     public static StateMember[] HiddenIn(JsonTypeInfo info) => Hidden.GetValue(info, static info =>
     [
         .. from field in DataFields(info.Type)
            where !field.Name.EndsWith(BackingField, StringComparison.Ordinal) && !Of(info).Any(member => member.Member == field)
+           where !BacksProperty(SourceName(field), info)
            select new StateMember(field, field.FieldType, IsPublic: false, IsStored: true, Json: null),
     ]);
 
@@ -77,6 +78,11 @@ internal sealed record StateMember(MemberInfo Member, Type Type, bool IsPublic, 
         JsonPropertyInfo? JsonOf(MemberInfo member) =>
             isObject ? info.Properties.FirstOrDefault(each => (each.AttributeProvider as MemberInfo)?.Name == member.Name && each.Get is not null) : null;
     }
+
+    // Matches a field with its property by name, such as _items with Items.
+    private static bool BacksProperty(string field, JsonTypeInfo info) =>
+        Of(info).Any(member => member.IsRead && field.EndsWith(member.Name, StringComparison.OrdinalIgnoreCase)
+            && field[..^member.Name.Length] is "" or "_" or "m_");
 
     private static bool IsData(Type type) => !IsOfLibrary(type) || type.IsValueType || type == typeof(StringBuilder)
         || type == typeof(Uri) || type == typeof(Version) || type == typeof(MemoryStream) || type.Name == typeof(PriorityQueue<,>).Name

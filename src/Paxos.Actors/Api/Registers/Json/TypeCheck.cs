@@ -69,15 +69,10 @@ internal sealed class TypeCheck(JsonSerializerOptions options, bool isStrict = f
             if (problem is not null)
                 return problem;
         }
-        return isStrict && Array.Find(StateMember.HiddenIn(info), field => !BacksProperty(field, info)) is { } hidden
+        return isStrict && StateMember.HiddenIn(info) is [var hidden, ..]
             ? Remedy.Of(hidden, $"{path}.{hidden.Name}")
             : null;
     }
-
-    /// <summary>True if JSON sets the field through a property. Only the name can tell, as with _items for Items.</summary>
-    public static bool BacksProperty(StateMember field, JsonTypeInfo info) =>
-        StateMember.Of(info).Any(member => member.IsRead && field.Name.EndsWith(member.Name, StringComparison.OrdinalIgnoreCase)
-            && field.Name[..^member.Name.Length] is "" or "_" or "m_");
 
     // A member without a setter is a constant, or follows from the constructor's arguments, if JSON calls the only constructor. A
     // collection can change all the same.

@@ -83,7 +83,7 @@ internal sealed class ValueCheck(JsonSerializerOptions options, bool isStrict = 
         // The getters have run by now, and have filled the caches of both.
         foreach (var field in isStrict ? StateMember.HiddenIn(info) : [])
         {
-            if (!HaveSameFields(field.Read(value), field.Read(copy)) && !TypeCheck.BacksProperty(field, info))
+            if (!HaveSameFields(field.Read(value), field.Read(copy)))
                 return path => Remedy.Of(field, $"{path}.{field.Name}");
         }
         return null;
