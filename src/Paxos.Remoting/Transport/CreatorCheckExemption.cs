@@ -10,14 +10,16 @@ namespace Paxos.Remoting;
 /// </summary>
 internal sealed class CreatorCheckExemption(ExtendedActorSystem system) : Serializer(system)
 {
+    // This type is internal to Akka.Remote. If Akka renames it, AkkaSwitchesSpec fails.
+    private const string ConnectionActor = "Akka.Remote.Transport.ProtocolStateActor";
+
     public override int Identifier => 19909;
 
     public override bool IncludeManifest => false;
 
     public static void InstallIfNeeded(ExtendedActorSystem system)
     {
-        var actor = typeof(AssociationHandle).Assembly.GetType("Akka.Remote.Transport.ProtocolStateActor");
-        if (!system.Settings.SerializeAllCreators || actor is null)
+        if (!system.Settings.SerializeAllCreators || typeof(AssociationHandle).Assembly.GetType(ConnectionActor) is not { } actor)
             return;
         // The other arguments, such as an Address, also occur in real messages.
         var bindings = actor.GetConstructors().SelectMany(each => each.GetParameters(), (_, argument) => argument.ParameterType)
