@@ -8,7 +8,7 @@ using Paxos.Coordination;
 
 namespace Paxos.Hosting;
 
-/// <summary>The settings with which Akka.Cluster relies on the leases of Paxos, and the check of what the app has made of them.</summary>
+/// <summary>Configures Akka.Cluster to use the leases of Paxos, and warns if the app's overrides are unsafe.</summary>
 internal static class SplitBrainProtection
 {
     private const string Lease = PaxosLease.ConfigPath;
@@ -41,7 +41,7 @@ internal static class SplitBrainProtection
         new($"{Sharding}.lease-retry-interval", "1s", Default: "5s"),
         new("akka.cluster.failure-detector.heartbeat-interval", "500ms"),
         new("akka.cluster.failure-detector.acceptable-heartbeat-pause", "2s"),
-        // The lease keeps a successor from starting too early.
+        // No margin is needed, because a singleton or a shard starts on another node only when it gets the lease.
         new(RemovalMargin, "1ms"),
         new($"{Resolver}.stable-after", "4s"),
         new($"{Resolver}.down-all-when-unstable", "20s"),
@@ -89,6 +89,6 @@ internal static class SplitBrainProtection
             system.Log.Warning("{0}", warning);
     }
 
-    /// <param name="Default">The value that <c>WithClustering</c> or <c>WithPaxos</c> may have added. It is no choice of the app.</param>
+    /// <param name="Default">The value that <c>WithClustering</c> or <c>WithPaxos</c> may have added. It is overridden.</param>
     private sealed record Setting(string Path, string Value, string? Default = null);
 }

@@ -10,7 +10,7 @@ internal static class TlsOptions
 {
     private const string Transport = "akka.remote.dot-netty.tcp";
 
-    /// <remarks>An empty text counts as unset, so that one configuration file can take back the value of another.</remarks>
+    /// <remarks>An empty string counts as unset, so that appsettings.Development.json can clear a path of appsettings.json.</remarks>
     public static void AddFiles(AkkaConfigurationBuilder builder, string? certificate, string? authority)
     {
         if (certificate is { Length: > 0 })

@@ -9,7 +9,7 @@ using Step = System.Action<Akka.Hosting.AkkaConfigurationBuilder>;
 
 namespace Paxos.Hosting.Tests;
 
-/// <summary>The settings are the same in every order of the calls, and those of the app win.</summary>
+/// <summary>The order of the builder's calls does not change the settings, and the app's own settings take precedence.</summary>
 public sealed class SplitBrainProtectionTests
 {
     private const string Resolver = "akka.cluster.split-brain-resolver";

@@ -99,7 +99,7 @@ public sealed class JsonCodec<T> : ICodec<T>
     /// <summary>Returns a codec with the same bytes that refuses nothing. Nodes of all versions must give a command the same result.</summary>
     internal JsonCodec<T> Unchecked() => new(options) { IsChecked = false };
 
-    // The log waits for each result, so only the 1st, 2nd, 4th, 8th and so on are compared. The type tells of all other changes.
+    // The log waits for each result, so only the 1st, 2nd, 4th, 8th and so on are compared. TypeChange checks the type.
     private byte[] EncodeUnchecked(T value, Action<string>? onChange)
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);

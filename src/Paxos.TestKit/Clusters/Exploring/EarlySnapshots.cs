@@ -54,6 +54,7 @@ internal sealed class EarlySnapshots(SimulatedCluster cluster)
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
+            // NotImplementedException marks the app's stub, even if that has begun to read.
             return snapshot.WasRead && snapshot.Length > 0 && e is not NotImplementedException;
         }
     }

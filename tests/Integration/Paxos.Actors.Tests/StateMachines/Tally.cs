@@ -20,6 +20,7 @@ internal sealed class Tally(string defect) : StateMachine<int, bool>, IHashedMac
 
     public override Action<Stream> Freeze() => (defect, StateHash) switch
     {
+        // Imitates the stub of an app, about which the test kit must only warn.
         ("Freeze throws", _) => throw new NotImplementedException(),
         ("Freeze is empty", _) => Nothing,
         var (_, frozen) => snapshot => JsonSerializer.Serialize(snapshot, frozen),
