@@ -61,7 +61,7 @@ internal sealed class OfflineStore
             if (source is not null)
             {
                 var last = tables!.Rows(marked, ulong.MaxValue).TakeWhile(row => row.Value is not null).LastOrDefault();
-                (head, Retired) = (Math.Max(head, last.Position), tables.ReadRanges());
+                (head, Retired) = (Math.Max(head, last.Position), tables.Ranges.Salvage());
             }
         }
         finally
@@ -118,7 +118,7 @@ internal sealed class OfflineStore
     public string? Mistake() => refusal ?? Check(tables =>
     {
         var index = new StoreIndex(new Lock(), ChosenStore.MaxRecentBytes);
-        index.Load(tables, record!, _ => { });
+        index.Load(tables, tables.ReadState(), _ => { });
         _ = index.Check(tables, () => head).Concat(StoreScrub.CheckRanges(tables, () => record!.State)).Sum();
         return null;
     });

@@ -80,6 +80,8 @@ internal static class EnvelopeFormat
                 break;
             case FetchRows m:
                 proto.FetchRows = new Proto.FetchRows { After = m.After, MorePages = m.MorePages, KnowsRanges = !m.IgnoresRanges };
+                if (m.RangesAfter is { } rangesAfter)
+                    proto.FetchRows.RangesAfter = rangesAfter;
                 break;
             case Retired m:
                 proto.Retired = new Proto.Retired { Range = DecisionFormat.ToProto(m.Range) };
@@ -140,6 +142,7 @@ internal static class EnvelopeFormat
             {
                 MorePages = proto.FetchRows.MorePages,
                 IgnoresRanges = !proto.FetchRows.KnowsRanges,
+                RangesAfter = proto.FetchRows.HasRangesAfter ? proto.FetchRows.RangesAfter : null,
             },
             Proto.Envelope.MessageOneofCase.Retired => new Retired(DecisionFormat.ValidRange(proto.Retired.Range)),
             Proto.Envelope.MessageOneofCase.StoreRange =>

@@ -14,25 +14,48 @@ internal sealed record ListNames(ulong Id, uint Epoch, NameRange Range) : Messag
 
     /// <summary>True: the sender wants only the <see cref="OpenInstances.NamesWithValues"/>.</summary>
     public bool OnlyOpen { get; init; }
+
+    /// <summary>The sender has the ranges of the voter's store up to this position. Null: it needs all at once.</summary>
+    public ulong? RangesAfter { get; init; }
 }
 
 /// <param name="Names">The first names in the range, up to one more than its limit.</param>
-/// <param name="Retired">Read after the names, so they cover each name that is missing because it was deleted.</param>
-internal sealed record NamesListed(ulong Id, EquatableArray<string> Names, RetiredRanges Retired = default) : Message;
+/// <param name="Retired">Read after the names. With those that the asker has, they cover each name that was deleted.</param>
+internal sealed record NamesListed(ulong Id, EquatableArray<string> Names, RetiredRanges Retired = default) : Message
+{
+    /// <summary>Above 0: the ranges after this position did not fit, so the answer has no names, and the asker must ask again.</summary>
+    public ulong MoreRangesAfter { get; init; }
+}
 
 /// <summary>Converts the messages that list decisions.</summary>
 internal static class ListFormat
 {
-    public static Proto.ListNames ToProto(ListNames m) =>
-        new() { Id = m.Id, Epoch = m.Epoch, Range = ToProto(m.Range), KnowsRanges = !m.IgnoresRanges, OnlyOpen = m.OnlyOpen };
+    public static Proto.ListNames ToProto(ListNames m)
+    {
+        Proto.ListNames proto =
+            new() { Id = m.Id, Epoch = m.Epoch, Range = ToProto(m.Range), KnowsRanges = !m.IgnoresRanges, OnlyOpen = m.OnlyOpen };
+        if (m.RangesAfter is { } after)
+            proto.RangesAfter = after;
+        return proto;
+    }
 
-    public static ListNames FromProto(Proto.ListNames m) =>
-        new(m.Id, m.Epoch, FromProto(m.Range)) { IgnoresRanges = !m.KnowsRanges, OnlyOpen = m.OnlyOpen };
+    public static ListNames FromProto(Proto.ListNames m) => new(m.Id, m.Epoch, FromProto(m.Range))
+    {
+        IgnoresRanges = !m.KnowsRanges,
+        OnlyOpen = m.OnlyOpen,
+        RangesAfter = m.HasRangesAfter ? m.RangesAfter : null,
+    };
 
-    public static Proto.NamesListed ToProto(NamesListed m) =>
-        new() { Id = m.Id, Names = { m.Names }, Ranges = UnsafeByteOperations.UnsafeWrap(m.Retired.Encode()) };
+    public static Proto.NamesListed ToProto(NamesListed m) => new()
+    {
+        Id = m.Id,
+        Names = { m.Names },
+        Ranges = UnsafeByteOperations.UnsafeWrap(m.Retired.Encode()),
+        MoreRangesAfter = m.MoreRangesAfter,
+    };
 
-    public static NamesListed FromProto(Proto.NamesListed m) => new(m.Id, new([.. m.Names]), RetiredRanges.Decode(m.Ranges.Span));
+    public static NamesListed FromProto(Proto.NamesListed m) =>
+        new(m.Id, new([.. m.Names]), RetiredRanges.Decode(m.Ranges.Span)) { MoreRangesAfter = m.MoreRangesAfter };
 
     public static Proto.NameRange ToProto(NameRange range) => new() { Prefix = range.Prefix, After = range.After, Limit = range.Limit };
 

@@ -33,6 +33,9 @@ internal static class StoreFormat
             Burst = rows.Burst.ToProto(),
             Ranges = UnsafeByteOperations.UnsafeWrap(rows.State.Retired.Encode()),
             Skipped = rows.Skipped,
+            RangesAfter = rows.RangesAfter,
+            RangesThrough = rows.RangesThrough,
+            HasMoreRanges = rows.HasMoreRanges,
             Vacant = rows.State.Vacant,
         };
     }
@@ -47,6 +50,9 @@ internal static class StoreFormat
         return new Rows(proto.Source.FromProto(), proto.After, items.DrainToImmutable(), state)
         {
             Skipped = proto.Skipped,
+            RangesAfter = proto.RangesAfter,
+            RangesThrough = proto.RangesThrough,
+            HasMoreRanges = proto.HasMoreRanges,
             Burst = proto.Burst.FromProto(),
         };
     }

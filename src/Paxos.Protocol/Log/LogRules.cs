@@ -12,7 +12,7 @@ namespace Paxos.Protocol.Log;
 internal static class LogRules
 {
     /// <summary>The highest number that this version supports.</summary>
-    public const ulong Newest = 11;
+    public const ulong Newest = 12;
 
     /// <summary>A command that a deposed leader left behind is not applied if its idempotency key is unknown.</summary>
     internal const ulong LateKeysAreRefused = 1;
@@ -100,4 +100,7 @@ internal static class LogRules
 
     /// <summary>Every member stores retired ranges of decisions. Replicas apply entries as before.</summary>
     public const ulong DecisionsCanBeRetired = 11;
+
+    /// <summary>Every member copies ranges in parts, and its store may have format 3. Replicas apply entries as before.</summary>
+    public const ulong StoresHoldManyRanges = 12;
 }

@@ -48,7 +48,8 @@ internal sealed record StoreContents(EquatableArray<ChosenRow> Rows, StoreState 
     public bool Covers(StoreContents other, ulong position) => position <= other.State.Head
         && other.Rows.Take((int)position).All(row => row == Gap || Has(row.Name))
         && other.Deleted.All(row => row.Position > (int)position || Has(row.Name))
-        && other.History.All(then => then.Position > (int)position || State.Retired.With(then.Ranges) == State.Retired);
+        && other.History.All(then => then.Position > (int)position || State.Retired.With(then.Ranges) == State.Retired)
+        && other.State.Retired.Items.All(range => range.Position > position || State.Retired.Includes(range));
 }
 
 /// <summary>The store of chosen values for the model checker and the simulator.</summary>

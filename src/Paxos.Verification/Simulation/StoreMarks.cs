@@ -24,12 +24,14 @@ internal static class StoreMarks
     public const string RangeStored = "a quorum stored a range";
     public const string RangeCopied = "a store got a range from another store";
     public const string RowDeleted = "a retired row was deleted";
+    public const string RangesInParts = "the ranges of a store did not fit into one page";
     public const string CallRetired = "a call met a retired name";
 
     public static readonly string[] All =
     [
         Answered, FloorRaised, Abandoned, HandedOverAgain, HalfCompacted, Unmarked, RowsLost, Replicated, Inferred, SecondPage, AwaitedRows,
-        PageRepeated, VoteHeld, Lagged, Imported, Rotted, HoleRead, RangeStored, RangeCopied, RowDeleted, CallRetired, PromiseWritten,
+        PageRepeated, VoteHeld, Lagged, Imported, Rotted, HoleRead, RangeStored, RangeCopied, RangesInParts, RowDeleted, CallRetired,
+        PromiseWritten,
         PromiseInBlock,
     ];
 }

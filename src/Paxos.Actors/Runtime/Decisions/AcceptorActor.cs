@@ -115,8 +115,14 @@ internal sealed class AcceptorActor(GroupContext group, KnownValues known)
         // deleted only after the store has its range.
         var open = instances.NamesWithValues.Where(list.Range.Contains).ToList();
         var names = list.Range.Merge(open, list.OnlyOpen ? [] : known.StoredNames(list.Range));
-        if (known.State.Retired is var retired && (retired.IsEmpty || !list.IgnoresRanges))
-            Effects.Send(asker, new NamesListed(list.Id, new([.. names]), retired));
+        var retired = known.State.Retired;
+        if (list.IgnoresRanges && !retired.IsEmpty)
+            return;
+        var part = list.OnlyOpen ? default
+            : list.RangesAfter is { } after ? retired.After(after, RetiredRanges.PartBytes)
+            : new RangePart(retired, Through: 0, HasMore: false);
+        var answer = new NamesListed(list.Id, Names: default, part.Ranges);
+        Effects.Send(asker, part.HasMore ? answer with { MoreRangesAfter = part.Through } : answer with { Names = new([.. names]) });
     }
 
     private void Checkpoint()

@@ -172,7 +172,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         // A full node needs the ranges most.
         if (!limit.AdmitsPage(page, store.State.Count))
         {
-            learner.Retire(page.State.Retired, Effects);
+            learner.TakeRanges(page, Effects);
             return;
         }
         learner.On(from, page, Effects, Node.Now);
@@ -201,6 +201,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
 
     private void Run(Action step)
     {
+        store.MayUseFormat3 = RangeLimit.Of(Node.Board).AllowsMany;
         try
         {
             step();
@@ -224,6 +225,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
 
     private void Publish()
     {
+        known.RangeCursors = learner.RangeCursors;
         var lags = learner.Lags(group.Configuration);
         Board.PublishStore(Board.Store with
         {

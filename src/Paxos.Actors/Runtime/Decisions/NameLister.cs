@@ -27,6 +27,9 @@ internal sealed class NameLister(GroupContext group, FindNames request) : Untype
     private List<string> names = [];
     private RetiredRanges retired;
 
+    // For each voter, the position of its store up to which its ranges are known.
+    private Dictionary<NodeId, ulong> rangesThrough = [];
+
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(GroupContext group, FindNames request) => LocalProps.Create(() => new NameLister(group, request));
@@ -48,9 +51,18 @@ internal sealed class NameLister(GroupContext group, FindNames request) : Untype
             Begin();
         else if (message is Again)
             silent.ForEach(Ask);
-        if (message is not Delivery { Message: NamesListed answer } delivery || answer.Id != question.Id || !silent.Remove(delivery.From))
+        if (message is not Delivery { Message: NamesListed answer } delivery || answer.Id != question.Id || !silent.Contains(delivery.From))
             return;
         (names, retired) = (request.Range.Merge(names, answer.Names), retired.With(answer.Retired));
+        if (answer.MoreRangesAfter == 0)
+        {
+            silent.Remove(delivery.From);
+        }
+        else if (answer.MoreRangesAfter > rangesThrough[delivery.From])
+        {
+            rangesThrough[delivery.From] = answer.MoreRangesAfter;
+            Ask(delivery.From);
+        }
         if (configuration.Voters.Length - silent.Count < configuration.Rule.Phase1)
             return;
         request.Done.TrySetResult(new FoundNames(names, retired));
@@ -62,15 +74,22 @@ internal sealed class NameLister(GroupContext group, FindNames request) : Untype
         configuration = group.Configuration;
         question = new ListNames((ulong)group.Node.Platform.Random.NextInt64(), configuration.VoterEpoch, request.Range);
         silent = [.. configuration.Voters.Select(voter => voter.Id)];
+        // This node's store has nearly all ranges, so the voters send only the newest.
+        var known = group.Node.Board.Decisions.Known;
+        var own = (known?.RangeCursors ?? []).Aggregate(known?.State ?? StoreState.Empty, (state, cursor) => state.Advance(cursor));
+        retired = own.Retired;
+        rangesThrough = configuration.Voters.ToDictionary(
+            voter => voter.Id, voter => voter == group.Node.Self ? own.Head : own.CursorOf(voter));
         silent.ForEach(Ask);
     }
 
     private void Ask(NodeId voter)
     {
+        var list = question with { RangesAfter = rangesThrough[voter] };
         if (voter == group.Node.Self.Id)
-            Context.Parent.Tell(new Delivery(voter, "", question));
+            Context.Parent.Tell(new Delivery(voter, "", list));
         else
-            group.Send(voter, "", question);
+            group.Send(voter, "", list);
     }
 
     private sealed record Again : INoSerializationVerificationNeeded

@@ -126,7 +126,7 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     private IEnumerable<bool> SweepAll(RetiredRanges marked)
     {
         var vacant = store.State.Vacant;
-        var added = new RetiredRanges(new([.. marked.Items.Where(range => !swept.Includes(range))]));
+        var added = RetiredRanges.Of(marked.Except(swept));
         foreach (var step in new StoreSweep(store, added).Steps())
             yield return step;
         swept = marked;

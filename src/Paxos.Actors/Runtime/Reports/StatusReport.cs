@@ -118,8 +118,11 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
     private IEnumerable<string> NoticesOfJournal() =>
         board.Reported.JournalWarnings.Concat(board.Reported.UnwrittenMembers is { } notice ? [notice] : []);
 
-    private IEnumerable<string> NoticesOfDecisions() =>
-        (board.Decisions.Reported.Notice ?? board.Disk.Notice) is { } notice ? [notice] : [];
+    private IEnumerable<string> NoticesOfDecisions() => new[]
+    {
+        board.Decisions.Reported.Notice ?? board.Disk.Notice,
+        RangeLimit.Of(board).Notice(board.Decisions.Known?.State.Retired ?? default),
+    }.OfType<string>();
 
     private IEnumerable<string> NoticesOfLeaders() =>
         board.Peers.Preferred.Notices(Logs.All.Count > 0 ? Logs.Membership.State.InForce?.Configuration : null);

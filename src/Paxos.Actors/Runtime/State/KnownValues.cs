@@ -35,6 +35,9 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
     /// <summary>The state of the store's last commit, whose mark may not be durable yet.</summary>
     public StoreState State => store.State;
 
+    /// <summary>The <see cref="StoreLearner.RangeCursors"/>. Read them before <see cref="State"/>, which then has their ranges.</summary>
+    public IReadOnlyList<Cursor> RangeCursors { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
     public bool HasWaiting => Volatile.Read(ref waitingBytes) > 0;
 
     public bool IsCommitDue

@@ -46,6 +46,9 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
     /// <summary>The size of all rows that this object has added.</summary>
     public long AppendedBytes { get; private set; }
 
+    /// <summary>True if no earlier version will open the file again, so that the next commit may switch to format 3.</summary>
+    public bool MayUseFormat3 { get; set; }
+
     /// <summary>Called on any thread when a hole or other <see cref="Damage"/> is found.</summary>
     public Action? OnDamage { get; init; }
 
@@ -199,9 +202,10 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
 
     public void Append(IReadOnlyList<ChosenRow> rows, StoreState next) => Transact(() =>
     {
+        UpgradeIfAllowed();
         if (next.Retired != State.Retired)
         {
-            Tables.WriteRanges(next.Retired);
+            Tables.Ranges.Write(State.Retired, next.Retired);
             Tables.Gaps.Add(new Gap(State.Head, next.Head));
         }
         Index.Commit(Tables, [.. rows.Select((row, at) => Tables.Write(State.Head + (ulong)at + 1, row))], next, ScrubbedThrough);
@@ -219,6 +223,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
             return;
         Transact(() =>
         {
+            UpgradeIfAllowed();
             var next = State with { Vacant = State.Vacant + Tables.Delete(WithRows(names)) };
             Index.Remove(Tables, names, fromIndex, next, ScrubbedThrough);
             lock (gate)
@@ -297,6 +302,12 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
             writer?.Dispose();
             (reader, writer) = (null, null);
         }
+    }
+
+    private void UpgradeIfAllowed()
+    {
+        if (MayUseFormat3 && !Tables.HasFormat3)
+            Tables.UseFormat3(State.Retired);
     }
 
     private void CheckFile(bool mayCreate)

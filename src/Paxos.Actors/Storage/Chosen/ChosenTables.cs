@@ -37,6 +37,7 @@ internal sealed class ChosenTables : IDisposable
 
     // A store gets it with its first range, so that earlier versions refuse the file.
     private const ulong FormatWithRanges = 2;
+    private const ulong FormatWithManyRanges = 3;
 
     private const int PageBytes = 4096;
     private const int CacheKiB = 8 * 1024;
@@ -65,9 +66,6 @@ internal sealed class ChosenTables : IDisposable
         DELETE FROM names;
         """;
 
-    // A second copy, because 'paxos recover' must not reopen the names if the state is lost.
-    private const string LayoutForRanges = "CREATE TABLE IF NOT EXISTS ranges (id INTEGER PRIMARY KEY, checksum INTEGER, content BLOB)";
-
     private readonly Dictionary<string, SqliteCommand> commands = new(ReferenceEqualityComparer.Instance);
     private readonly Incarnation owner;
 
@@ -82,6 +80,11 @@ internal sealed class ChosenTables : IDisposable
     public SqliteConnection Connection { get; }
 
     public GapTables Gaps => field ??= new(this);
+
+    public RangeTables Ranges => field ??= new(this);
+
+    /// <summary>True if ranges and gaps are written in format 3. A store without ranges has format 1 all the same.</summary>
+    public bool HasFormat3 { get; private set; }
 
     /// <summary>The size of the pages that SQLite uses again before the file grows.</summary>
     public long FreeBytes => (long)Command("PRAGMA freelist_count").ExecuteScalar()! * PageBytes;
@@ -122,18 +125,13 @@ internal sealed class ChosenTables : IDisposable
     /// <summary>The table of names is empty afterwards.</summary>
     public void AddTablesForRepair() => SqliteFiles.Ask(Connection, LayoutForRepair);
 
-    /// <summary>Writes the second copy of the ranges, and adds the tables of format 2.</summary>
-    public void WriteRanges(RetiredRanges ranges)
+    /// <summary>Switches to format 3, in a transaction that also commits the state.</summary>
+    public void UseFormat3(RetiredRanges stored)
     {
-        SqliteFiles.Ask(Connection, LayoutForRanges);
-        Gaps.Create();
-        var content = ranges.Encode().ToArray();
-        Command("REPLACE INTO ranges VALUES (1, $1, $2)", Hash(content, seed: 0), content).ExecuteNonQuery();
+        HasFormat3 = true;
+        if (!stored.IsEmpty)
+            Ranges.Write(before: default, stored);
     }
-
-    /// <summary>Returns the second copy of the ranges. It is empty if the store has none, or if the copy is damaged.</summary>
-    public RetiredRanges ReadRanges() =>
-        RetiredRanges.Decode(IntactRecords("SELECT id, checksum, content FROM ranges WHERE id > $1", after: 0).FirstOrDefault());
 
     /// <summary>The next read of each page goes to the file.</summary>
     public void DropCache() => SqliteFiles.Ask(Connection, "PRAGMA shrink_memory");
@@ -151,15 +149,24 @@ internal sealed class ChosenTables : IDisposable
     public void Commit(StateRecord record)
     {
         var writer = new CanonicalWriter();
-        writer.Number(record.State.Retired.IsEmpty ? Format : FormatWithRanges);
+        var format = record.State.Retired.IsEmpty ? Format : HasFormat3 ? FormatWithManyRanges : FormatWithRanges;
+        writer.Number(format);
         writer.Incarnation(owner);
         record.State.Write(writer);
         writer.Number(record.IndexedThrough);
         writer.Number(unchecked((ulong)record.IndexHash!.Value));
         writer.Number(record.ScrubbedThrough);
-        if (!record.State.Retired.IsEmpty)
+        if (format == FormatWithRanges)
         {
             writer.Bytes(record.State.Retired.Encode().Span);
+            writer.Number(record.State.Vacant);
+            // Last, because earlier versions ignore trailing bytes.
+            foreach (var range in record.State.Retired.Items)
+                writer.Number(range.Position);
+        }
+        else if (format == FormatWithManyRanges)
+        {
+            writer.Number(unchecked((ulong)Ranges.Hash));
             writer.Number(record.State.Vacant);
         }
         Command("REPLACE INTO state VALUES (1, $1, $2)", Hash(writer.Written, seed: 0), writer.Written.ToArray()).ExecuteNonQuery();
@@ -172,7 +179,7 @@ internal sealed class ChosenTables : IDisposable
             ?? throw new DamagedRecordException("its state is missing, or does not match its checksum"));
         HasIntactState = true;
         var format = reader.Number();
-        if (format is not (Format or FormatWithRanges))
+        if (format is not (Format or FormatWithRanges or FormatWithManyRanges))
             throw new DamagedRecordException($"it has format {format}, which a newer version has written");
         if (reader.Incarnation() is var found && found != owner)
             throw new DamagedRecordException($"it belongs to incarnation {found}, and this node is incarnation {owner}");
@@ -180,9 +187,10 @@ internal sealed class ChosenTables : IDisposable
         var record = reader.Remaining == 0
             ? new StateRecord(state, indexedThrough, IndexHash: null, ScrubbedThrough: 0)
             : new StateRecord(state, indexedThrough, unchecked((long)reader.Number()), reader.Number());
-        return format == Format
-            ? record
-            : record with { State = state with { Retired = RetiredRanges.Decode(reader.Bytes()), Vacant = reader.Number() } };
+        HasFormat3 |= format == FormatWithManyRanges;
+        return format == Format ? record
+            : format == FormatWithRanges ? record with { State = WithRangesOfFormat2(state, ref reader) }
+            : record with { State = WithRangesOfFormat3(state, ref reader) };
     }
 
     /// <summary>Parses SQLite's schema again. A connection does that only once, and would not notice later damage.</summary>
@@ -298,6 +306,23 @@ internal sealed class ChosenTables : IDisposable
         Connection.Dispose();
     }
 
+    // An earlier version records no positions. A position that is too high only makes other nodes read the range again.
+    private static StoreState WithRangesOfFormat2(StoreState state, ref CanonicalReader reader)
+    {
+        var (ranges, vacant, placed) = (RetiredRanges.Decode(reader.Bytes()), reader.Number(), new List<RetiredRange>());
+        foreach (var range in ranges.Items)
+            placed.Add(range with { Position = reader.Remaining > 0 ? reader.Number() : state.Head });
+        return state with { Retired = RetiredRanges.Of(placed), Vacant = vacant };
+    }
+
+    private StoreState WithRangesOfFormat3(StoreState state, ref CanonicalReader reader)
+    {
+        if (Ranges.Load(unchecked((long)reader.Number())) is { } ranges)
+            return state with { Retired = ranges, Vacant = reader.Number() };
+        HasIntactState = false;
+        throw new DamagedRecordException("some of its retired ranges are missing in both copies, or its state is out of date");
+    }
+
     private RowHeader Write(string sql, ulong position, string name, Value? value)
     {
         var (bytes, digest) = (Encoding.UTF8.GetBytes(name), value is { } known ? DigestOf(known) : 0);
@@ -335,7 +360,8 @@ internal sealed class ChosenTables : IDisposable
     private static IEnumerable<List<IndexedName>> Runs(IEnumerable<IndexedName> names) =>
         names.Index().GroupBy(each => each.Item.Position - (ulong)each.Index, each => each.Item).Select(run => run.ToList());
 
-    private IEnumerable<byte[]> IntactRecords(string sql, long after)
+    /// <summary>Returns the contents that match their checksums, and continues past damage.</summary>
+    public IEnumerable<byte[]> IntactRecords(string sql, long after)
     {
         // The distance doubles with each failure, because the row ids within a damaged page are unknown.
         for (long distance = 1; distance <= int.MaxValue; after += distance, distance *= 2)

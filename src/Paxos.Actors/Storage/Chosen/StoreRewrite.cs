@@ -44,8 +44,7 @@ internal sealed class StoreRewrite(ChosenStore store)
             {
                 fresh.PrepareForWriting();
                 fresh.Create();
-                if (!store.State.Retired.IsEmpty)
-                    fresh.WriteRanges(store.State.Retired);
+                CopyRanges(fresh);
                 foreach (var step in CopyRows(fresh).Concat(NameMissingRows(fresh)).Concat(BuildIndex(fresh)))
                     yield return step;
                 SqliteFiles.SyncLog(fresh.Connection);
@@ -57,6 +56,16 @@ internal sealed class StoreRewrite(ChosenStore store)
         {
             CleanUp.Try(() => DeleteUnfinished(file));
         }
+    }
+
+    private void CopyRanges(ChosenTables fresh)
+    {
+        fresh.Begin();
+        if (store.Tables.HasFormat3)
+            fresh.UseFormat3(store.State.Retired);
+        else if (!store.State.Retired.IsEmpty)
+            fresh.Ranges.Write(before: default, store.State.Retired);
+        fresh.Commit();
     }
 
     private IEnumerable<bool> CopyRows(ChosenTables fresh)

@@ -32,7 +32,7 @@ internal static class StoreScrub
         store.ScrubbedThrough = 0;
     }
 
-    /// <summary>Reads both copies of the gaps, and the second copy of the ranges.</summary>
+    /// <summary>Reads both copies of the gaps and of the ranges.</summary>
     /// <exception cref="DamagedRecordException">A copy is damaged or stale.</exception>
     public static IEnumerable<long> CheckRanges(ChosenTables tables, Func<StoreState> state)
     {
@@ -40,8 +40,8 @@ internal static class StoreScrub
             yield break;
         foreach (var _ in tables.Gaps.From(0))
             yield return GapBytes;
-        if (tables.ReadRanges() != state().Retired)
-            throw new DamagedRecordException("the second copy of its retired ranges is missing, or does not match its checksum");
+        if (!tables.Ranges.AreIntact(state().Retired))
+            throw new DamagedRecordException("a copy of its retired ranges is missing, or does not match its checksum");
     }
 
     private static long ReadRows(ChosenStore store, ulong end)

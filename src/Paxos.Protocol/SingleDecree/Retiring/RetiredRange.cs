@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Paxos.Protocol.SingleDecree;
 
 /// <summary>Names that are closed for ever. A range that covers a name also covers all names under it, such as <c>NAME/paid</c>.</summary>
@@ -8,6 +10,12 @@ namespace Paxos.Protocol.SingleDecree;
 /// <param name="Below">A name that begins with the prefix. Null: the range covers the prefix itself, as a name or a folder.</param>
 internal sealed record RetiredRange(string Prefix, string? Below)
 {
+    /// <summary>The position that the range has taken in this node's store, or 0. It is no part of the range's identity.</summary>
+    public ulong Position { get; init; }
+
+    /// <summary>The size in the canonical form. A length takes a second byte from 128 on.</summary>
+    public int Bytes => BytesOf(Prefix) + BytesOf(Below ?? "");
+
     /// <summary>What is wrong with the range, or null.</summary>
     public string? Problem => (Prefix, Below) switch
     {
@@ -45,9 +53,15 @@ internal sealed record RetiredRange(string Prefix, string? Below)
         return Covers(other.Prefix[..(other.Prefix.LastIndexOf('/') + 1)]);
     }
 
+    public bool Equals(RetiredRange? other) => Prefix == other?.Prefix && Below == other.Below;
+
+    public override int GetHashCode() => HashCode.Combine(Prefix, Below);
+
     public override string ToString() => Below is not null ? $"the names with the prefix '{Prefix}' below '{Below}'"
         : Prefix.EndsWith('/') ? $"all names under '{Prefix}'"
         : $"'{Prefix}' and all names under it";
+
+    private static int BytesOf(string text) => Encoding.UTF8.GetByteCount(text) is var bytes && bytes < 128 ? bytes + 1 : bytes + 2;
 
     private string? ProblemOfBound(string below)
     {

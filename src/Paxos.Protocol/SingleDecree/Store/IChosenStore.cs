@@ -53,7 +53,7 @@ internal interface IChosenStore
     void Fill(IReadOnlyList<ChosenRow> rows);
 
     /// <summary>Adds absent rows and replaces the state, in one transaction that is durable when the call returns.</summary>
-    /// <param name="next">If it has new ranges, they take one position, and there are no rows.</param>
+    /// <param name="next">If it has new ranges, each takes a position, and there are no rows.</param>
     void Append(IReadOnlyList<ChosenRow> rows, StoreState next);
 
     /// <summary>Returns the rows after a position, up to the one with which they reach the size. They end before a hole.</summary>

@@ -12,6 +12,9 @@ namespace Paxos.Protocol.SingleDecree;
 /// <param name="burstPages">The maximum number of pages that answer one request.</param>
 internal sealed class StoreLearner(Member self, IChosenStore store, int pageBytes, Predicate<NodeId> isUp, int burstPages = 1)
 {
+    // The ranges add at most this fraction to a page.
+    private const int RangesDivisor = 8;
+
     private readonly BurstSize bursts = new(burstPages);
     private readonly SortedDictionary<NodeId, Announced> announced = [];
 
@@ -24,6 +27,9 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
 
     /// <summary>Returns the <see cref="RoundTrip.Ms"/> to a node. It affects only the speed.</summary>
     public Func<NodeId, ulong> RoundTripMs { private get; init; } = _ => 0;
+
+    /// <summary>How far the store has the ranges of the sources whose rows lag behind. A restart loses it, and reads them again.</summary>
+    public EquatableArray<Cursor> RangeCursors { get; set; }
 
     public void Recover(Event @event)
     {
@@ -66,6 +72,18 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
             return;
         store.Append([], next);
         Mark([], effects);
+    }
+
+    /// <summary>Stores only the ranges of a page, and asks for the next ones if the source has more.</summary>
+    public void TakeRanges(Rows page, Effects effects)
+    {
+        Retire(page.State.Retired, effects);
+        if (!Continues(page) || page.RangesThrough <= RangesThrough(page.Source))
+            return;
+        var others = RangeCursors.Where(cursor => cursor.Source.Id != page.Source.Id);
+        RangeCursors = new([.. others.Append(new Cursor(page.Source, page.RangesThrough)).OrderBy(cursor => cursor.Source.Id)]);
+        if (page.HasMoreRanges)
+            Fetch(page.Source, effects);
     }
 
     /// <summary>A voter's heartbeat has its marked position. Heartbeats also repeat the requests that were lost.</summary>
@@ -113,13 +131,25 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
     // A request for a hole gets no answer, because an empty page would cause the same request at once.
     private void SendPages(NodeId to, FetchRows request, Effects effects)
     {
-        var pages = new List<Rows>();
-        for (var after = request.After; after < store.State.Head && pages.Count <= Math.Clamp(request.MorePages, 0, burstPages - 1);)
+        var (pages, known) = (new List<Rows>(), request.RangesAfter ?? 0);
+        var part = request.RangesAfter is null
+            ? new RangePart(store.State.Retired, Through: 0, HasMore: false)
+            : store.State.Retired.After(Math.Max(request.After, known), Math.Min(pageBytes / RangesDivisor, RetiredRanges.PartBytes));
+        var empty = new Rows(self, request.After, Items: default, store.State with { Retired = part.Ranges })
+        {
+            RangesAfter = known,
+            RangesThrough = part.Through,
+            HasMoreRanges = part.HasMore,
+        };
+        if (part.HasMore)
+            pages.Add(empty);
+        var morePages = Math.Clamp(request.MorePages, 0, burstPages - 1);
+        for (var after = request.After; !part.HasMore && after < store.State.Head && pages.Count <= morePages;)
         {
             var (rows, end) = store.ReadAfter(after, pageBytes);
             if (end == after)
                 break;
-            pages.Add(new Rows(self, after, new([.. rows]), store.State) { Skipped = end - after - (ulong)rows.Count });
+            pages.Add(empty with { After = after, Items = new([.. rows]), Skipped = end - after - (ulong)rows.Count });
             after = end;
         }
         for (var i = 0; i < pages.Count; i++)
@@ -127,16 +157,24 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
     }
 
     // A page that begins after the cursor would leave a gap. Of two answers to a repeated request, only one causes the next request.
-    private bool Continues(Rows page) => page.After == store.State.CursorOf(page.Source);
+    private bool Continues(Rows page) => page.After == store.State.CursorOf(page.Source) && page.RangesAfter <= RangesThrough(page.Source);
+
+    // The position up to which this store has the ranges of the source.
+    private ulong RangesThrough(Member source) => Math.Max(store.State.CursorOf(source), RangeCursorOf(source));
+
+    private ulong RangeCursorOf(Member source) => RangeCursors.FirstOrDefault(cursor => cursor.Source == source).Position;
 
     private void On(Rows page, Now now, Effects effects)
     {
         // The ranges come before the cursor. Otherwise this store could have neither a deleted row nor the range that stands for it.
-        Retire(page.State.Retired, effects);
+        TakeRanges(page, effects);
+        if (page.HasMoreRanges)
+            return;
         var absent = FillHoles(page.Items);
         var reached = new Cursor(page.Source, page.End);
         var before = store.State;
         store.Append(absent, Infer(before.AddCopies(absent.Count, reached).Advance(reached), page.Source, page.State));
+        RangeCursors = new([.. RangeCursors.Where(cursor => cursor.Position > store.State.CursorOf(cursor.Source))]);
         Mark(absent, effects);
         ReportTaken(effects);
         bursts.OnPage(page.End, page.Burst, RoundTripMs(page.Source.Id), now);
@@ -160,7 +198,7 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
             else if (after < end.Position || askedAhead == end)
                 return;
         }
-        effects.SendNow(source.Id, new FetchRows(after) { MorePages = bursts.Ask(now) - 1 });
+        effects.SendNow(source.Id, new FetchRows(after) { MorePages = bursts.Ask(now) - 1, RangesAfter = RangeCursorOf(source) });
     }
 
     // All stores have about the same rows. These two rules save a new member from reading each store, and the others from reading its own.
@@ -182,7 +220,8 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
 
     private bool IsBehind(Member source) => announced.TryGetValue(source.Id, out var last) && store.State.CursorOf(last.Source) < last.Head;
 
-    private void Fetch(Member source, Effects effects) => effects.SendNow(source.Id, new FetchRows(store.State.CursorOf(source)));
+    private void Fetch(Member source, Effects effects) =>
+        effects.SendNow(source.Id, new FetchRows(store.State.CursorOf(source)) { RangesAfter = RangeCursorOf(source) });
 
     private void ReportTaken(Effects effects)
     {

@@ -11,10 +11,14 @@ internal sealed record FetchRows(ulong After) : EpochMessage
     /// <summary>True if the sender's version would ignore the ranges of a page, and take their names for undecided.</summary>
     public bool IgnoresRanges { get; init; }
 
+    /// <summary>The sender has the store's ranges up to this position, and up to <see cref="After"/>. Null: it needs all at once.</summary>
+    public ulong? RangesAfter { get; init; } = 0;
+
     public override string ToString() => $"FetchRows(after {After})";
 }
 
 /// <summary>Answers a <see cref="FetchRows"/> with consecutive rows. A durable mark covers all of <paramref name="State"/>.</summary>
+/// <param name="State">Has only the ranges after <paramref name="After"/> and <see cref="RangesAfter"/>.</param>
 internal sealed record Rows(Member Source, ulong After, EquatableArray<ChosenRow> Items, StoreState State) : EpochMessage
 {
     /// <summary>The number of positions in the page that have no item, because of the ranges in the state.</summary>
@@ -22,6 +26,15 @@ internal sealed record Rows(Member Source, ulong After, EquatableArray<ChosenRow
 
     /// <summary>The last position of the page.</summary>
     public ulong End => After + (ulong)Items.Count + Skipped;
+
+    /// <summary>The receiver must have the ranges up to this position already.</summary>
+    public ulong RangesAfter { get; init; }
+
+    /// <inheritdoc cref="RangePart.Through"/>
+    public ulong RangesThrough { get; init; }
+
+    /// <summary>True if further ranges did not fit. The page then has no rows, and moves no cursor.</summary>
+    public bool HasMoreRanges { get; init; }
 
     public Burst Burst { get; init; }
 

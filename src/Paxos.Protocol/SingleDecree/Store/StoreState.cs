@@ -39,11 +39,18 @@ internal sealed record StoreState(ulong Head, EquatableArray<Cursor> Cursors, ul
 
     public StoreState Add(int count) => this with { Head = Head + (ulong)count };
 
-    /// <summary>Returns the state with these ranges. New ones take a position, so that marks, heartbeats and moves cover them.</summary>
-    /// <remarks>A copy remains a copy, because every page has all ranges.</remarks>
-    public StoreState Retire(RetiredRanges ranges) => Retired.With(ranges) is var all && all == Retired
-        ? this
-        : Add(1) with { Retired = all, Vacant = Vacant + 1, CopiedThrough = IsCopy ? Head + 1 : CopiedThrough };
+    /// <summary>Returns the state with these ranges. Each new one takes a position, so that marks, heartbeats and moves cover it.</summary>
+    /// <remarks>A copy remains a copy, because a reader gets all ranges before any page moves its cursor.</remarks>
+    public StoreState Retire(RetiredRanges ranges)
+    {
+        var absent = ranges.Items.Where(range => !Retired.Includes(range)).ToList();
+        return Add(absent.Count) with
+        {
+            Retired = Retired.With(absent.Select((range, index) => range with { Position = Head + (ulong)index + 1 })),
+            Vacant = Vacant + (ulong)absent.Count,
+            CopiedThrough = IsCopy ? Head + (ulong)absent.Count : CopiedThrough,
+        };
+    }
 
     /// <summary>Writes all but <see cref="Retired"/> and <see cref="Vacant"/>, for which each format has a place of its own.</summary>
     public void Write(CanonicalWriter writer)

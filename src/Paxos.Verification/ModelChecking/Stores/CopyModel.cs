@@ -34,6 +34,9 @@ internal sealed class CopyModel
 
     public static RetiredRange Range { get; } = new("x", Below: null);
 
+    /// <summary>A search with two retirements has this range too. Each page has room for only one range.</summary>
+    public static RetiredRange SecondRange { get; } = new("y", Below: null);
+
     public List<Member> Members { get; }
 
     public StoreNode NodeOf(int node) => nodes[node];
@@ -88,7 +91,7 @@ internal sealed class CopyModel
             var answer = new StoreTurn(node, prepare, First, next).Sent.FirstOrDefault()?.Input ?? "nothing";
             if (node.Store.Holes.Contains(row.Name) && answer is "nothing")
                 continue;
-            if (answer.Equals(new Retired(Range)) && Range.Covers(row.Name))
+            if (answer is Retired retired && retired.Range.Covers(row.Name))
                 continue;
             if (!answer.Equals(new Chosen(row.Value)) && !answer.Equals(new Promise(ballot, Decided)))
                 return new(Invariant.ChosenStaysChosen, $"{id} would send {answer} for {row.Name}, but {Decided} was chosen");

@@ -94,8 +94,10 @@ internal sealed class CopySearch(StoreCheckOptions options, IProgress<CheckProgr
                 yield return (model.Letter(place, place, new Rot(row.Name)), Rots);
         }
         yield return (model.Letter(place, place, new StoreRange(1, CopyModel.Range)), Retires);
-        if (!node.MarkedRanges.IsEmpty)
-            yield return (model.Letter(place, place, new Erase(CopyModel.Range.Prefix)), Due);
+        if (options.Retires > 1)
+            yield return (model.Letter(place, place, new StoreRange(2, CopyModel.SecondRange)), Retires);
+        foreach (var range in node.MarkedRanges.Items)
+            yield return (model.Letter(place, place, new Erase(range.Prefix)), Due);
         foreach (var other in Enumerable.Range(0, options.Nodes).Where(other => other != place && node.Marked > 0))
             yield return (model.Letter(place, other, new Cursor(node.Self, node.Marked)), Heartbeats);
     }

@@ -37,6 +37,9 @@ internal sealed record StoreNode(Member Self, PromiseBlocks? Blocks = null)
     /// <summary>The pages for which the learner fetches rows.</summary>
     public EquatableArray<CopiesArrived> Awaited { get; init; }
 
+    /// <inheritdoc cref="StoreLearner.RangeCursors"/>
+    public EquatableArray<Cursor> RangeCursors { get; init; }
+
     /// <summary>In canonical form. Null: the role has not started.</summary>
     public Value? Epochs { get; init; }
 

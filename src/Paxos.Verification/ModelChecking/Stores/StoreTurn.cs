@@ -45,7 +45,7 @@ internal sealed class StoreTurn
                 break;
             case Rot or Erase:
                 break;
-            case RangeMarked when Node.StoredRangeIn == 0:
+            case RangeMarked { Id: 1 } when Node.StoredRangeIn == 0:
                 Node = Node with { StoredRangeIn = Node.VotingEpoch };
                 break;
             case RangeMarked:
@@ -122,7 +122,7 @@ internal sealed class StoreTurn
                 AsAcceptor((acceptor, _) => Node.Journal.ToList().ForEach(acceptor.Recover));
                 break;
             case StoreAction.RestartLearner:
-                Node = Node with { Held = default, Awaited = default };
+                Node = Node with { Held = default, Awaited = default, RangeCursors = default };
                 AsLearner((learner, effects) => learner.Start(effects));
                 break;
             case StoreAction.RestartEpochs:
@@ -164,9 +164,11 @@ internal sealed class StoreTurn
     {
         var (learner, effects) = (new StoreLearner(Node.Self, store, pageBytes: 1, _ => true), new Effects());
         learner.Recover(new StoreMarked(LastMark));
+        learner.RangeCursors = Node.RangeCursors;
         foreach (var page in Node.Awaited)
             learner.Await(page, new Effects());
         act(learner, effects);
+        Node = Node with { RangeCursors = learner.RangeCursors };
         Node = Node with { Awaited = new([.. Node.Awaited.Except(effects.OfType<RowsTaken>().Select(taken => taken.Page))]) };
         foreach (var effect in effects)
         {

@@ -44,6 +44,7 @@ internal sealed class OfStoreLearner(StoreLearner learner, MemoryChosenStore sto
             return;
         world.Marks.Hit(store.State.Head > before.Head, StoreMarks.Replicated);
         world.Marks.Hit(store.State.Retired != before.Retired, StoreMarks.RangeCopied);
+        world.Marks.Hit(page.HasMoreRanges, StoreMarks.RangesInParts);
         foreach (var (source, position) in store.State.Cursors.Except(before.Cursors))
         {
             world.Marks.Hit(source != page.Source || position > page.End, StoreMarks.Inferred);

@@ -41,7 +41,7 @@ internal sealed class Decider(int number, LogSimulation world)
         }
         // The bound may be in the future, so that calls race with the retirement.
         if (world.Options.Retires && random.Next(RetireEveryCalls) == 0)
-            up[random.Next(up.Count)].Decisions!.Retire(new RetiredRange("d0/", NameOf(0, Math.Max(0, Period + random.Next(-3, 3)))));
+            up[random.Next(up.Count)].Decisions!.Retire(Range(Math.Max(0, Period + random.Next(-3, 3))));
         var wish = Value.FromUtf8(string.Create(CultureInfo.InvariantCulture, $"{number}/{++asked}"));
         Ask(world, up[random.Next(up.Count)], Name(), random.Next(3) == 0 ? null : wish, _ => Next());
     }
@@ -59,6 +59,11 @@ internal sealed class Decider(int number, LogSimulation world)
     }
 
     private static string NameOf(int series, long period) => string.Create(CultureInfo.InvariantCulture, $"d{series}/{period}");
+
+    // Each third range is that of an idle tenant, and so long that it fills a page.
+    private RetiredRange Range(long period) => asked % 3 == 0
+        ? new(string.Create(CultureInfo.InvariantCulture, $"tenants/{period % 4}/with/a/long/prefix/"), Below: null)
+        : new("d0/", NameOf(0, period));
 
     private string Name()
     {

@@ -67,12 +67,13 @@ public sealed class RetirementSpec
     [Fact]
     public Task The_ranges_have_a_limit_and_a_larger_range_makes_room() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        await using var cluster = await Simulated.StartAsync("paxos.log.newest-rules = 11", nodes: 1);
         await Assert.ThrowsAsync<RetirementRefusedException>(async () =>
         {
             for (var count = 0; count < 40; count++)
                 await cluster["a"].RetireDecisionsAsync($"old/{new string('x', 500)}{count}", below: null, force: true);
         });
+        Assert.Contains(cluster["a"].Status.Notices, notice => notice.Contains("Log rules 12 raise the limit"));
         await cluster["a"].RetireDecisionsAsync("old/", below: null, force: true);
         Assert.Single(cluster["a"].DecisionBoard.Known!.State.Retired.Items);
     });

@@ -30,7 +30,7 @@ public sealed class ChangedSettingsTests
 
         cluster.Program = NodeProcess.Built;
         await RollAsync();
-        await PrintedAsync("Group default uses log rules 11 ");
+        await PrintedAsync("Group default uses log rules 12 ");
         cluster.SettingsOf = _ => changed;
         await RollAsync();
         await PrintedAsync("uses paxos.log.session-timeout = 3s instead of 60s");

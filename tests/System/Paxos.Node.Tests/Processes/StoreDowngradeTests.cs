@@ -18,18 +18,28 @@ public sealed class StoreDowngradeTests
     private static async Task TakeTurnsAsync(EarlierVersion version)
     {
         var release = await version.BuildAsync();
+        using var http = new HttpClient();
+        var retires = version.LogRules >= 11;
         await using var cluster = new ProcessCluster("paxos.decisions.max-loaded-bytes = 4000") { Program = release };
         await cluster.InitializeAsync();
-        var names = new List<string>();
+        var (names, turn) = (new List<string>(), 0);
         await DecideAsync();
 
         await RestartAsync(NodeProcess.Built);
         await RestartAsync(release);
-        await RestartAsync(NodeProcess.Built, damage: "DELETE FROM chosen WHERE position IN (3, 20)");
+        await RestartAsync(NodeProcess.Built, damage: "DELETE FROM chosen WHERE CAST(name AS TEXT) IN ('order-0', 'order-919')");
         await cluster["a"].WaitForLineAsync("decisions.db is repaired");
         await RestartAsync(release);
         foreach (var name in names)
             Assert.Equal((HttpStatusCode.OK, name), await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync("a", name, "other")));
+        for (var number = 0; retires && number < names.Count; number++)
+        {
+            var (status, _) = await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync("a", Mixed(number), "other"));
+            Assert.Equal(HttpStatusCode.Gone, status);
+        }
+
+        // Each turn has a range of its own, whose rows lie between the kept ones.
+        static string Mixed(int number) => $"turn-{number / 50}/{number}";
 
         async Task RestartAsync(string program, string damage = "SELECT 1")
         {
@@ -48,8 +58,18 @@ public sealed class StoreDowngradeTests
             {
                 var name = $"order-{names.Count * 7919 % 1000}";
                 Assert.Equal((HttpStatusCode.OK, name), await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync("a", name, name)));
+                await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync("a", Mixed(names.Count), "x"));
                 names.Add(name);
             }
+            if (!retires)
+                return;
+            await ProcessCluster.AnsweredAsync(async () =>
+            {
+                using var answer = await http.DeleteAsync($"{cluster.Endpoint("a")}/v1/decisions?prefix=turn-{turn}/&force=true");
+                return (answer.StatusCode, "");
+            });
+            turn++;
+            await cluster["a"].WaitForLineAsync("The sweep of retired decisions has ended");
         }
     }
 }

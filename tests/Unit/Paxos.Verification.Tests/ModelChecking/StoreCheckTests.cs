@@ -55,7 +55,7 @@ public sealed class StoreCheckTests(ITestOutputHelper output)
     [Fact]
     [Trait("Tier", "ci")]
     public void A_voter_that_stays_gets_each_row_or_its_range() =>
-        Check(new() { Nodes = 2, Learns = 1, Retires = 1, Crashes = 1 }, 24_479, 45);
+        Check(new() { Nodes = 2, Learns = 1, Retires = 1, Crashes = 1 }, 24_834, 45);
 
     [Fact]
     [Trait("Tier", "nightly")]
@@ -65,7 +65,21 @@ public sealed class StoreCheckTests(ITestOutputHelper output)
     [Fact]
     [Trait("Tier", "ci")]
     public void No_cursor_passes_a_missing_range() =>
-        Check(new() { Nodes = 3, Changes = 0, Learns = 2, Heartbeats = 2, Retires = 1 }, 179_622, 21);
+        Check(new() { Nodes = 3, Changes = 0, Learns = 2, Heartbeats = 2, Retires = 1 }, 180_918, 21);
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public void Ranges_in_parts_reach_the_next_voters() => Check(new() { Nodes = 2, Learns = 1, Retires = 2 }, 79_598, 45);
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public void No_cursor_passes_a_missing_part_of_the_ranges() =>
+        Check(new() { Nodes = 3, Changes = 0, Learns = 1, Heartbeats = 2, Retires = 2 }, 235_422, 21);
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public void A_late_page_does_not_rely_on_lost_ranges() =>
+        Check(new() { Nodes = 2, Changes = 0, Heartbeats = 1, Retires = 2, Delays = 1, Crashes = 1 }, 8_314, 13);
 
     [Theory]
     [InlineData(4, 0, 193_598, 17)]

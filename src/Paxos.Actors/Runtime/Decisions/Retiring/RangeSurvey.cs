@@ -19,6 +19,7 @@ internal sealed class RangeSurvey
     private readonly RetiredRange range;
     private readonly RetiredRanges before;
     private readonly bool isGuarded;
+    private readonly string? overLimit;
 
     // The values that wait for a commit, with positions after those of the store.
     private readonly Dictionary<string, ulong> unstored;
@@ -27,11 +28,12 @@ internal sealed class RangeSurvey
     private IndexedName newest;
     private long covered, others, newer;
 
-    public RangeSurvey(KnownValues known, RetiredRange range, bool isForced)
+    public RangeSurvey(KnownValues known, RetiredRange range, bool isForced, RangeLimit limit)
     {
         var waiting = known.Waiting();
         (this.known, this.range, before, head, from) = (known, range, known.State.Retired, known.State.Head, range.Prefix);
         isGuarded = !isForced && !before.Includes(range);
+        overLimit = limit.Refuse(before, range, isForced);
         unstored = waiting.Index().ToDictionary(each => each.Item.Name, each => head + (ulong)each.Index + 1, StringComparer.Ordinal);
         foreach (var (name, position) in unstored.Where(each => range.Covers(each.Key)))
             Count(new IndexedName(name, position));
@@ -58,7 +60,7 @@ internal sealed class RangeSurvey
     }
 
     public Decision.Retirement Result() =>
-        new(range.Prefix, range.Below, covered, newest.Name, before.Includes(range) ? null : TooMany() ?? (isGuarded ? Slip() : null));
+        new(range.Prefix, range.Below, covered, newest.Name, overLimit ?? (isGuarded ? Slip() : null));
 
     // Only the guard needs the names above the bound.
     private bool IsDoneAt(string next) => range.EndsBefore(next)
@@ -73,12 +75,6 @@ internal sealed class RangeSurvey
         else if (range.HasFormOfBound(name.Name))
             (others, newer) = (others + 1, name.Position > newest.Position ? newer + 1 : newer);
     }
-
-    private string? TooMany() => before.With(range).Encode().Length is > RetiredRanges.MaxBytes and var bytes
-        && bytes > before.Encode().Length
-        ? $"The retired ranges would have more than {RetiredRanges.MaxBytes} bytes. Ranges with the same prefix and length count as one. "
-            + "Retire a range that includes several of the earlier ones."
-        : null;
 
     private string? Slip()
     {

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Roles;
+using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.SingleDecree;
@@ -51,7 +52,7 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
         }
         else if (Node.Board.Decisions is { Known: { } known, IsImporting: false })
         {
-            survey = new RangeSurvey(known, request.Range, request.Force);
+            survey = new RangeSurvey(known, request.Range, request.Force, RangeLimit.Of(Node.Board));
             Self.Tell(new Tick(Due.Survey));
         }
         else
