@@ -13,12 +13,20 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     // An idle store commits the position of the scrub after this many bytes, so that frequent restarts do not keep it from the end.
     private const long SaveAfterBytes = 64 * 1024 * 1024;
 
+    private const long MaxGrowthBytes = 64 * 1024;
+
+    private const string SweepWaits = "The sweep of retired decisions waits, because it would take the room that the logs need. Free some "
+        + "space. With log rules 12, which begin when all members are upgraded, a sweep needs no room.";
+
     private static readonly TimeSpan CheckRoomAfter = TimeSpan.FromSeconds(1);
 
     private PacedScrub? scrub;
     private IEnumerator<bool>? rewrite;
     private IEnumerator<bool>? sweep;
     private bool hasScrubbed;
+
+    // By how many bytes the sweeps have grown the file.
+    private long grown;
 
     // Not stored, because a sweep that finds nothing is short.
     private RetiredRanges swept;
@@ -127,12 +135,31 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     {
         var vacant = store.State.Vacant;
         var added = RetiredRanges.Of(marked.Except(swept));
-        foreach (var step in new StoreSweep(store, added).Steps())
-            yield return step;
+        using var steps = new StoreSweep(store, added) { IsDiskTight = IsDiskTight }.Steps().GetEnumerator();
+        while (true)
+        {
+            // After a checkpoint, the step reuses the write-ahead log instead of extending it.
+            if (IsDiskTight())
+                SqliteFiles.Ask(store.Tables.Connection, "PRAGMA wal_checkpoint(PASSIVE)");
+            var before = store.Tables.FileBytes;
+            if (!steps.MoveNext())
+                break;
+            grown += store.Tables.FileBytes - before;
+            yield return true;
+            if (MustWait())
+                log.Warning("{0}", SweepWaits);
+            while (MustWait())
+                yield return true;
+        }
         swept = marked;
         if (store.State.Vacant > vacant)
             log.Info("The sweep of retired decisions has ended. Decisions in this node's store: {0}.", store.State.Count);
+
+        // In format 2, the gaps may need more room than their rows did.
+        bool MustWait() => grown > MaxGrowthBytes && !store.MayUseFormat3 && !Disk.Fits(MaxGrowthBytes);
     }
+
+    private bool IsDiskTight() => !Disk.Fits(Disk.Bytes);
 
     private void EndScrub()
     {

@@ -217,7 +217,8 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
 
     /// <summary>Deletes the rows of retired names durably. A row may be gone already.</summary>
     /// <inheritdoc cref="StoreIndex.Remove"/>
-    public void Delete(IReadOnlyList<IndexedName> names, bool fromIndex)
+    /// <param name="repacked">The rows between them, see <see cref="ChosenTables.Repack"/>. Null: they stay in their pages.</param>
+    public void Delete(IReadOnlyList<IndexedName> names, bool fromIndex, IReadOnlyList<StoredRow>? repacked = null)
     {
         if (names.Count == 0)
             return;
@@ -225,6 +226,8 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
         {
             UpgradeIfAllowed();
             var next = State with { Vacant = State.Vacant + Tables.Delete(WithRows(names)) };
+            if (repacked is [_, ..])
+                Tables.Repack(repacked);
             Index.Remove(Tables, names, fromIndex, next, ScrubbedThrough);
             lock (gate)
             {

@@ -39,6 +39,9 @@ internal sealed class ChosenTables : IDisposable
     private const ulong FormatWithRanges = 2;
     private const ulong FormatWithManyRanges = 3;
 
+    // A position without a row takes one byte in a record of names. For more of them, a new record is smaller.
+    private const ulong MaxSkippedInNames = 20;
+
     private const int PageBytes = 4096;
     private const int CacheKiB = 8 * 1024;
     private const int KeptLogBytes = 8 * 1024 * 1024;
@@ -88,6 +91,9 @@ internal sealed class ChosenTables : IDisposable
 
     /// <summary>The size of the pages that SQLite uses again before the file grows.</summary>
     public long FreeBytes => (long)Command("PRAGMA freelist_count").ExecuteScalar()! * PageBytes;
+
+    /// <summary>The size of the file after its next checkpoint.</summary>
+    public long FileBytes => (long)Command("PRAGMA page_count").ExecuteScalar()! * PageBytes;
 
     public bool IsBlank => SqliteFiles.Ask(Connection, "SELECT COUNT(*) FROM sqlite_master") is 0L;
 
@@ -219,12 +225,9 @@ internal sealed class ChosenTables : IDisposable
     {
         if (rows.Count == 0)
             return 0;
-        var vacated = 0UL;
-        foreach (var gap in Runs(rows).Select(run => new Gap(run[0].Position - 1, run[^1].Position)))
-        {
-            Command("DELETE FROM chosen WHERE position > $1 AND position <= $2", (long)gap.After, (long)gap.Last).ExecuteNonQuery();
-            vacated += Gaps.Add(gap);
-        }
+        var gaps = Runs(rows, maxSkipped: 0).ConvertAll(run => new Gap(run[0].Position - 1, run[^1].Position));
+        gaps.ForEach(DeleteRows);
+        var vacated = Gaps.AddAll(gaps);
         var deleted = rows.ToHashSet();
         var records = NameRecords(after: rows[0].Position - 1).TakeWhile(names => names[0].Position <= rows[^1].Position);
         foreach (var names in records.Where(names => names.Exists(deleted.Contains)).ToList())
@@ -235,14 +238,24 @@ internal sealed class ChosenTables : IDisposable
         return vacated;
     }
 
+    /// <summary>Writes rows again, so that they fill their pages. SQLite merges only pages that are two thirds empty.</summary>
+    /// <param name="rows">All rows from one position to another, each intact.</param>
+    public void Repack(IReadOnlyList<StoredRow> rows)
+    {
+        DeleteRows(new Gap(rows[0].Position - 1, rows[^1].Position));
+        foreach (var row in rows)
+            Write(row.Position, new ChosenRow(row.Header!.Value.Name, row.Value!.Value));
+    }
+
     /// <summary>Writes the second copy of names, which are in the order of their positions.</summary>
     public void WriteNames(IEnumerable<IndexedName> names)
     {
-        foreach (var run in Runs(names))
+        foreach (var run in Runs(names, HasFormat3 ? MaxSkippedInNames : 0))
         {
             var writer = new CanonicalWriter();
             writer.Number(run[0].Position);
-            run.ForEach(name => writer.Text(name.Name));
+            for (var (position, next) = (run[0].Position, 0); next < run.Count; position++)
+                writer.Text(run[next].Position == position ? run[next++].Name : "");
             var content = writer.Written.ToArray();
             Command("INSERT INTO names VALUES ($1, $2, $3)", (long)run[^1].Position, Hash(content, seed: 0), content).ExecuteNonQuery();
         }
@@ -356,9 +369,21 @@ internal sealed class ChosenTables : IDisposable
     private IEnumerable<List<IndexedName>> NameRecords(ulong after) =>
         IntactRecords("SELECT rowid, checksum, content FROM names WHERE rowid > $1 ORDER BY rowid", (long)after).Select(DecodeNames);
 
-    // Splits names into runs of consecutive positions.
-    private static IEnumerable<List<IndexedName>> Runs(IEnumerable<IndexedName> names) =>
-        names.Index().GroupBy(each => each.Item.Position - (ulong)each.Index, each => each.Item).Select(run => run.ToList());
+    private void DeleteRows(Gap span) =>
+        Command("DELETE FROM chosen WHERE position > $1 AND position <= $2", (long)span.After, (long)span.Last).ExecuteNonQuery();
+
+    // Splits names wherever more than so many positions lie between two of them.
+    private static List<List<IndexedName>> Runs(IEnumerable<IndexedName> names, ulong maxSkipped)
+    {
+        var runs = new List<List<IndexedName>>();
+        foreach (var name in names)
+        {
+            if (runs is [] || name.Position - runs[^1][^1].Position - 1 > maxSkipped)
+                runs.Add([]);
+            runs[^1].Add(name);
+        }
+        return runs;
+    }
 
     /// <summary>Returns the contents that match their checksums, and continues past damage.</summary>
     public IEnumerable<byte[]> IntactRecords(string sql, long after)
@@ -428,7 +453,7 @@ internal sealed class ChosenTables : IDisposable
         var reader = new CanonicalReader(record);
         for (var position = reader.Number(); reader.Remaining > 0; position++)
             names.Add(new IndexedName(reader.Text(), position));
-        return names;
+        return names.FindAll(name => name.Name is not "");
     }
 
     private static byte[]? ReadChecked(SqliteCommand query)

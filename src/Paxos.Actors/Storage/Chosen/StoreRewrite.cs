@@ -72,11 +72,11 @@ internal sealed class StoreRewrite(ChosenStore store)
     {
         for (var copied = 0UL; copied < store.State.Head;)
         {
-            var bytes = 0;
+            var (bytes, gaps) = (0, new List<Gap>());
             fresh.Begin();
             foreach (var row in store.Tables.Rows(copied, store.State.Head))
             {
-                CopyGap(fresh, new Gap(copied, row.Position - 1));
+                gaps.Add(new Gap(copied, row.Position - 1));
                 copied = row.Position;
                 if (row.Header is { } header)
                     fresh.Replace(row.Position, header.Name, row.Value);
@@ -87,9 +87,10 @@ internal sealed class StoreRewrite(ChosenStore store)
             }
             if (bytes < CommitBytes)
             {
-                CopyGap(fresh, new Gap(copied, store.State.Head));
+                gaps.Add(new Gap(copied, store.State.Head));
                 copied = store.State.Head;
             }
+            CopyGaps(fresh, gaps);
             fresh.Commit();
             yield return true;
         }
@@ -98,7 +99,13 @@ internal sealed class StoreRewrite(ChosenStore store)
             store.Tables.CheckSchema();
     }
 
-    private void CopyGap(ChosenTables fresh, Gap gap) => vacant += gap.Length > 0 ? fresh.Gaps.Add(gap) : 0;
+    // A long gap may span millions of blocks, and needs no bitmap.
+    private void CopyGaps(ChosenTables fresh, List<Gap> gaps)
+    {
+        foreach (var gap in gaps.Where(gap => gap.Length >= GapBitmap.Positions))
+            vacant += fresh.Gaps.Add(gap);
+        vacant += fresh.Gaps.AddAll(gaps.Where(gap => gap.Length is > 0 and < GapBitmap.Positions));
+    }
 
     private IEnumerable<bool> NameMissingRows(ChosenTables fresh)
     {

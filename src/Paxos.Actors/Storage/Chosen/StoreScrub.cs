@@ -7,7 +7,6 @@ namespace Paxos.Actors.Storage;
 internal static class StoreScrub
 {
     private const int SliceBytes = 32 * 1024;
-    private const int GapBytes = 64;
 
     /// <summary>
     /// Continues the pass, and returns the size of each part that it has read. The store notes damaged rows by itself. Commits may happen
@@ -38,8 +37,8 @@ internal static class StoreScrub
     {
         if (state().Retired.IsEmpty)
             yield break;
-        foreach (var _ in tables.Gaps.From(0))
-            yield return GapBytes;
+        foreach (var bytes in tables.Gaps.Check())
+            yield return bytes;
         if (!tables.Ranges.AreIntact(state().Retired))
             throw new DamagedRecordException("a copy of its retired ranges is missing, or does not match its checksum");
     }

@@ -17,10 +17,26 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
     // A sweep has two passes, so it deletes three times as fast as the learner adds. A sweep that barely keeps up lets the file grow.
     private const int BytesPerAppendedByte = 6;
 
-    // The write-ahead log must hold a step, also on a disk that is nearly full.
+    // The write-ahead log must hold a step.
     private const int MaxStepBytes = 8 * 1024 * 1024;
 
+    // Reading or committing for a range costs about as much as this many bytes of names, however few it has.
+    private const int BytesPerRange = 16 * 1024;
+
+    // Rows are repacked each time that their number or their size has fallen to this share. So their pages stay this full, and each
+    // deleted row pays for about six others.
+    private const double RepackAtShare = 0.85;
+
+    // A repack needs whole pages, so the rows are read with this many neighbors.
+    private const ulong Neighbors = 256;
+
     private long appendedBefore;
+
+    // What the current step may still do.
+    private long budget = ReadingSpeedUp * StepBytes;
+
+    /// <summary>Returns true if the disk has little room, so that the steps must stay small.</summary>
+    public Func<bool> IsDiskTight { private get; init; } = () => false;
 
     /// <summary>Deletes in steps, so that the learner can commit in between. Call it only after the ranges' mark is durable.</summary>
     /// <exception cref="Exception">If <see cref="ChosenTables.IsDamage"/>, the store needs a rewrite.</exception>
@@ -32,38 +48,46 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
             Extent? extent = null;
             for (var from = range.Prefix; from is not null;)
             {
-                foreach (var name in NextNames(range, ref from, lastName: null, ReadingSpeedUp * StepBytes))
+                foreach (var name in NextNames(range, ref from, lastName: null))
                     extent = (extent ?? new Extent(range, name.Name, name.Name, name.Position, name.Position)).With(name);
+                if (budget > 0)
+                    continue;
                 yield return true;
+                budget = ReadingSpeedUp * StepBytes;
             }
             if (extent is not null)
                 found.Add(extent);
         }
+        yield return true;
         // One pass serves all ranges, because their rows may alternate.
-        (appendedBefore, var after) = (store.AppendedBytes, 0UL);
-        foreach (var (_, _, _, first, last) in found.OrderBy(each => each.First))
+        appendedBefore = store.AppendedBytes;
+        foreach (var (begin, last) in SpansOf(found))
         {
-            for (after = Math.Max(after, first - 1); after < last;)
+            for (var after = begin; after < last;)
             {
-                store.Delete(NextRows(ref after, last), fromIndex: false);
+                after = DeleteRows(after, last);
                 yield return true;
             }
         }
+        budget = NextStepBytes();
         // This also deletes the damaged rows, whose names only the index has.
         foreach (var extent in found)
         {
             for (var from = extent.FirstName; from is not null;)
             {
-                store.Delete(NextNames(extent.Range, ref from, extent.LastName, NextStepBytes()), fromIndex: true);
+                store.Delete(NextNames(extent.Range, ref from, extent.LastName), fromIndex: true);
+                if (budget > 0)
+                    continue;
                 yield return true;
+                budget = NextStepBytes();
             }
         }
     }
 
-    private List<IndexedName> NextNames(RetiredRange range, ref string? from, string? lastName, long bytes)
+    private List<IndexedName> NextNames(RetiredRange range, ref string? from, string? lastName)
     {
         var covered = new List<IndexedName>();
-        while (from is not null && bytes > 0)
+        while (from is not null && budget > 0)
         {
             var (names, next) = store.Index.Slice(store.Tables, from);
             foreach (var name in names)
@@ -71,28 +95,55 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
                 var isCovered = range.Covers(name.Name);
                 if (isCovered)
                     covered.Add(name);
-                bytes -= ChosenRow.BytesOf(name.Name) / (isCovered || lastName is null ? 1 : ReadingSpeedUp);
+                budget -= ChosenRow.BytesOf(name.Name) / (isCovered || lastName is null ? 1 : ReadingSpeedUp);
             }
             var isAtEnd = next is null || (lastName is null ? range.EndsBefore(next) : string.CompareOrdinal(next, lastName) > 0);
             from = isAtEnd ? null : next;
         }
+        budget -= BytesPerRange;
         return covered;
     }
 
-    private List<IndexedName> NextRows(ref ulong after, ulong last)
+    // Joins the positions of the extents, so that a step is not limited to the few rows of one range.
+    private List<Gap> SpansOf(List<Extent> extents)
     {
-        var (covered, bytes, begin) = (new List<IndexedName>(), NextStepBytes(), after);
-        after = last;
-        foreach (var row in store.Tables.Rows(begin, last))
+        var spans = new List<Gap>();
+        foreach (var (_, _, _, first, last) in extents.OrderBy(each => each.First))
         {
-            if (row.Header is { } header && ranges.Covers(header.Name))
-                covered.Add(new IndexedName(header.Name, row.Position));
+            var next = new Gap(first - Math.Min(first, Neighbors), Math.Min(last + Neighbors, store.State.Head));
+            if (spans is [.., var previous] && next.After <= previous.Last)
+                spans[^1] = previous with { Last = Math.Max(previous.Last, next.Last) };
+            else
+                spans.Add(next);
+        }
+        return spans;
+    }
+
+    // Returns the position that the step has reached.
+    private ulong DeleteRows(ulong after, ulong last)
+    {
+        var (covered, kept, bytes) = (new List<StoredRow>(), new List<StoredRow>(), NextStepBytes());
+        foreach (var row in store.Tables.Rows(after, last))
+        {
+            (row.Header is { } header && ranges.Covers(header.Name) ? covered : kept).Add(row);
             if ((bytes -= row.Bytes) > 0)
                 continue;
-            after = row.Position;
+            last = row.Position;
             break;
         }
-        return covered;
+        var repacks = kept.TrueForAll(row => row.Value is not null) && HasThinned(covered, kept, positions: last - after);
+        store.Delete(covered.ConvertAll(row => row.Header!.Value.Indexed), fromIndex: false, repacks ? kept : null);
+        return last;
+    }
+
+    // Nothing records the last repack. So rows are also repacked when their share of the positions falls below a power of RepackAtShare,
+    // which many small sweeps reach together.
+    private static bool HasThinned(List<StoredRow> covered, List<StoredRow> kept, double positions)
+    {
+        return kept.Sum(row => row.Bytes) <= RepackAtShare * kept.Concat(covered).Sum(row => row.Bytes)
+            || LevelOf(kept.Count) > LevelOf(kept.Count + covered.Count);
+
+        double LevelOf(int rows) => Math.Floor(Math.Log(rows / positions, RepackAtShare));
     }
 
     // Under load, a step does more than the learner has added since the last one, so that the sweep keeps up.
@@ -100,7 +151,7 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
     {
         var appended = store.AppendedBytes - appendedBefore;
         appendedBefore = store.AppendedBytes;
-        return Math.Clamp(BytesPerAppendedByte * appended, StepBytes, MaxStepBytes);
+        return IsDiskTight() ? StepBytes : Math.Clamp(BytesPerAppendedByte * appended, StepBytes, MaxStepBytes);
     }
 
     /// <summary>Where the rows of a range are. Longer names sort among them, so the range itself may span far more of the index.</summary>

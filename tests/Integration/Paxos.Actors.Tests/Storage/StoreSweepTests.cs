@@ -6,7 +6,7 @@ using Paxos.Protocol.SingleDecree;
 namespace Paxos.Actors.Tests.Storage;
 
 /// <summary>A store forgets exactly the retired names, and can still tell a deleted row from a lost one.</summary>
-public sealed class StoreSweepTests : IDisposable
+public class StoreSweepTests : IDisposable
 {
     private const int Page = 4096;
     private const int StatePage = 4;
@@ -17,9 +17,15 @@ public sealed class StoreSweepTests : IDisposable
     private RetiredRanges retired;
     private int day = 100;
 
+    protected virtual bool HasFormat3 => true;
+
     private List<string> Kept => added.FindAll(name => !retired.Covers(name));
 
-    public void Dispose() => folder.Dispose();
+    public void Dispose()
+    {
+        folder.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Theory]
     [InlineData(3_000)]
@@ -128,7 +134,7 @@ public sealed class StoreSweepTests : IDisposable
 
     private ChosenStore Open(int recentBytes = 30_000)
     {
-        var store = new ChosenStore(folder["store"], default, recentBytes);
+        var store = new ChosenStore(folder["store"], default, recentBytes) { MayUseFormat3 = HasFormat3 };
         store.Open(mayCreate: true);
         return store;
     }
@@ -233,4 +239,10 @@ public sealed class StoreSweepTests : IDisposable
         Assert.Equal(Kept, copied);
         Assert.Equal(Kept, store.IntactRows().Select(row => row.Name));
     }
+}
+
+[Trait("Tier", "ci")]
+public sealed class StoreSweepInFormat2Tests : StoreSweepTests
+{
+    protected override bool HasFormat3 => false;
 }
