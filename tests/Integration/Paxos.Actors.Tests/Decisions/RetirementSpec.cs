@@ -41,7 +41,7 @@ public sealed class RetirementSpec
 
     [Theory]
     [InlineData("order/", "order/99", "is among the newest 20")]
-    [InlineData("order/", "order/21", "is among the newest 20")]
+    [InlineData("order/", "order/36", "is among the newest 5")]
     [InlineData("order/", "order/020", "No decision has the prefix")]
     [InlineData("orders/", "orders/20", "No decision has the prefix")]
     [InlineData("order/", null, "Without a bound")]

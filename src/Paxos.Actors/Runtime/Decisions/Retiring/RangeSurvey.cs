@@ -8,11 +8,15 @@ namespace Paxos.Actors.SingleDecree;
 /// <summary>Finds out what a range covers in this node's store, and whether it looks like a slip.</summary>
 /// <remarks>
 /// An app retires old names, so the names at or above the bound should be the newest. If they are not, the bound is in the future, or the
-/// names are random. This is a heuristic: it knows only the order in which the decisions have reached this node.
+/// names are random. This is a heuristic: it knows only the names, and the order in which they have reached this node.
 /// </remarks>
 internal sealed class RangeSurvey
 {
     private const int ProtectedNewest = 100;
+
+    // Of fewer than 2,000 counters, this fraction is protected, so that a job can keep the last 30 of a year.
+    private const int CountersDivisor = 20;
+    private const int FewestProtectedCounters = 5;
     private const int NamesPerStep = 2000;
 
     private readonly KnownValues known;
@@ -20,19 +24,22 @@ internal sealed class RangeSurvey
     private readonly RetiredRanges before;
     private readonly bool isGuarded;
     private readonly string? overLimit;
+    private readonly KeptNames kept;
 
     // The values that wait for a commit, with positions after those of the store.
     private readonly Dictionary<string, ulong> unstored;
     private readonly ulong head;
     private string? from;
     private IndexedName newest;
-    private long covered, others, newer;
+    private long covered, newer;
+    private double coveredPositions;
 
     public RangeSurvey(KnownValues known, RetiredRange range, bool isForced, RangeLimit limit)
     {
         var waiting = known.Waiting();
         (this.known, this.range, before, head, from) = (known, range, known.State.Retired, known.State.Head, range.Prefix);
         isGuarded = !isForced && !before.Includes(range);
+        kept = new KeptNames(range);
         overLimit = limit.Refuse(before, range, isForced);
         unstored = waiting.Index().ToDictionary(each => each.Item.Name, each => head + (ulong)each.Index + 1, StringComparer.Ordinal);
         foreach (var (name, position) in unstored.Where(each => range.Covers(each.Key)))
@@ -62,18 +69,36 @@ internal sealed class RangeSurvey
     public Decision.Retirement Result() =>
         new(range.Prefix, range.Below, covered, newest.Name, overLimit ?? (isGuarded ? Slip() : null));
 
+    private double MeanCoveredPosition => coveredPositions / covered;
+
     // Only the guard needs the names above the bound.
     private bool IsDoneAt(string next) => range.EndsBefore(next)
-        && (!isGuarded || range.Below is null || newer >= ProtectedNewest || !next.StartsWith(range.Prefix, StringComparison.Ordinal));
+        && (!isGuarded || range.Below is null || (newer >= ProtectedNewest && kept.HasFullSample)
+            || !next.StartsWith(range.Prefix, StringComparison.Ordinal));
 
     private void Count(IndexedName name)
     {
         if (before.Covers(name.Name))
             return;
         if (range.Covers(name.Name))
+        {
             (covered, newest) = (covered + 1, name.Position > newest.Position ? name : newest);
+            coveredPositions += name.Position;
+        }
         else if (range.HasFormOfBound(name.Name))
-            (others, newer) = (others + 1, name.Position > newest.Position ? newer + 1 : newer);
+        {
+            kept.Add(name);
+            newer += name.Position > newest.Position ? 1 : 0;
+        }
+    }
+
+    // Returns how many kept decisions must be newer than all covered ones.
+    private long Protected(long all)
+    {
+        var usual = Math.Clamp(all / 2, 1, ProtectedNewest);
+        return kept.ReachLaterDay ? 1
+            : kept.AreCounters ? Math.Min(usual, Math.Max(all / CountersDivisor, FewestProtectedCounters))
+            : usual;
     }
 
     private string? Slip()
@@ -81,12 +106,19 @@ internal sealed class RangeSurvey
         const string Force = "If that is intended, repeat the call with the option 'force'.";
         if (range.Below is null)
             return $"Without a bound, this closes {range} for ever, also the future ones. {Force}";
-        if (covered + others == 0)
+        if (covered + kept.Count == 0)
         {
             return $"No decision has the prefix '{range.Prefix}' and the length of '{range.Below}', up to its next slash. "
                 + $"So the range would close only names that may be needed later. {Force}";
         }
-        var wanted = Math.Clamp((covered + others) / 2, 1, ProtectedNewest);
+        // Batches may each be in no order. Their covered names are older than all kept ones, unlike random ids.
+        if (kept.AreOtherUuids || (kept.AreUnordered && (covered == 0 ? kept.AreSpread : MeanCoveredPosition >= kept.FirstArrival)))
+        {
+            var finding = kept.AreOtherUuids ? "have UUIDs without a time, but the bound is a UUIDv7" : "have not arrived in their order";
+            return $"The names under '{range.Prefix}' {finding}. They may not grow with time, so the range would also close future names. "
+                + $"Use UUIDv7, or put the ids under a date. {Force}";
+        }
+        var wanted = Protected(covered + kept.Count);
         var place = wanted == 1 ? "the newest decision" : FormattableString.Invariant($"among the newest {wanted} decisions");
         return newer >= wanted
             ? null
