@@ -342,6 +342,11 @@ internal sealed class LeaseKeeper
                     await RenewAsync([lease], ending.Token).ConfigureAwait(false);
             }
         }
+        catch (NotAppliedException e) when (e.Reason == NotAppliedReason.Forbidden && !lease.Won.IsCompleted)
+        {
+            // With a long timeout, the next renewal would tell the owner only after hours.
+            lease.End(LossReason.Expired);
+        }
         catch (Exception e) when (IsFailedCall(e))
         {
             // The lease is won or has ended, or the renewals will say so.

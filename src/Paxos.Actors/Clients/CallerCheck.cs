@@ -37,6 +37,9 @@ internal sealed class CallerCheck(UserDirectory users, StatusBoard board, bool h
             throw Refusal(refusal);
     }
 
+    /// <summary>True if the user was neither removed nor changed, or is a node that is still a member.</summary>
+    public bool Holds(User user) => users.Holds(user) || (CallerName.NodeIn(user.Name) is { } node && IsMember(node));
+
     private bool IsMember(string node) =>
         NodeId.IsValid(node) && board.Logs.Membership.State.InForce?.Configuration.Find(new NodeId(node)) is not null;
 

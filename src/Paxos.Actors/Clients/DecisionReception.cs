@@ -40,7 +40,7 @@ internal sealed class DecisionReception(NodeContext node, IActorRef endpoint, De
                 _ = box.AnswerAsync(call.Id, () => RetireAsync(retire, $"{(user is null ? "A client" : $"User {user.Name}")} at {client}"));
                 break;
             case Proto.Call.CallOneofCase.Wait:
-                var page = WaitsOf(box.Number, call.Wait).NextAsync(call.Wait, name => user?.May(Access.Read, name) != false);
+                var page = WaitsOf(box.Number, call.Wait, user).NextAsync(call.Wait, name => user?.May(Access.Read, name) != false);
                 _ = box.AnswerAsync(call.Id, async () => new Proto.Reply { Waits = await page.ConfigureAwait(false) });
                 break;
         }
@@ -56,14 +56,14 @@ internal sealed class DecisionReception(NodeContext node, IActorRef endpoint, De
         }
     }
 
-    private OpenWaits WaitsOf(ulong client, Proto.WaitNext next)
+    private OpenWaits WaitsOf(ulong client, Proto.WaitNext next, User? user)
     {
-        if (waits.TryGetValue(client, out var open) && open.Id == next.Id)
+        if (waits.TryGetValue(client, out var open) && open.Id == next.Id && open.User == user)
             return open;
         if (next.Page > 0)
             throw new WatchLostException();
         open?.End();
-        return waits[client] = new OpenWaits(next.Id, endpoint, node.Settings.Buffers.Waits.NewPart(), node.Platform.Time);
+        return waits[client] = new OpenWaits(next.Id, endpoint, node.Settings.Buffers.Waits.NewPart(), node.Platform.Time) { User = user };
     }
 
     private async Task<Proto.Reply> AskAsync(Decision.Request request) =>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Limits;
 using Paxos.Actors.SingleDecree;
+using Paxos.Actors.Users;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -30,6 +31,9 @@ internal sealed class OpenWaits(ulong id, IActorRef endpoint, SharedBuffer.Part 
     private long askedAt;
 
     public ulong Id => id;
+
+    /// <summary>The user whose permissions the names were checked against. Null: the cluster has no users.</summary>
+    public User? User { get; init; }
 
     public TimeSpan IdleFor => time.GetElapsedTime(askedAt);
 

@@ -1,15 +1,16 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Users;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
 
 /// <summary>The watches that clients have open at this node.</summary>
-internal sealed class OpenWatches(TimeProvider time)
+internal sealed class OpenWatches(TimeProvider time, CallerCheck? check)
 {
     private const int MaxWatches = 100_000;
 
     // Each call is checked for the key that it names. So it must not continue a watch of another key.
-    private readonly Dictionary<(ulong Caller, ulong Watch, string Key), OpenWatch> watches = [];
+    private readonly Dictionary<(ulong Caller, ulong Watch, string Key, User? User), OpenWatch> watches = [];
 
     public void EndAll()
     {
@@ -24,15 +25,22 @@ internal sealed class OpenWatches(TimeProvider time)
     }
 
     /// <param name="begin">Begins the watch after the given index. Null: the watch begins with a reset.</param>
-    public void Continue(Proto.Call call, Proto.WatchNext next, ReplyBox box, Func<ulong?, IAsyncEnumerable<Proto.WatchEvent>> begin)
+    /// <param name="user">Null: the cluster has no users.</param>
+    public void Continue(
+        Proto.Call call, Proto.WatchNext next, ReplyBox box, User? user, Func<ulong?, IAsyncEnumerable<Proto.WatchEvent>> begin)
     {
-        var watch = WatchOf(box.Number, next, begin);
-        _ = box.AnswerAsync(call.Id, async () => new Proto.Reply { Events = await watch.NextAsync(next.Page).ConfigureAwait(false) });
+        var watch = WatchOf(box.Number, user, next, begin);
+        _ = box.AnswerAsync(call.Id, async () =>
+        {
+            var page = await watch.NextAsync(next.Page).ConfigureAwait(false);
+            // The events may be from after the user's removal. The client then begins again, and that call is checked.
+            return user is null || check!.Holds(user) ? new Proto.Reply { Events = page } : throw new WatchLostException();
+        });
     }
 
-    private OpenWatch WatchOf(ulong caller, Proto.WatchNext asked, Func<ulong?, IAsyncEnumerable<Proto.WatchEvent>> begin)
+    private OpenWatch WatchOf(ulong caller, User? user, Proto.WatchNext asked, Func<ulong?, IAsyncEnumerable<Proto.WatchEvent>> begin)
     {
-        if (watches.TryGetValue((caller, asked.Id, asked.Key), out var open))
+        if (watches.TryGetValue((caller, asked.Id, asked.Key, user), out var open))
             return open;
         if (asked.Page > 0)
             throw new WatchLostException();
@@ -41,6 +49,6 @@ internal sealed class OpenWatches(TimeProvider time)
             throw new NotAppliedException(
                 NotAppliedReason.Overloaded, $"This node has reached its limit of {MaxWatches} watches. Watch at another node.");
         }
-        return watches[(caller, asked.Id, asked.Key)] = new OpenWatch(begin(asked.HasAfter ? asked.After : null), time);
+        return watches[(caller, asked.Id, asked.Key, user)] = new OpenWatch(begin(asked.HasAfter ? asked.After : null), time);
     }
 }

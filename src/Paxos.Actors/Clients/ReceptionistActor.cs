@@ -42,7 +42,7 @@ internal sealed class ReceptionistActor(
 
     private readonly Dictionary<IActorRef, ReplyBox> boxes = [];
     private readonly PortCounts counts = PortCounts.Of(Context.System);
-    private readonly OpenWatches watches = new(node.Platform.Time);
+    private readonly OpenWatches watches = new(node.Platform.Time, check);
     private readonly GatheredCalls gathered = new(node);
     private int uncheckedMessages;
     private long uncheckedBytes;
@@ -237,7 +237,7 @@ internal sealed class ReceptionistActor(
                 break;
             case Proto.Call.CallOneofCase.Watch:
                 CallerCheck.Demand(user, Access.Read, call.Watch.Key);
-                watches.Continue(call, call.Watch, box, after => ((ReplicatedRegisters)store)
+                watches.Continue(call, call.Watch, box, user, after => ((ReplicatedRegisters)store)
                     .WatchAsync(call.Watch.Key, call.Watch.IsPrefix, after, ModeOf(call.Watch), CancellationToken.None)
                     .ConvertAsync(WatchFormat.ToProto));
                 break;
@@ -255,7 +255,7 @@ internal sealed class ReceptionistActor(
                 var next = call.MachineWatch.Next;
                 if (call.MachineWatch.Machine == LeaseGroup.Name)
                     LeaseAccess.DemandWatch(user, next.Key, next.IsPrefix);
-                watches.Continue(call, next, box, after => watched
+                watches.Continue(call, next, box, user, after => watched
                     .WatchAsync(next.Key, next.IsPrefix, after, CancellationToken.None, ModeOf(next))
                     .ConvertAsync(WatchFormat.ToProto));
                 break;

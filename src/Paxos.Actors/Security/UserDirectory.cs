@@ -26,6 +26,7 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
     private readonly Lock gate = new();
     private volatile ImmutableSortedDictionary<string, User> users = UserMachine.Nobody;
     private IReplicatedMachine<UserChange, bool>? machine;
+    private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // All changes that were acknowledged before this time are in the users. Null: the node is reading its log again, and meets users who
     // were removed later.
@@ -55,7 +56,7 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
     {
         lock (gate)
             caughtUpAt = null;
-        return new UserMachine(now => users = now);
+        return new UserMachine(OnChanged);
     }
 
     /// <summary>Finds out which user has sent a request. If there is none, the refusal tells the client why.</summary>
@@ -101,10 +102,42 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
     /// <summary>True if the user was neither removed nor changed.</summary>
     public bool Holds(User user) => ReferenceEquals(user, User.BuiltIn) || users.GetValueOrDefault(user.Name) == user;
 
+    /// <summary>Runs a call that waits or streams. If its user is removed or changed, it is canceled, and has no result.</summary>
+    /// <param name="lost">Creates the exception for that case.</param>
+    public async Task<T> WhileHeldAsync<T>(User user, Func<CancellationToken, Task<T>> call, Func<Exception> lost, CancellationToken ct)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var running = call(ending.Token);
+        // The signal is read before the users, so that no change is missed.
+        while (Volatile.Read(ref changed).Task is var next && await HoldsAfterReplayAsync(user).ConfigureAwait(false))
+        {
+            if (running.IsCompleted)
+                return await running.ConfigureAwait(false);
+            await Task.WhenAny(running, next).ConfigureAwait(false);
+        }
+        ending.Cancel();
+        await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        throw lost();
+    }
+
     public Task<bool> ChangeAsync(UserChange change, CancellationToken ct, string? idempotencyKey = null, CallOptions options = default) =>
         machine is StateMachineClient<UserChange, bool> client
             ? client.With(options).ApplyAsync(change, idempotencyKey, ct)
             : machine!.ApplyAsync(change, idempotencyKey, ct);
+
+    // A replay of the log passes through old states, which lack the newer users.
+    private async ValueTask<bool> HoldsAfterReplayAsync(User user)
+    {
+        if (!Holds(user) && !IsCurrent(mayBeRemoved: true))
+            await NextRead().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return Holds(user);
+    }
+
+    private void OnChanged(ImmutableSortedDictionary<string, User> now)
+    {
+        users = now;
+        Interlocked.Exchange(ref changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    }
 
     private bool IsCurrent(bool mayBeRemoved)
     {

@@ -25,7 +25,12 @@ internal sealed class BackupRoute(Func<Stream, CancellationToken, Task> backup, 
         // State machines write their snapshots synchronously.
         context.Features.GetRequiredFeature<IHttpBodyControlFeature>().AllowSynchronousIO = true;
         Streaming.Begin(context.Response, ContentType);
-        await write(context.Response.Body, context.RequestAborted);
-        return null;
+        return await Caller.WhileAllowedAsync<Problem?>(context, async ct =>
+        {
+            // A synchronous write to a slow reader ignores the token.
+            await using var ending = ct.Register(context.Abort);
+            await write(context.Response.Body, ct);
+            return null;
+        });
     }
 }

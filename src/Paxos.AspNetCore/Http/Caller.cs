@@ -13,6 +13,22 @@ internal sealed record Caller(User User, UserDirectory Users)
     /// <summary>Returns null if the cluster has no users.</summary>
     public static Caller? Of(HttpContext context) => context.Features.Get<Caller>();
 
+    /// <summary>Runs a read that waits or streams, until the request is aborted or its user loses access.</summary>
+    public static Task<T> WhileAllowedAsync<T>(HttpContext context, Func<CancellationToken, Task<T>> read) =>
+        Of(context) is var (user, users)
+            ? users.WhileHeldAsync(user, read, LostAccess, context.RequestAborted)
+            : read(context.RequestAborted);
+
+    /// <summary>Catches up on the users before a late answer. A node that was cut off may get a value before the removal.</summary>
+    public static async ValueTask RefreshAsync(HttpContext context, CancellationToken ct)
+    {
+        if (Of(context) is var (user, users) && !ReferenceEquals(user, User.BuiltIn))
+            await users.FindAsync(user.Name, _ => true, mayBeRemoved: false, ct);
+    }
+
+    public static Exception LostAccess() =>
+        new BadHttpRequestException("The user was removed during the request.", StatusCodes.Status401Unauthorized);
+
     /// <summary>Returns registers that check each command against the permissions of the request's user.</summary>
     public static ReplicatedRegisters Restrict(HttpContext context, ReplicatedRegisters registers) =>
         Of(context) is { User: var user } ? new(registers.Calls, command => RegisterAccess.Authorize(user, command)) : registers;

@@ -98,6 +98,7 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
         MembershipRefusedException => new(409, Prefix + "membership-refused", "The members were not changed, for certain", e.Message),
         KeyConflictException => new(422, Prefix + "key-conflict", "The idempotency key was used for something else", e.Message),
         ArgumentException => BadRequest(e.Message),
+        BadHttpRequestException { StatusCode: 401 } => Unauthenticated(e.Message),
         BadHttpRequestException { StatusCode: var status } => BadRequest(e.Message) with { Status = status },
         _ => null,
     };

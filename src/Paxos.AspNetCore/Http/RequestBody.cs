@@ -18,7 +18,7 @@ internal static class RequestBody
             var body = await ReadWithinAsync(context, limit);
             // A client may send a body for many minutes, and its permission was checked before.
             return Caller.Of(context) is { HasLostAccess: true }
-                ? throw new BadHttpRequestException("The user was removed during the request.", StatusCodes.Status401Unauthorized)
+                ? throw Caller.LostAccess()
                 : body;
         }
         // Kestrel throws this exception if the size of a chunk is too large for a number.

@@ -21,7 +21,7 @@ internal static class Responses
         if (context.Response.HasStarted)
         {
             // The client can only see the error as a broken connection.
-            if (failure is not PaxosException)
+            if (failure is not (PaxosException or BadHttpRequestException))
                 onBug(failure);
             context.Abort();
             return;

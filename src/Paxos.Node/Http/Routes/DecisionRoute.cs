@@ -21,24 +21,28 @@ internal sealed class DecisionRoute(IDecisions decisions, TimeProvider time, Can
     private async Task<Problem?> ReadAsync(HttpContext context)
     {
         var name = RequestTarget.Name(context);
-        if ((await WaitAsync(context, name) ?? await decisions.ReadDecisionAsync(name, context.RequestAborted)) is not { } value)
+        var value = await Caller.WhileAllowedAsync(
+            context, async ct => await WaitAsync(context, name, ct) ?? await decisions.ReadDecisionAsync(name, ct));
+        if (value is null)
             return Problem.Undecided(name);
         await WriteAsync(context, value);
         return null;
     }
 
     // Returns null if the request does not wait, or its time is up.
-    private async Task<string?> WaitAsync(HttpContext context, string name)
+    private async Task<string?> WaitAsync(HttpContext context, string name, CancellationToken ct)
     {
         if (RequestTarget.Parameter(context, "wait") is not { } text || PatienceOf(text) is var patience && patience == TimeSpan.Zero)
             return null;
         using var timeout = new CancellationTokenSource(patience, time);
-        using var any = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping, context.RequestAborted);
+        using var any = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping, ct);
         try
         {
-            return await decisions.WaitForDecisionAsync(name, any.Token);
+            var value = await decisions.WaitForDecisionAsync(name, any.Token);
+            await Caller.RefreshAsync(context, any.Token);
+            return value;
         }
-        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             return timeout.IsCancellationRequested
                 ? null

@@ -98,6 +98,36 @@ public sealed class DecisionCommandTests(RealNode node) : IClassFixture<RealNode
         Assert.Equal(expected == HttpStatusCode.OK, audit.Exists(line => line.StartsWith("User ann", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("/v1/decisions/of-a-removed-user?wait=true")]
+    [InlineData("/v1/backup")]
+    [InlineData("/v1/last-copy")]
+    public async Task An_open_call_ends_when_its_user_is_removed(string target)
+    {
+        var users = new UserDirectory(TimeSpan.FromHours(1), TimeProvider.System);
+        var (log, token, isCopying) = (new StandInUserLog(users.NewMachine()), Token.Create("ann"), false);
+        users.Open(log);
+        var ann = new User { Name = "ann", Admin = [""], TokenHash = Token.Hash(token) };
+        await log.ApplyAsync(new UserChange(ann.Name, null, ann));
+        await using var guarded = await HttpServer.StartAsync(Setup with { Users = users, Backup = CopyAsync, LastCopy = CopyAsync });
+        http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+        var call = http.GetStringAsync(guarded.Url + target);
+        await Eventually.HoldsAsync(() => Task.FromResult(target.Contains("wait") ? WaitingBytes > 0 : isCopying), () => "no call is open");
+
+        await log.ApplyAsync(new UserChange(ann.Name, ann, null));
+
+        var failure = await Assert.ThrowsAsync<HttpRequestException>(() => call);
+        Assert.Equal(isCopying ? null : HttpStatusCode.Unauthorized, failure.StatusCode);
+        await Eventually.HoldsAsync(() => Task.FromResult(WaitingBytes == 0), () => "the node has a wait");
+
+        async Task CopyAsync(Stream destination, CancellationToken ct)
+        {
+            await destination.WriteAsync(new byte[1], ct);
+            isCopying = true;
+            await Task.Delay(Timeout.Infinite, ct);
+        }
+    }
+
     private async Task<string> RunAsync(int exitCode, string command)
     {
         var run = await CommandLineRun.Of([.. command.Split(' '), "--endpoints", server.Url]);
