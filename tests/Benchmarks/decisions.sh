@@ -2,7 +2,7 @@
 # Measures what depends on the number of stored decisions: disk, memory, lists, backup, restore, throughput, restart and member changes.
 # A decision has a random name, and 30 bytes with its value. Some measurements add decisions, so each line begins with their number.
 # usage: [CONFIG=FILE] [CLIENT=COMMAND] decisions.sh [DECISIONS=100000 1000000]...    see cluster.sh and decider.sh
-#        decisions.sh --retire [DECISIONS=1000000] [KEPT=100000]    the same costs if all but the newest decisions are retired
+#        decisions.sh --retire [DECISIONS=1000000] [KEPT=100000]    the same costs with three mixed kinds of names, of which two are retired
 # shellcheck source-path=SCRIPTDIR
 . "$(dirname "$0")/probe.sh"
 retiring=()
@@ -173,7 +173,9 @@ measure_kept() {
   stored=${stored%.*}
   "${paxos[@]}" backup "$work/backup" --endpoints "$(endpoints a)" >/dev/null
   report "decisions.db $(largest database_bytes) bytes, backup $(wc -c <"$work/backup") bytes"
-  rm "$work/backup"
+  "${paxos[@]}" restore "$work/backup" --id restored --data "$work/restored" >/dev/null
+  report "a store with only these decisions $(wc -c <"$work/restored/decisions.db") bytes"
+  rm -r "$work/backup" "$work/restored"
   measure_change add d
   measure_change remove d
   wipe d

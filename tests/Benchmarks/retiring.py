@@ -3,7 +3,7 @@
 usage: retiring.py MODE NUMBERS URLS WORK CLIENTS PAXOS...
 
 fill "KEPT"             makes the first decisions.
-keep "DECISIONS KEPT"   goes on to that many, and retires all but the newest, ten times for each KEPT.
+keep "DECISIONS KEPT"   goes on to that many, with three kinds of names at once. It keeps one kind, and the newest KEPT of the others.
 sweep "KEPT"            compares the rate and the longest wait during one large sweep with the times before and after it.
 """
 import contextlib
@@ -18,6 +18,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 SWEPT = 'The sweep of retired decisions has ended'
+KINDS = 3
 PROBE_PAUSE_S = 0.005
 
 # `paxos bench` makes up to so many more decisions for each client before it measures.
@@ -57,11 +58,11 @@ class Cluster:
         return [line.split()[1] for line in self.call('GET', '/metrics').splitlines() if line.startswith(b'paxos_decisions_stored')]
 
     @contextlib.contextmanager
-    def load(self, count: int) -> Iterator[str]:
-        """Decides the numbers below the count, and a few more, under the prefix that it yields."""
-        before = set(self.runs())
-        total = max(self.clients, count - min((count + 1) // 2, self.clients * WARM_UP) + 1)
-        options = ['--op', 'decide', '--size', '8', '--clients', str(self.clients), '--total', str(total), '--endpoints', self.urls]
+    def load(self, count: int, share: int = 1) -> Iterator[str]:
+        """Decides the numbers below the count, and a few more, under the prefix that it yields. It uses 1/share of the clients."""
+        before, clients = set(self.runs()), self.clients // share
+        total = max(clients, count - min((count + 1) // 2, clients * WARM_UP) + 1)
+        options = ['--op', 'decide', '--size', '8', '--clients', str(clients), '--total', str(total), '--endpoints', self.urls]
         with subprocess.Popen([*self.program, 'bench', *options], stdout=subprocess.DEVNULL) as bench:
             while not (new := set(self.runs()) - before) and bench.poll() in (None, 0):
                 time.sleep(0.1)
@@ -95,15 +96,17 @@ def fill(cluster: Cluster, kept: int) -> None:
 
 
 def keep(cluster: Cluster, decisions: int, kept: int) -> None:
-    first, step, began = cluster.runs()[0], kept // 10, time.monotonic()
-    with cluster.load(decisions - kept) as prefix:
-        for made in range(step, decisions - kept + 1, step):
-            cluster.reach(prefix, made - 1)
-            if made == kept:
-                cluster.call('DELETE', f'/v1/decisions?prefix={first}&force=true')
-            # Like an app, the script retires up to the newest decision, and does not repeat each step that it has missed.
-            elif not cluster.is_decided(prefix, made + step - 1):
-                cluster.retire(first if made < kept else prefix, made if made < kept else made - kept)
+    each, step, began = (decisions - kept) // KINDS, kept // 20, time.monotonic()
+    cluster.call('DELETE', f'/v1/decisions?prefix={cluster.runs()[0]}&force=true')
+    with contextlib.ExitStack() as loads:
+        *retired, _ = sorted(loads.enter_context(cluster.load(each, KINDS)) for _ in range(KINDS))
+        window = kept // len(retired)
+        for made in [*range(window + step, each, step), each]:
+            for prefix in retired:
+                cluster.reach(prefix, made - 1)
+                # Like an app, the script retires up to the newest decision, and does not repeat each step that it has missed.
+                if made == each or not cluster.is_decided(prefix, made + step - 1):
+                    cluster.retire(prefix, max(1, made - window))
     print(f'{decisions - kept} more decisions at {(decisions - kept) / (time.monotonic() - began):.0f} per second, with retirements')
     # The last sweeps have ended when nothing changes any more.
     before = None
