@@ -97,6 +97,8 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     {
         if (store.Damage is null && !store.State.Retired.IsEmpty)
             Disk.ReusableBytes = store.Tables.FreeBytes;
+        if (store.Damage is null)
+            store.Tables.KeepLogShort(IsDiskTight());
         var notice = store.Damage is null ? OfHoles(store.Holes)
             : Disk.AwaitsRoom ? NoRoom()
             : $"{Damaged()} The node is rewriting the file. Meanwhile it stores no new decisions.";
@@ -138,9 +140,6 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
         using var steps = new StoreSweep(store, added) { IsDiskTight = IsDiskTight }.Steps().GetEnumerator();
         while (true)
         {
-            // After a checkpoint, the step reuses the write-ahead log instead of extending it.
-            if (IsDiskTight())
-                SqliteFiles.Ask(store.Tables.Connection, "PRAGMA wal_checkpoint(PASSIVE)");
             var before = store.Tables.FileBytes;
             if (!steps.MoveNext())
                 break;
@@ -159,7 +158,8 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
         bool MustWait() => grown > MaxGrowthBytes && !store.MayUseFormat3 && !Disk.Fits(MaxGrowthBytes);
     }
 
-    private bool IsDiskTight() => !Disk.Fits(Disk.Bytes);
+    // The write-ahead log cannot use the store's free pages.
+    private bool IsDiskTight() => Disk.RoomBytes - Disk.ReusableBytes <= Disk.Bytes / 2;
 
     private void EndScrub()
     {

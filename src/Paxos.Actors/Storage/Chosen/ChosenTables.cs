@@ -43,8 +43,13 @@ internal sealed class ChosenTables : IDisposable
     private const ulong MaxSkippedInNames = 20;
 
     private const int PageBytes = 4096;
+    private const int UsualLogPages = 1000;
+    private const int ShortLogPages = 32;
     private const int CacheKiB = 8 * 1024;
     private const int KeptLogBytes = 8 * 1024 * 1024;
+
+    // Enough for a step of a sweep, even if other files fill the disk.
+    private const int KeptShortLogBytes = 2 * 1024 * 1024;
 
     // SQLite error: a statement does not fit the schema.
     private const int WrongSchema = 1;
@@ -71,6 +76,7 @@ internal sealed class ChosenTables : IDisposable
 
     private readonly Dictionary<string, SqliteCommand> commands = new(ReferenceEqualityComparer.Instance);
     private readonly Incarnation owner;
+    private bool isLogShort;
 
     public ChosenTables(string file, Incarnation owner)
         : this(SqliteFiles.Connect(file), owner)
@@ -137,6 +143,17 @@ internal sealed class ChosenTables : IDisposable
         HasFormat3 = true;
         if (!stored.IsEmpty)
             Ranges.Write(before: default, stored);
+    }
+
+    /// <summary>Frequent checkpoints keep the write-ahead log from growing, and from hiding how large the file will be.</summary>
+    public void KeepLogShort(bool isShort)
+    {
+        if (isShort == isLogShort)
+            return;
+        var (pages, keptBytes) = isShort ? (ShortLogPages, KeptShortLogBytes) : (UsualLogPages, KeptLogBytes);
+        SqliteFiles.Ask(Connection, $"PRAGMA wal_autocheckpoint = {pages}");
+        SqliteFiles.Ask(Connection, $"PRAGMA journal_size_limit = {keptBytes}");
+        isLogShort = isShort;
     }
 
     /// <summary>The next read of each page goes to the file.</summary>
