@@ -24,6 +24,7 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     private IEnumerator<bool>? rewrite;
     private IEnumerator<bool>? sweep;
     private bool hasScrubbed;
+    private bool hasPacked;
 
     // By how many bytes the sweeps have grown the file.
     private long grown;
@@ -32,6 +33,8 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     private RetiredRanges swept;
 
     private DiskReserve Disk => node.Board.Disk;
+
+    private bool NeedsPacking => store.MayUseFormat3 && !hasPacked;
 
     /// <summary>Takes one step of the scrub, and returns the time until the next one.</summary>
     public TimeSpan Scrub()
@@ -54,7 +57,7 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
         }
     }
 
-    public bool NeedsSweep(RetiredRanges marked) => swept != marked;
+    public bool NeedsSweep(RetiredRanges marked) => swept != marked || (NeedsPacking && !marked.IsEmpty);
 
     /// <summary>Takes one step towards a store without the rows of these ranges.</summary>
     public void Sweep(RetiredRanges marked)
@@ -143,12 +146,20 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
             var before = store.Tables.FileBytes;
             if (!steps.MoveNext())
                 break;
-            grown += store.Tables.FileBytes - before;
+            var growth = store.Tables.FileBytes - before;
+            grown += growth;
             yield return true;
-            if (MustWait())
-                log.Warning("{0}", SweepWaits);
+            if (growth == 0 || !MustWait())
+                continue;
+            log.Warning("{0}", SweepWaits);
             while (MustWait())
                 yield return true;
+        }
+        if (NeedsPacking)
+        {
+            foreach (var step in new StoreSweep(store, marked) { IsDiskTight = IsDiskTight }.PackSteps())
+                yield return step;
+            hasPacked = true;
         }
         swept = marked;
         if (store.State.Vacant > vacant)

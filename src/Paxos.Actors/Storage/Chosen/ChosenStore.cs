@@ -215,12 +215,20 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
             State = next;
     });
 
+    /// <inheritdoc cref="GapTables.Pack"/>
+    public void PackGaps(ulong block) => Transact(() =>
+    {
+        UpgradeIfAllowed();
+        Tables.Gaps.Pack(block);
+        Index.Remove(Tables, [], fromBuckets: false, State, ScrubbedThrough);
+    });
+
     /// <summary>Deletes the rows of retired names durably. A row may be gone already.</summary>
     /// <inheritdoc cref="StoreIndex.Remove"/>
     /// <param name="repacked">The rows between them, see <see cref="ChosenTables.Repack"/>. Null: they stay in their pages.</param>
     public void Delete(IReadOnlyList<IndexedName> names, bool fromIndex, IReadOnlyList<StoredRow>? repacked = null)
     {
-        if (names.Count == 0)
+        if (names.Count == 0 && repacked is null or [])
             return;
         Transact(() =>
         {

@@ -80,6 +80,24 @@ internal sealed class GapTables(ChosenTables tables)
         return merged.Length - known;
     }
 
+    /// <summary>Returns the blocks that have so many gaps that they need a bitmap.</summary>
+    public List<ulong> CrowdedBlocks()
+    {
+        var blocks = new List<ulong>();
+        using var reader = tables.Command("SELECT last FROM gaps WHERE last > 0 ORDER BY last").ExecuteReader();
+        for (var (block, count) = (0UL, 0); reader.Read();)
+        {
+            var next = GapBitmap.BlockOf((ulong)reader.GetInt64(0));
+            (block, count) = (next, next == block ? count + 1 : 1);
+            if (count == MaxGapsOfBlock + 1)
+                blocks.Add(block);
+        }
+        return blocks;
+    }
+
+    /// <summary>Moves the gaps of one of the <see cref="CrowdedBlocks"/> into its bitmap.</summary>
+    public void Pack(ulong block) => AddToBlock(block, []);
+
     /// <summary>Compares both copies, and returns the size of each record. No query is open between two of them.</summary>
     /// <exception cref="DamagedRecordException">A copy is damaged or stale.</exception>
     public IEnumerable<long> Check()

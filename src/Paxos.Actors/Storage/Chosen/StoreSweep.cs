@@ -84,6 +84,24 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
         }
     }
 
+    /// <summary>Frees the space that sweeps in format 2 have left between the kept rows. The store must allow format 3.</summary>
+    /// <inheritdoc cref="Steps"/>
+    public IEnumerable<bool> PackSteps()
+    {
+        appendedBefore = store.AppendedBytes;
+        foreach (var block in store.Tables.Gaps.CrowdedBlocks())
+        {
+            var (after, last) = GapBitmap.Empty(block).Span;
+            for (last = Math.Min(last, store.State.Head); after < last;)
+            {
+                after = DeleteRows(after, last, isThin: true);
+                yield return true;
+            }
+            // Last, so that an interrupted pass finds the block again.
+            store.PackGaps(block);
+        }
+    }
+
     private List<IndexedName> NextNames(RetiredRange range, ref string? from, string? lastName)
     {
         var covered = new List<IndexedName>();
@@ -120,7 +138,7 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
     }
 
     // Returns the position that the step has reached.
-    private ulong DeleteRows(ulong after, ulong last)
+    private ulong DeleteRows(ulong after, ulong last, bool isThin = false)
     {
         var (covered, kept, bytes) = (new List<StoredRow>(), new List<StoredRow>(), NextStepBytes());
         foreach (var row in store.Tables.Rows(after, last))
@@ -131,7 +149,7 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
             last = row.Position;
             break;
         }
-        var repacks = kept.TrueForAll(row => row.Value is not null) && HasThinned(covered, kept, positions: last - after);
+        var repacks = kept.TrueForAll(row => row.Value is not null) && (isThin || HasThinned(covered, kept, positions: last - after));
         store.Delete(covered.ConvertAll(row => row.Header!.Value.Indexed), fromIndex: false, repacks ? kept : null);
         return last;
     }

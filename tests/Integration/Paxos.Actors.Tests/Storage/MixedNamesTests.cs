@@ -55,6 +55,23 @@ public sealed class MixedNamesTests : IDisposable
         Assert.Equal((true, position), (store.Tables.HasFormat3, store.State.Retired.Items[0].Position));
     }
 
+    [Fact]
+    public void Format_3_frees_what_a_sweep_in_format_2_has_left()
+    {
+        var names = Names(kinds: 2, isRandom: false);
+        using var store = Filled("mixed", names, mayUseFormat3: false);
+        _ = Retire(store, 0).Count();
+        using var onlyKept = Filled("kept", AssertWhole(store, names));
+        Assert.InRange(store.Tables.FileBytes - store.Tables.FreeBytes, onlyKept.Tables.FileBytes * 1.8, long.MaxValue);
+
+        store.MayUseFormat3 = true;
+        _ = new StoreSweep(store, store.State.Retired).PackSteps().Count();
+
+        AssertWhole(store, names);
+        Assert.Empty(store.Tables.Gaps.CrowdedBlocks());
+        Assert.InRange(store.Tables.FileBytes - store.Tables.FreeBytes, 0, onlyKept.Tables.FileBytes * 1.5);
+    }
+
     [Theory]
     [InlineData("MIN", true)]
     [InlineData("MAX", false)]
