@@ -231,6 +231,22 @@ public sealed class RetirementSpec
         await cluster.AssertDecidedAsync("a", Names);
     });
 
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task The_guard_of_a_node_that_is_far_behind_knows_the_newest_names() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        cluster.Network.Lose(it => $"{it.To.Id}" == "c" && (it.Name is not "" || it.Message is Rows));
+        foreach (var some in Enumerable.Range(1000, 1200).Chunk(100))
+            await Task.WhenAll(some.Select(number => cluster["a"].DecideAsync($"{Prefix}{number}", "x")));
+        await cluster.UntilAsync(() => cluster["c"].DecisionBoard.Store.IsFarBehind, "c is far behind");
+
+        await Assert.ThrowsAsync<RetirementRefusedException>(() => cluster["c"].RetireDecisionsAsync(Prefix, $"{Prefix}3000"));
+        await cluster["c"].RetireDecisionsAsync(Prefix, $"{Prefix}2000");
+
+        await Assert.ThrowsAsync<DecisionRetiredException>(() => cluster["a"].ReadDecisionAsync($"{Prefix}1999"));
+    });
+
     private static async Task<SimulatedCluster> StartAsync(string settings = "")
     {
         var cluster = await Simulated.StartAsync(settings);

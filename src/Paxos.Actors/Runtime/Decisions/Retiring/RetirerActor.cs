@@ -50,14 +50,17 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
                 $"Nothing was retired, because that needs log rules {LogRules.DecisionsCanBeRetired}. They begin when a leader has heard "
                 + "all members, each with a version that supports them, unless paxos.log.newest-rules is lower.");
         }
-        else if (Node.Board.Decisions is { Known: { } known, IsImporting: false })
+        // A node whose disk is full lacks the newest names, so its guard would refuse the retirement that it has advised.
+        else if (Node.Board.Decisions.Store is { Lags: true, TakesPages: false } or { IsFarBehind: true }
+            && request is { Force: false, Range: (var prefix, { } below) })
         {
-            survey = new RangeSurvey(known, request.Range, request.Force, RangeLimit.Of(Node.Board));
-            Self.Tell(new Tick(Due.Survey));
+            var find = new FindNames(new NameRange(prefix, below, NameRange.MaxLimit), new());
+            Context.Parent.Tell(find);
+            find.Done.Task.PipeTo(Self, success: found => new Listed(found.Names), failure: _ => new Listed([]));
         }
         else
         {
-            Fail(Decision.Failure.Forming, "Nothing was retired, because this node is still loading its decisions. Ask another node.");
+            BeginSurvey(ofVoters: []);
         }
     }
 
@@ -73,6 +76,9 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
     {
         switch (message)
         {
+            case Listed listed:
+                BeginSurvey(listed.Names);
+                break;
             case Tick { Due: Due.Survey } when response is null:
                 Survey();
                 break;
@@ -95,6 +101,17 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
                 }
                 break;
         }
+    }
+
+    private void BeginSurvey(IReadOnlyList<string> ofVoters)
+    {
+        if (Node.Board.Decisions is not { Known: { } known, IsImporting: false })
+        {
+            Fail(Decision.Failure.Forming, "Nothing was retired, because this node is still loading its decisions. Ask another node.");
+            return;
+        }
+        survey = new RangeSurvey(known, request.Range, request.Force, RangeLimit.Of(Node.Board), ofVoters);
+        Self.Tell(new Tick(Due.Survey));
     }
 
     private void Survey()
@@ -152,6 +169,8 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
         response = result;
         Context.Stop(Self);
     }
+
+    private sealed record Listed(IReadOnlyList<string> Names) : INoSerializationVerificationNeeded;
 
     private sealed record Tick(Due Due) : INoSerializationVerificationNeeded;
 }
