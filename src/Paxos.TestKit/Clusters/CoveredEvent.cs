@@ -6,7 +6,7 @@ public enum CoveredEvent
     /// <summary>Another node has taken over the lead of a group.</summary>
     LeaderChange,
 
-    /// <summary>A call for Paxos has ended with an unknown outcome.</summary>
+    /// <summary>A call for Paxos, or a call of the load, has ended with an unknown outcome.</summary>
     UnknownOutcome,
 
     /// <summary>The holder of a lock, a leadership or a lease has lost it without releasing it.</summary>

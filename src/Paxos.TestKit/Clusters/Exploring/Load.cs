@@ -58,10 +58,10 @@ internal sealed class Load(SimulatedCluster cluster, Func<string, int, Task> ope
         var call = new LoadCall(machine.Name, ++cluster.Spec.LastCall, LoadOutcome.Unknown, Error: null);
         var index = calls.Count;
         calls.Add(call);
-        var hasWritten = new StrongBox<bool>();
+        var (hasWritten, isCounted) = (new StrongBox<bool>(), new StrongBox<bool>());
         var task = system.Process.RunAppAsync(() =>
         {
-            cluster.Facts.HasWritten.Value = hasWritten;
+            (cluster.Facts.HasWritten.Value, cluster.Facts.HasCountedUnknown.Value) = (hasWritten, isCounted);
             return machine.Running == system ? operation(call.Node, call.Number) : NotBegun();
         });
         while (!task.IsCompleted && !system.Process.IsDead && VirtualTime.Elapsed < deadline)
@@ -93,6 +93,8 @@ internal sealed class Load(SimulatedCluster cluster, Func<string, int, Task> ope
             call = call with { Outcome = hasFailed ? LoadOutcome.Failed : LoadOutcome.Unknown, Error = e };
         }
         calls[index] = call;
+        if (call is { Outcome: LoadOutcome.Unknown, Error: not OutcomeUnknownException } && !isCounted.Value)
+            cluster.Facts.Count(CoveredEvent.UnknownOutcome);
         if (call.Outcome != LoadOutcome.Succeeded)
         {
             var cause = call.Error is null ? "" : $": {CallWords.Failure(call.Error)}";

@@ -28,6 +28,9 @@ internal sealed class ClusterFacts(SpecRun run)
     /// <summary>Flows with a call of the load. True once one of its writes may have taken effect.</summary>
     public AsyncLocal<StrongBox<bool>?> HasWritten { get; } = new();
 
+    /// <summary>Flows in the same way. True once the coverage has an unknown outcome of that call.</summary>
+    public AsyncLocal<StrongBox<bool>?> HasCountedUnknown { get; } = new();
+
     /// <summary>Returns <see cref="IRealRemoting.Takeover"/>.</summary>
     public Func<TimeSpan> Takeover { get; init; } = () => TimeSpan.Zero;
 
@@ -44,6 +47,7 @@ internal sealed class ClusterFacts(SpecRun run)
 
     public void Count(CoveredEvent what)
     {
+        HasCountedUnknown.Value?.Value |= what == CoveredEvent.UnknownOutcome;
         if (!hasEnded)
             run.Count(what);
     }
