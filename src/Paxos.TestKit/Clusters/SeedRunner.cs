@@ -80,7 +80,10 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
         var shorter = difference is null && chosenSeed is null && chosenFaults is null
             ? await new Shrinker(run, options.MaxShrinkRuns, faults => RunAsync(quiet, faults)).RunAsync().ConfigureAwait(false)
             : null;
-        return $"\n{difference ?? HowToRepeat(result)}\n\n{(shorter is null ? result.Report : Describe(shorter, run))}";
+        var command = shorter is null && difference is null && chosenSeed is null && chosenFaults is null
+            ? $"\n  dotnet test -e {SeedVariable}={result.Seed}{Filter()}"
+            : "";
+        return $"\n{difference ?? HowToRepeat(result)}{command}\n\n{(shorter is null ? result.Report : Describe(shorter, run))}";
     }
 
     // Null: a second run is the same.
@@ -98,15 +101,21 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
 
     private string Describe(SpecRun shorter, SpecRun full)
     {
-        // An inherited test has the name of the derived class.
-        var owner = test?.DeclaringType is { } type and not { IsAbstract: true, IsSealed: false } ? type.Name : "";
-        var filter = test is null ? "" : $" --filter {owner}.{test.Name}";
         var message = shorter.Result.Failure!.Message;
+        var (seed, faults) = ($"{SeedVariable}={shorter.Result.Seed}", $"{FaultsVariable}={RandomFault.Format(shorter.Faults)}");
         return $"The same failure needs {shorter.Faults.Count} of the {full.Faults.Count} random faults. "
             + "The rest of this report shows that shorter run. To repeat it:\n"
-            + $"  {SeedVariable}={shorter.Result.Seed} {FaultsVariable}={RandomFault.Format(shorter.Faults)} dotnet test{filter}\n"
+            + $"  {seed} {faults} dotnet test{Filter()}\n"
+            + $"In PowerShell, or any other shell:\n  dotnet test -e {seed} -e {faults}{Filter()}\n"
             + (message == full.Result.Failure!.Message ? "" : $"Its message: {message}\n")
             + $"\n{shorter.Result.Report}";
+    }
+
+    private string Filter()
+    {
+        // An inherited test has the name of the derived class.
+        var owner = test?.DeclaringType is { } type and not { IsAbstract: true, IsSealed: false } ? type.Name : "";
+        return test is null ? "" : $" --filter {owner}.{test.Name}";
     }
 
     private string HowToRepeat(RunResult result) => result.WhyNotRepeatable is { } why

@@ -25,9 +25,11 @@ public sealed class VirtualTimeTests
 
         Assert.Same(cause, failed.InnerException);
         Assert.StartsWith(
-            $"Seed {seed} failed: The color is wrong.\nTo repeat this run, run the spec with the environment variable PAXOS_SEED={seed}.\n\na: ",
+            $"Seed {seed} failed: The color is wrong.\nTo repeat this run, run the spec with the environment variable PAXOS_SEED={seed}.\n"
+                + $"  dotnet test -e PAXOS_SEED={seed}",
             failed.Message,
             StringComparison.Ordinal);
+        Assert.Contains("\n\na: ", failed.Message, StringComparison.Ordinal);
         Assert.Contains("\nb: down\n", failed.Message, StringComparison.Ordinal);
         Assert.Contains("  time in s  a       b\n", failed.Message, StringComparison.Ordinal);
         Assert.Matches("│✗╌+│ +Promise.* for 'color'", failed.Message);
