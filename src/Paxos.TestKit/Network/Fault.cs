@@ -1,5 +1,6 @@
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Network;
 
@@ -36,6 +37,8 @@ public sealed class Fault
     // Only for a delay of all messages.
     private (string? From, string? To)? DelayedLink { get; init; }
 
+    private Predicate<ActorMessage>? MatchesOfApp { get; init; }
+
     /// <summary>The number of messages that the fault has affected.</summary>
     public int Fired => Volatile.Read(ref fired);
 
@@ -71,7 +74,9 @@ public sealed class Fault
 
     public override string ToString() => $"{what} (fired: {Fired})";
 
-    internal bool Meets(NodeEnvelope envelope) => matches(envelope) && Fire();
+    /// <param name="sent">A <see cref="NodeEnvelope"/> or an <see cref="ActorMessage"/>.</param>
+    internal bool Meets(object sent) =>
+        (sent is NodeEnvelope envelope ? matches(envelope) : MatchesOfApp?.Invoke((ActorMessage)sent) == true) && Fire();
 
     // A fault for any node leaves the apps alone.
     internal bool MeetsCall(string from, string to, HashSet<string> apps) =>
@@ -96,25 +101,28 @@ public sealed class Fault
     }
 
     internal static Fault Of<TMessage>(TimeProvider time, FaultKind kind, string? from, string? to, int times, string? group, TimeSpan by = default)
-        where TMessage : Message
     {
+        var isOfPaxos = typeof(TMessage).IsAssignableTo(typeof(Message));
+        // Decisions and the log have messages of the same name. The end of the namespace distinguishes them.
+        var name = isOfPaxos ? $"{typeof(TMessage).Namespace!.Split('.')[^1]}.{typeof(TMessage).Name}" : typeof(TMessage).Name;
         NodeId? sender = from is null ? null : new NodeId(from);
         NodeId? receiver = to is null ? null : new NodeId(to);
         GroupId? of = group is null ? null : new GroupId(group);
         return new Fault(
             kind,
-            envelope => envelope.Message is TMessage
+            envelope => isOfPaxos && envelope.Message is TMessage
                 && (sender is null || envelope.From.Id == sender)
                 && (receiver is null || envelope.To.Id == receiver)
                 && (of is null || envelope.Group == of),
             times,
-            // Decisions and the log have messages of the same name. The end of the namespace distinguishes them.
-            $"{kind} {(times == int.MaxValue ? "every" : $"{times}")} {typeof(TMessage).Namespace!.Split('.')[^1]}.{typeof(TMessage).Name}"
+            $"{kind} {(times == int.MaxValue ? "every" : $"{times}")} {name}"
                 + (by == default ? "" : $" by {by.TotalMilliseconds} ms")
                 + $" from {from ?? "any node"} to {to ?? "any node"}{(group is null ? "" : $" in group {group}")}",
             time)
         {
             By = by,
+            MatchesOfApp = sent => !isOfPaxos && (from ?? sent.From) == sent.From && (to ?? sent.To) == sent.To
+                && AppMessages.Contains<TMessage>(sent.Message),
             DelayedLink = kind == FaultKind.Delay && typeof(TMessage) == typeof(Message) && group is null ? (from, to) : null,
         };
     }

@@ -20,6 +20,10 @@ namespace Paxos.TestKit.Network;
 /// roles on one node do not go through this network.
 /// </para>
 /// <para>
+/// In a simulated cluster, a fault may also name a type of your app. It matches such messages between two processes, also inside the
+/// envelopes of sharding. In real time, that throws a <see cref="NotSupportedException"/>.
+/// </para>
+/// <para>
 /// Invalid names throw a <see cref="FormatException"/>. In a cluster, an unknown node throws an <see cref="ArgumentException"/>.
 /// </para>
 /// </remarks>
@@ -36,8 +40,8 @@ public sealed class FaultyNetwork
     private readonly Lock gate = new();
     private readonly Dictionary<NodeId, Link> links = [];
     private readonly List<Fault> faults = [];
-    private readonly List<(Fault Fault, NodeEnvelope Envelope)> held = [];
-    private readonly ConcurrentDictionary<TimeSpan, ConcurrentQueue<NodeEnvelope>> delayed = [];
+    private readonly List<(Fault Fault, object Sent)> held = [];
+    private readonly ConcurrentDictionary<TimeSpan, ConcurrentQueue<object>> delayed = [];
     private readonly Cuts cuts = new();
     private readonly TimeProvider time = TimeProvider.System;
 
@@ -67,16 +71,16 @@ public sealed class FaultyNetwork
     public ITransport Join() => new Link(this);
 
     /// <summary>Loses the next <paramref name="times"/> messages of this type that match. Null matches any node or group.</summary>
-    public Fault Lose<TMessage>(string? from = null, string? to = null, int times = int.MaxValue, string? group = null)
-        where TMessage : Message => Add<TMessage>(FaultKind.Lose, from, to, times, group);
+    public Fault Lose<TMessage>(string? from = null, string? to = null, int times = int.MaxValue, string? group = null) =>
+        Add<TMessage>(FaultKind.Lose, from, to, times, group);
 
     /// <summary>Delivers the next <paramref name="times"/> messages of this type twice.</summary>
-    public Fault Duplicate<TMessage>(string? from = null, string? to = null, int times = int.MaxValue, string? group = null)
-        where TMessage : Message => Add<TMessage>(FaultKind.Duplicate, from, to, times, group);
+    public Fault Duplicate<TMessage>(string? from = null, string? to = null, int times = int.MaxValue, string? group = null) =>
+        Add<TMessage>(FaultKind.Duplicate, from, to, times, group);
 
     /// <summary>Holds the next <paramref name="times"/> messages of this type back until <see cref="Release"/>.</summary>
-    public Fault Hold<TMessage>(string? from = null, string? to = null, int times = int.MaxValue, string? group = null)
-        where TMessage : Message => Add<TMessage>(FaultKind.Hold, from, to, times, group);
+    public Fault Hold<TMessage>(string? from = null, string? to = null, int times = int.MaxValue, string? group = null) =>
+        Add<TMessage>(FaultKind.Hold, from, to, times, group);
 
     /// <summary>Delays the next <paramref name="times"/> messages of this type. Less delayed messages may overtake them.</summary>
     /// <remarks>
@@ -86,15 +90,14 @@ public sealed class FaultyNetwork
     /// <param name="by">The minimum delay, in real time, or in virtual time in a simulated cluster.</param>
     /// <exception cref="ArgumentOutOfRangeException">The delay is not positive.</exception>
     public Fault Delay<TMessage>(TimeSpan by, string? from = null, string? to = null, int times = int.MaxValue, string? group = null)
-        where TMessage : Message
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(by, TimeSpan.Zero);
         return Add<TMessage>(FaultKind.Delay, from, to, times, group, by);
     }
 
     /// <summary>Counts the messages of this type. They arrive unchanged.</summary>
-    public Fault Watch<TMessage>(string? from = null, string? to = null, string? group = null)
-        where TMessage : Message => Add<TMessage>(FaultKind.Watch, from, to, int.MaxValue, group);
+    public Fault Watch<TMessage>(string? from = null, string? to = null, string? group = null) =>
+        Add<TMessage>(FaultKind.Watch, from, to, int.MaxValue, group);
 
     /// <summary>Loses all messages that match.</summary>
     public Fault Lose(Func<NodeEnvelope, bool> matches) => Add(new Fault(FaultKind.Lose, matches, int.MaxValue, "Lose what matches", time));
@@ -105,10 +108,10 @@ public sealed class FaultyNetwork
     /// <summary>Delivers the messages that this fault has held back, the newest first.</summary>
     public void Release(Fault fault)
     {
-        List<NodeEnvelope> released;
+        List<object> released;
         lock (gate)
         {
-            released = held.FindAll(one => one.Fault == fault).ConvertAll(one => one.Envelope);
+            released = held.FindAll(one => one.Fault == fault).ConvertAll(one => one.Sent);
             held.RemoveAll(one => one.Fault == fault);
         }
         released.Reverse();
@@ -233,9 +236,15 @@ public sealed class FaultyNetwork
         : throw new ArgumentException($"There is no node '{node}': the nodes are {string.Join(", ", names.Order(StringComparer.Ordinal))}.", nameof(node));
 
     private Fault Add<TMessage>(FaultKind kind, string? from, string? to, int times, string? group, TimeSpan by = default)
-        where TMessage : Message
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(times, 1);
+        if (!typeof(TMessage).IsAssignableTo(typeof(Message)))
+        {
+            if (carrier is null)
+                throw new NotSupportedException($"{typeof(TMessage).Name} is no message of Paxos. Its faults need a SimulatedCluster.");
+            if (group is not null)
+                throw new ArgumentException($"{typeof(TMessage).Name} is no message of Paxos, so it has no group.", nameof(group));
+        }
         lock (gate)
         {
             foreach (var node in (string?[])[from, to])
@@ -252,26 +261,27 @@ public sealed class FaultyNetwork
     }
 
     /// <param name="link">Null: the sender is alive.</param>
-    /// <returns>False: the envelope is lost.</returns>
-    private bool Send(Link? link, NodeEnvelope envelope)
+    /// <param name="sent">A <see cref="NodeEnvelope"/>, or an <see cref="ActorMessage"/>, whose transport minds the cuts.</param>
+    /// <returns>False: the message is lost.</returns>
+    private bool Send(Link? link, object sent)
     {
         var copies = 1;
         var delay = TimeSpan.Zero;
         lock (gate)
         {
-            if (link is { IsDead: true } || cuts.Stop(envelope.From.Id, envelope.To.Id))
+            if (link is { IsDead: true } || (sent is NodeEnvelope envelope && cuts.Stop(envelope.From.Id, envelope.To.Id)))
                 return false;
 
             foreach (var fault in faults)
             {
-                if (!fault.Meets(envelope))
+                if (!fault.Meets(sent))
                     continue;
                 switch (fault.Kind)
                 {
                     case FaultKind.Lose:
                         return false;
                     case FaultKind.Hold:
-                        held.Add((fault, envelope));
+                        held.Add((fault, sent));
                         return true;
                     case FaultKind.Duplicate:
                         copies++;
@@ -286,26 +296,32 @@ public sealed class FaultyNetwork
         for (; copies > 0; copies--)
         {
             if (delay == TimeSpan.Zero)
-                Deliver(envelope);
+                Deliver(sent);
             else
-                _ = DeliverAsync(envelope, delay);
+                _ = DeliverAsync(sent, delay);
         }
 
         return true;
     }
 
-    private async Task DeliverAsync(NodeEnvelope envelope, TimeSpan delay)
+    private async Task DeliverAsync(object sent, TimeSpan delay)
     {
         // Timers that are due together fire in any order, but a link with a constant delay keeps its order.
-        var line = delayed.GetOrAdd(delay, _ => new ConcurrentQueue<NodeEnvelope>());
-        line.Enqueue(envelope);
+        var line = delayed.GetOrAdd(delay, _ => new ConcurrentQueue<object>());
+        line.Enqueue(sent);
         await Task.Delay(delay, time).ConfigureAwait(false);
         if (line.TryDequeue(out var oldest))
             Deliver(oldest);
     }
 
-    private void Deliver(NodeEnvelope envelope)
+    private void Deliver(object sent)
     {
+        if (sent is not NodeEnvelope envelope)
+        {
+            ((ActorMessage)sent).Send();
+            return;
+        }
+
         if (carrier is not null)
         {
             carrier.Carry(envelope);
@@ -325,6 +341,8 @@ public sealed class FaultyNetwork
         public TimeSpan DelayOf(string from, string to) => network.DelayOfCall(from, to);
 
         public bool Route(NodeEnvelope envelope) => network.Send(link: null, envelope);
+
+        public bool Route(ActorMessage message) => network.Send(link: null, message);
     }
 
     private sealed class Link(FaultyNetwork network) : ITransport

@@ -10,6 +10,7 @@ internal static class EventChart
 {
     private const int Spacing = 8;
     private const int MaxNote = 300;
+    private const int MaxOfApp = 120;
 
     public static string Render(IReadOnlyList<RunEvent> earlier, IReadOnlyList<RunEvent> latest) =>
         Render([(earlier, earlier.Count == 0 ? null : "above this line, messages that arrived are left out"), (latest, null)]);
@@ -33,6 +34,20 @@ internal static class EventChart
     /// <summary>Returns the event as one line without lanes.</summary>
     public static string Describe(RunEvent each) =>
         $"{TimeOf(each)}  {each.From}{(each.To is null ? "" : $" {(each.IsLost ? '✗' : '→')} {each.To}")}: {TextOf(each)}";
+
+    /// <summary>Returns a message or an event of an app as one short line.</summary>
+    public static string Say(object ofApp)
+    {
+        try
+        {
+            return ChartWords.Cut($"{ofApp}".ReplaceLineEndings(" "), MaxOfApp);
+        }
+        // In production, nobody may ever call this ToString.
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return ofApp.GetType().Name;
+        }
+    }
 
     private static string Heading(string lane) => lane[..Math.Min(lane.Length, Spacing - 1)].PadRight(Spacing);
 
@@ -58,6 +73,6 @@ internal static class EventChart
         NodeEnvelope envelope => ChartWords.Say(envelope.Message) + (envelope.Group == GroupId.Default ? "" : $" in {envelope.Group}"),
         Calls calls => $"Calls({string.Join(", ", calls.Content.Items.Take(3).Select(call => call.CallCase))})",
         Replies replies => $"Replies({string.Join(", ", replies.Content.Items.Take(3).Select(reply => reply.OutcomeCase))})",
-        var other => ChartWords.Cut(other.ToString() ?? ""),
+        var other => Say(other),
     };
 }

@@ -20,6 +20,13 @@ internal interface INetworkFaults
 
     /// <summary>Passes the envelope to <see cref="VirtualNetwork.Carry"/>, now or later, or returns false if it is lost.</summary>
     bool Route(NodeEnvelope envelope);
+
+    /// <summary>Sends the message, now or later, or returns false if it is lost.</summary>
+    bool Route(ActorMessage message)
+    {
+        message.Send();
+        return true;
+    }
 }
 
 /// <summary>
@@ -118,10 +125,22 @@ internal sealed class VirtualNetwork(VirtualRun run, string directoryName)
     public void Send(VirtualSystem from, ActorPath to, object message, IActorRef? sender)
     {
         if (message is NodeEnvelope envelope)
-        {
             SendByAddress(from, to.Address, envelope);
-            return;
-        }
+        else
+            Route(from, new ActorMessage(from.Name, to.Address.Host ?? "", message, () => Transmit(from, to, message, sender)));
+    }
+
+    /// <summary>Lets the faults decide about a message between two actors.</summary>
+    public void Route(VirtualSystem from, ActorMessage message)
+    {
+        if (from.Process.IsDead)
+            message.Send();
+        else if (!Faults.Route(message))
+            Record(message.From, message.To, ActorMessage.LayersOf(message.Message).Last(), isLost: true);
+    }
+
+    private void Transmit(VirtualSystem from, ActorPath to, object message, IActorRef? sender)
+    {
         var selection = message as ActorSelectionMessage;
         var content = selection?.Message ?? message;
         var serializer = from.System.Serialization.FindSerializerFor(content);

@@ -1,8 +1,9 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using Akka.Actor;
 using Akka.Event;
 
-namespace Paxos.TestKit.Clusters;
+namespace Paxos.TestKit;
 
 /// <summary>Tells the code of Paxos and Akka.NET from the user's.</summary>
 internal static class LibraryCode
@@ -13,8 +14,12 @@ internal static class LibraryCode
         "Paxos.TestKit", "Paxos.Verification", "Paxos.ZooKeeper",
     ];
 
-    public static bool Contains(Assembly assembly) =>
-        assembly.FullName!.Split(',')[0] is var name && Owns(name) && !name.EndsWith(".Tests", StringComparison.Ordinal);
+    private static readonly ConcurrentDictionary<Assembly, bool> Known = [];
+
+    // Some apps have names like Akka.Shop. Unlike a package, a project has its symbols beside it.
+    public static bool Contains(Assembly assembly) => Known.GetOrAdd(assembly, static each =>
+        each.FullName!.Split(',')[0] is var name && Owns(name) && !name.EndsWith(".Tests", StringComparison.Ordinal)
+        && !(name.StartsWith("Akka.", StringComparison.Ordinal) && File.Exists(Path.ChangeExtension(each.Location, "pdb"))));
 
     public static bool HasWritten(LogEvent entry)
     {
