@@ -5,7 +5,6 @@ using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Paxos.Actors.Transport;
 using Paxos.TestKit.Runtime;
 
@@ -31,7 +30,7 @@ internal sealed class VirtualHost(Action<IHostApplicationBuilder> configure, Act
         builder.Configuration.AddInMemoryCollection(
             [owner.Disk is null ? new("Paxos:System", settings.GetString("paxos.client.system")) : new("Paxos:Node", owner.Name)]);
         configure(builder);
-        builder.Logging.AddProvider(new VirtualHostLog(owner));
+        CopyingLoggerFactory.AddTo(builder.Services, new VirtualHostLog(owner.Process));
         builder.Services.AddSingleton<IHostLifetime>(this).AddSingleton(owner.Process.AppClock);
         var create = builder.Services.LastOrDefault(it => it.ServiceType == typeof(AkkaConfigurationBuilder))?.ImplementationFactory
             ?? throw new InvalidOperationException("The app has no actor system. Call AddAkka where it registers its services.");

@@ -4,7 +4,7 @@ using Paxos.TestKit.Runtime;
 namespace Paxos.TestKit.Hosting;
 
 /// <summary>Writes what an app logs with <see cref="ILogger"/> to the log of its simulated machine.</summary>
-internal sealed class VirtualHostLog(VirtualSystem owner, string category = "") : ILoggerProvider, ILogger
+internal sealed class VirtualHostLog(VirtualProcess owner, string category = "") : ILoggerProvider, ILogger
 {
     public ILogger CreateLogger(string categoryName) => new VirtualHostLog(owner, categoryName);
 
@@ -19,7 +19,7 @@ internal sealed class VirtualHostLog(VirtualSystem owner, string category = "") 
         if (!IsEnabled(logLevel))
             return;
         var text = formatter(state, exception);
-        owner.OnLogged(logLevel switch
+        owner.Log?.Invoke(logLevel switch
         {
             LogLevel.Information => new Akka.Event.Info(exception, category, typeof(ILogger), text),
             LogLevel.Warning => new Akka.Event.Warning(exception, category, typeof(ILogger), text),

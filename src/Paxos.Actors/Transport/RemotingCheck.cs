@@ -46,7 +46,7 @@ internal static class RemotingCheck
         var gate = system.Settings.Config.GetTimeSpan("akka.remote.retry-gate-closed-for");
         if (gate > settings.HeartbeatInterval)
         {
-            system.Log.Warning(
+            log.Warning(
                 "After a failed connection, Akka.Remote drops all messages to a node for {0:F1} s (akka.remote.retry-gate-closed-for). Set "
                 + "it to 200ms. Otherwise, a node that comes back cannot be reached for that long.", gate.TotalSeconds);
         }

@@ -24,6 +24,7 @@ internal sealed class VirtualSystem
         VirtualProcess process, VirtualNetwork network, VirtualDisk? disk, Action<LogEvent> logged, IAppObserver? observer = null)
     {
         (Process, Network, Disk, this.logged) = (process, network, disk, logged);
+        process.Log = OnLogged;
         Platform = new Platform
         {
             Time = process.Clock,

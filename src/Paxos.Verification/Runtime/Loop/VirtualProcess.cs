@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Akka.Event;
 
 namespace Paxos.TestKit.Runtime;
 
@@ -34,6 +35,9 @@ internal sealed class VirtualProcess
 
     /// <summary>The same clock for the code of an app. Its timers die with the process.</summary>
     public TimeProvider AppClock => field ??= new MortalClock(this);
+
+    /// <summary>Writes to the log of its machine. Null: it has none.</summary>
+    public Action<LogEvent>? Log { get; set; }
 
     public bool IsPaused => deferred is not null;
 
