@@ -7,7 +7,7 @@ namespace Paxos.TestKit.AkkaCluster;
 /// <summary>Connects this package to the test kit.</summary>
 internal sealed class ClusterSupport : IClusterSupport
 {
-    public void Enter(VirtualLoop loop) => Simulation.Current = new OnLoop(loop);
+    public void Enter(VirtualLoop loop) => Simulation.Current = new LoopSimulation(loop);
 
     public IRealRemoting NewRemoting(VirtualRun run, VirtualNetwork network)
     {
@@ -24,17 +24,8 @@ internal sealed class ClusterSupport : IClusterSupport
                 + "Update Paxos.TestKit.");
         }
         run.WhyNotRepeatable ??= HashSeeds.Problem;
-        return new RealRemoting(run, network);
-    }
-
-    private sealed class OnLoop(VirtualLoop loop) : Simulation
-    {
-        public override TimeProvider Clock => Process.Clock;
-
-        private VirtualProcess Process => (Step.Current ?? loop.Running)?.Process ?? loop.Outside;
-
-        public override void Post(Action action) => loop.Post(new Step(Process, action));
-
-        public override void RunWhileBlocked(Task awaited, TimeSpan timeout) => loop.RunWhileBlocked(awaited, timeout);
+        var remoting = new RealRemoting(run, network);
+        ((LoopSimulation)Simulation.Current!).Clusters.Add(remoting);
+        return remoting;
     }
 }

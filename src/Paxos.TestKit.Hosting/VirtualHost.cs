@@ -5,6 +5,7 @@ using Akka.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using Paxos.Actors.Transport;
 using Paxos.TestKit.Runtime;
 
@@ -31,6 +32,7 @@ internal sealed class VirtualHost(Action<IHostApplicationBuilder> configure, Act
             [owner.Disk is null ? new("Paxos:System", settings.GetString("paxos.client.system")) : new("Paxos:Node", owner.Name)]);
         configure(builder);
         CopyingLoggerFactory.AddTo(builder.Services, new VirtualHostLog(owner.Process));
+        builder.Services.AddSingleton(typeof(IPostConfigureOptions<>), typeof(CacheClock.ForOptions<>));
         builder.Services.AddSingleton<IHostLifetime>(this).AddSingleton(owner.Process.AppClock);
         var create = builder.Services.LastOrDefault(it => it.ServiceType == typeof(AkkaConfigurationBuilder))?.ImplementationFactory
             ?? throw new InvalidOperationException("The app has no actor system. Call AddAkka where it registers its services.");

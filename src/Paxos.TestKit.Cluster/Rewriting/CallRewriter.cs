@@ -10,7 +10,10 @@ namespace Paxos.TestKit.AkkaCluster;
 /// <remarks>Each instruction keeps its place, so the lines of the debug symbols stay right.</remarks>
 internal sealed partial class CallRewriter
 {
+    private const string CacheOptions = "Microsoft.Extensions.Caching.Memory.MemoryCacheOptions";
+
     private readonly ModuleDefinition shims;
+    private readonly HashSet<string> replacedTypes = [CacheOptions];
     private readonly Dictionary<string, MethodDefinition> byOriginal = [];
 
     /// <param name="shims">The module of this assembly.</param>
@@ -23,7 +26,9 @@ internal sealed partial class CallRewriter
             foreach (var shim in type.Methods.Where(method => method.IsPublic && original is not null))
             {
                 var parameters = shim.Parameters.Where(parameter => parameter.Name != "self");
-                byOriginal.Add(KeyOf((string)original!.ConstructorArguments[0].Value, shim.Name, parameters), shim);
+                var replaced = (string)original!.ConstructorArguments[0].Value;
+                replacedTypes.Add(replaced);
+                byOriginal.Add(KeyOf(replaced, shim.Name, parameters), shim);
             }
         }
     }
@@ -33,15 +38,21 @@ internal sealed partial class CallRewriter
 
     private string ShimsName => shims.Assembly.Name.Name;
 
-    /// <param name="hasWaits">True for Akka.NET, whose blocking waits must let the simulation go on.</param>
     /// <returns>False: the module has no such call.</returns>
-    public bool Rewrite(ModuleDefinition module, bool hasWaits)
+    public bool Rewrite(ModuleDefinition module, Origin origin)
     {
-        var isChanged = false;
+        // Reading the code of each package would slow down the first build.
+        if (origin == Origin.Package && !module.GetMemberReferences().Any(member => HasShims(member.DeclaringType)))
+            return false;
+        var (isChanged, take) = (false, MethodOf(typeof(Detours), nameof(Detours.Take)));
         foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody))
         {
             foreach (var call in method.Body.Instructions.Where(IsCall).ToList())
-                isChanged |= (GetsShims(method.DeclaringType) && Redirect(method, call)) || (hasWaits && PrepareWait(method, call));
+            {
+                isChanged |= Redirect(method, call, origin) || PrepareCache(method, call)
+                    || (origin == Origin.Akka && PrepareWait(method, call));
+            }
+            isChanged |= DetourWriter.Write(method, take);
         }
         var mark = new CustomAttribute(module.ImportReference(MethodOf(typeof(IgnoresAccessChecksToAttribute), ".ctor")));
         mark.ConstructorArguments.Add(new CustomAttributeArgument(module.TypeSystem.String, ShimsName));
@@ -49,9 +60,16 @@ internal sealed partial class CallRewriter
         return isChanged;
     }
 
-    // The kit adapts the clocks of Akka.Streams in another way, which needs the real time.
-    private static bool GetsShims(TypeDefinition type) =>
-        type.Module.Name != "Akka.Streams.dll" && type.FullName != "Akka.Util.TickTimeTokenBucket";
+    private bool HasShims(TypeReference type) => replacedTypes.Contains(type.FullName);
+
+    private static bool GetsShim(TypeDefinition caller, TypeReference original, Origin origin) => original.Name switch
+    {
+        // A package may use it for names that must differ between runs, such as those of files or of generated types.
+        nameof(Guid) => origin != Origin.Package,
+        "Channel" or nameof(Task) or nameof(Random) => true,
+        // The kit adapts the clocks of Akka.Streams in another way, which needs the real time.
+        _ => caller.Module.Name != "Akka.Streams.dll" && caller.FullName != "Akka.Util.TickTimeTokenBucket",
+    };
 
     // A prefix, such as "constrained", needs the original instruction. Ldftn makes a delegate of a static method.
     private static bool IsCall(Instruction instruction) => instruction.Previous?.OpCode.OpCodeType != OpCodeType.Prefix
@@ -61,10 +79,10 @@ internal sealed partial class CallRewriter
     private static string KeyOf(string type, string method, IEnumerable<ParameterDefinition> parameters) =>
         $"{type}.{Accessor().Replace(method, "")}({string.Join(',', parameters.Select(parameter => parameter.ParameterType.Name))})";
 
-    private bool Redirect(MethodDefinition caller, Instruction call)
+    private bool Redirect(MethodDefinition caller, Instruction call, Origin origin)
     {
         var original = (MethodReference)call.Operand;
-        if (!original.DeclaringType.Namespace.StartsWith(nameof(System), StringComparison.Ordinal))
+        if (!HasShims(original.DeclaringType) || !GetsShim(caller.DeclaringType, original.DeclaringType, origin))
             return false;
         var name = call.OpCode == OpCodes.Newobj ? "New" : original.Name;
         var isStatic = caller is { IsConstructor: true, IsStatic: true };
@@ -81,6 +99,18 @@ internal sealed partial class CallRewriter
 
         MethodDefinition? Find(string method) =>
             byOriginal.GetValueOrDefault(KeyOf(original.DeclaringType.FullName, method, original.Parameters));
+    }
+
+    private bool PrepareCache(MethodDefinition caller, Instruction call)
+    {
+        if (call is not { OpCode.Code: Code.Newobj, Operand: MethodReference { DeclaringType.FullName: CacheOptions } })
+            return false;
+        var (code, hook) = (caller.Body.GetILProcessor(), MethodOf(typeof(Detours), nameof(Detours.OnCacheOptions)));
+        caller.Body.SimplifyMacros();
+        code.InsertAfter(call, code.Create(OpCodes.Call, caller.Module.ImportReference(hook)));
+        code.InsertAfter(call, code.Create(OpCodes.Dup));
+        caller.Body.OptimizeMacros();
+        return true;
     }
 
     private bool PrepareWait(MethodDefinition caller, Instruction call)

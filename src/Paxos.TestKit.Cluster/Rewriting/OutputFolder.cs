@@ -12,14 +12,6 @@ namespace Paxos.TestKit.AkkaCluster;
 /// </remarks>
 internal sealed class OutputFolder : IDisposable
 {
-    // These use the simulation's clocks already.
-    private static readonly string[] OfPaxos =
-    [
-        "Paxos.Actors", "Paxos.AspNetCore", "Paxos.Coordination", "Paxos.Hosting", "Paxos.Protocol", "Paxos.Remoting", "Paxos.TestKit",
-        "Paxos.TestKit.Cluster", "Paxos.TestKit.Hosting", "Paxos.TestKit.Xunit2", "Paxos.TestKit.Xunit3", "Paxos.Verification",
-        "Paxos.ZooKeeper",
-    ];
-
     private static readonly string OwnFile = typeof(OutputFolder).Assembly.Location;
 
     private readonly string folder;
@@ -37,18 +29,21 @@ internal sealed class OutputFolder : IDisposable
             resolver.AddSearchDirectory(directory);
     }
 
-    /// <summary>Rewrites Akka.NET and the named assemblies.</summary>
-    public void Rewrite(IReadOnlyCollection<string> app)
+    /// <summary>The assembly or the manifest in progress, for messages.</summary>
+    public string? Current { get; private set; }
+
+    public void Rewrite(Origins origins)
     {
         foreach (var file in Directory.GetFiles(folder, "*.dll"))
         {
-            var name = Path.GetFileNameWithoutExtension(file);
-            var isAkka = name == "Akka" || name.StartsWith("Akka.", StringComparison.Ordinal);
-            if (app.Contains(name) ? !OfPaxos.Contains(name) : isAkka)
-                Rewrite(file, hasWaits: isAkka && !app.Contains(name));
+            var origin = origins.Of(Current = Path.GetFileNameWithoutExtension(file));
+            if (origin == Origin.Package)
+                RewritePackage(file);
+            else if (origin is not null)
+                Rewrite(file, origin.Value);
         }
         foreach (var manifest in Directory.GetFiles(folder, "*.deps.json"))
-            AddShimsTo(manifest);
+            AddShimsTo(Current = manifest);
     }
 
     public void Dispose()
@@ -77,32 +72,64 @@ internal sealed class OutputFolder : IDisposable
         Replace(file, System.Text.Encoding.UTF8.GetBytes(manifest.ToJsonString()));
     }
 
-    private void Rewrite(string file, bool hasWaits)
+    // A package may be precompiled or obfuscated, or lack an optional dependency. That must not fail the build.
+    private void RewritePackage(string file)
+    {
+        try
+        {
+            Rewrite(file, Origin.Package);
+        }
+        catch (BadImageFormatException)
+        {
+            // A native library has no calls to redirect.
+        }
+        catch (Exception e) when (e is not (IOException or UnauthorizedAccessException))
+        {
+            Console.WriteLine($"Paxos.TestKit.Cluster : warning PAXOS1003: {Current} cannot be rewritten, and keeps the real clock. "
+                + $"To accept that, add the item <PaxosKeep Include=\"{Current}\" /> to the test project. {e.Message}");
+        }
+    }
+
+    private void Rewrite(string file, Origin origin)
     {
         var original = File.ReadAllBytes(file);
         var ofFile = Path.Combine(cache, Path.GetFileName(file));
-        var result = Path.Combine(ofFile, Convert.ToHexStringLower(SHA256.HashData([.. original, .. shims.Mvid.ToByteArray()]), 0, 8));
+        var hash = SHA256.HashData([.. original, .. shims.Mvid.ToByteArray(), (byte)origin]);
+        var result = Path.Combine(ofFile, Convert.ToHexStringLower(hash, 0, 8));
         if (!Directory.Exists(result))
         {
-            using var module = ModuleDefinition.ReadModule(file, new ReaderParameters
-            {
-                InMemory = true,
-                AssemblyResolver = resolver,
-                SymbolReaderProvider = new DefaultSymbolReaderProvider(throwIfNoSymbol: false),
-                // The folder may still have the symbols of an earlier build.
-                ThrowIfSymbolsAreNotMatching = false,
-            });
+            using var module = Read(file, withSymbols: true);
             if (rewriter.HasRewritten(module))
                 return;
             if (Directory.Exists(ofFile))
                 Directory.Delete(ofFile, recursive: true);
             var unfinished = Directory.CreateDirectory($"{result}.new").FullName;
-            if (rewriter.Rewrite(module, hasWaits))
+            if (rewriter.Rewrite(module, origin))
                 module.Write(Path.Combine(unfinished, Path.GetFileName(file)), new WriterParameters { WriteSymbols = module.HasSymbols });
             Directory.Move(unfinished, result);
         }
         foreach (var written in Directory.GetFiles(result))
             Replace(Path.Combine(folder, Path.GetFileName(written)), File.ReadAllBytes(written));
+    }
+
+    private ModuleDefinition Read(string file, bool withSymbols)
+    {
+        try
+        {
+            return ModuleDefinition.ReadModule(file, new ReaderParameters
+            {
+                InMemory = true,
+                AssemblyResolver = resolver,
+                SymbolReaderProvider = withSymbols ? new DefaultSymbolReaderProvider(throwIfNoSymbol: false) : null,
+                // The folder may still have the symbols of an earlier build.
+                ThrowIfSymbolsAreNotMatching = false,
+            });
+        }
+        // Damaged symbols cost only the lines of stack traces.
+        catch (Exception) when (withSymbols)
+        {
+            return Read(file, withSymbols: false);
+        }
     }
 
     // Windows cannot replace a file that is open.

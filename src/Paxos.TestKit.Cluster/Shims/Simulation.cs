@@ -19,6 +19,12 @@ internal abstract class Simulation
 
     /// <summary>Lets the work go on that a blocking wait needs.</summary>
     public abstract void RunWhileBlocked(Task awaited, TimeSpan timeout);
+
+    /// <inheritdoc cref="Detours.Take"/>
+    public abstract object? Take(Detour detour, string method, object self, object?[] arguments);
+
+    /// <inheritdoc cref="Detours.OnCacheOptions"/>
+    public abstract void OnCacheOptions(object options);
 }
 
 /// <summary>Marks a class whose public methods replace those of a type of .NET.</summary>

@@ -1,9 +1,15 @@
 using System.Diagnostics;
 using System.Threading.Channels;
+using Akka.Hosting;
 using Akka.Streams;
 using Akka.Streams.Dsl;
+using Microsoft.Extensions.Caching.Memory;
+using Microsoft.Extensions.DependencyInjection;
 using Paxos.TestKit.Clusters;
+using Paxos.TestKit.Hosting;
 using Paxos.TestKit.Runtime;
+using Polly;
+using Polly.CircuitBreaker;
 
 namespace Paxos.TestKit.AkkaCluster.Tests;
 
@@ -24,6 +30,9 @@ public sealed class ConstructTests
         ["`Task.Yield`"] = YieldAsync,
         ["channels"] = ChannelsAsync,
         ["Akka.Streams"] = StreamsAsync,
+        ["`ChannelSink`"] = StreamExitsAsync,
+        ["Polly"] = BreakersAsync,
+        ["`IMemoryCache`"] = CachesAsync,
     };
 
     public static TheoryData<string> Rows => [.. Constructs.Keys];
@@ -77,6 +86,13 @@ public sealed class ConstructTests
             throw new FormatException($"{now}");
         }
     }
+
+    [Fact]
+    public void The_test_runner_is_not_rewritten() => Assert.Equal(
+        ["Polly.Core"],
+        from name in (string[])["Polly.Core", "xunit.execution.dotnet", "Microsoft.TestPlatform.CrossPlatEngine"]
+        where System.Reflection.Assembly.Load(name).GetReferencedAssemblies().Any(each => each.Name == "Paxos.TestKit.Cluster")
+        select name);
 
     private static (Guid, Guid) Guids()
     {
@@ -151,6 +167,56 @@ public sealed class ConstructTests
         await Assert.ThrowsAsync<ChannelClosedException>(() => ordered.Reader.ReadAsync().AsTask());
         await Assert.ThrowsAsync<ChannelClosedException>(() => ordered.Writer.WriteAsync(1).AsTask());
         return string.Concat(read);
+    }
+
+    private static async Task<object> StreamExitsAsync()
+    {
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1);
+        var (streams, ticks) = (cluster.System("a").Materializer(), Source.Tick(Second, Second, 7).Take(2));
+        var (writer, written) = Source.Channel<int>(bufferSize: 1).PreMaterialize(streams);
+        ticks.RunWith(ChannelSink.FromWriter(writer, isOwner: true), streams);
+        IAsyncEnumerable<int>[] exits =
+        [
+            ticks.RunWith(ChannelSink.AsReader<int>(1), streams).ReadAllAsync(),
+            ChannelSource.FromReader(ticks.RunWith(ChannelSink.AsReader<int>(8), streams)).RunAsAsyncEnumerable(streams),
+            written.RunAsAsyncEnumerable(streams),
+        ];
+        var read = await Task.WhenAll(exits.Select(exit => Task.Run(() => exit.ToListAsync().AsTask())));
+        Assert.All(read, items => Assert.Equal([7, 7], items));
+        return VirtualTime.Elapsed;
+    }
+
+    private static async Task<object> BreakersAsync()
+    {
+        var pipeline = new ResiliencePipelineBuilder().AddCircuitBreaker(new() { MinimumThroughput = 2 }).Build();
+        var policy = Policy.Handle<FormatException>().CircuitBreakerAsync(2, 5 * Second);
+        Func<Func<Task>, Task>[] breakers = [call => pipeline.ExecuteAsync(_ => new ValueTask(call())).AsTask(), policy.ExecuteAsync];
+        foreach (var breaker in breakers)
+        {
+            for (var failures = 0; failures < 2; failures++)
+                await Assert.ThrowsAsync<FormatException>(() => breaker(() => throw new FormatException()));
+            await Assert.ThrowsAsync<BrokenCircuitException>(() => breaker(() => Task.CompletedTask));
+            await Task.Delay(6 * Second);
+            await breaker(() => Task.CompletedTask);
+        }
+        var retries = new ResiliencePipelineBuilder().AddRetry(new() { UseJitter = true }).Build();
+        await Assert.ThrowsAsync<FormatException>(() => retries.ExecuteAsync(_ => throw new FormatException()).AsTask());
+        return VirtualTime.Elapsed;
+    }
+
+    private static async Task<object> CachesAsync()
+    {
+        await using var cluster = await HostedCluster.StartAsync(nodes: 1, app => app.Services.AddMemoryCache().AddAkka("shop", _ => { }));
+        using var own = new MemoryCache(new MemoryCacheOptions());
+        foreach (var cache in (IMemoryCache[])[own, cluster.ServicesOf("a").GetRequiredService<IMemoryCache>()])
+        {
+            cache.Set("price", 7, 10 * Second);
+            await Task.Delay(9 * Second);
+            Assert.Equal(7, cache.Get("price"));
+            await Task.Delay(2 * Second);
+            Assert.Null(cache.Get("price"));
+        }
+        return VirtualTime.Elapsed;
     }
 
     private static async Task<object> StreamsAsync()

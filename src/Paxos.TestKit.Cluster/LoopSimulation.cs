@@ -1,0 +1,41 @@
+using Akka.Actor;
+using Akka.Remote;
+using Akka.Serialization;
+using Paxos.TestKit.Hosting;
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.AkkaCluster;
+
+/// <summary>Serves the rewritten code in one run.</summary>
+internal sealed class LoopSimulation(VirtualLoop loop) : Simulation
+{
+    private readonly SerilogEvents serilog = new();
+
+    public override TimeProvider Clock => Process.Clock;
+
+    /// <summary>The clusters of this run that use the real Akka.Remote.</summary>
+    public List<RealRemoting> Clusters { get; } = [];
+
+    private VirtualProcess Process => (Step.Current ?? loop.Running)?.Process ?? loop.Outside;
+
+    public override void Post(Action action) => loop.Post(new Step(Process, action));
+
+    public override void RunWhileBlocked(Task awaited, TimeSpan timeout) => loop.RunWhileBlocked(awaited, timeout);
+
+    public override void OnCacheOptions(object options) => CacheClock.Set(options, TimeProviderShims.SystemStatic());
+
+    public override object? Take(Detour detour, string method, object self, object?[] arguments)
+    {
+        switch (detour, arguments)
+        {
+            case (Detour.SerilogEvent, [{ } entry]):
+                serilog.OnEvent(entry, Process);
+                return null;
+            default:
+                return null;
+        }
+    }
+
+    private static RealRemoting? RemotingOf(ActorSystem? system) =>
+        (system?.Scheduler as VirtualScheduler)?.Owner.Network.Remoting as RealRemoting;
+}
