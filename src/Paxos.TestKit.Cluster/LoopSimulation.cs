@@ -28,6 +28,13 @@ internal sealed class LoopSimulation(VirtualLoop loop) : Simulation
     {
         switch (detour, arguments)
         {
+            case (Detour.RemoteTell, [{ } message, var sender]):
+                var receiver = (RemoteActorRef)self;
+                var system = ((IRemoteActorRefProvider)receiver.Provider).Transport.System;
+                return RemotingOf(system)?.Traffic.TrySend(system, receiver, message, (IActorRef?)sender) == true ? true : null;
+            case (Detour.Serialize, [var message, _]):
+                RemotingOf(((Serialization)self).System)?.Wires.OnSerializing(message);
+                return null;
             case (Detour.SerilogEvent, [{ } entry]):
                 serilog.OnEvent(entry, Process);
                 return null;

@@ -34,7 +34,8 @@ internal static class ClusterOverrides
             """);
     }
 
-    // Each plugin keeps its section, so that its event adapters and the ids that the app's actors name still work.
+    // Each plugin keeps its section, so that its event adapters and the ids that the app's actors name still work. Its circuit breaker
+    // stays closed, because an outage would otherwise go on for up to a minute after its end.
     private static string Plugins(Config settings, string path, Type replacement, string settingOfSharding)
     {
         var own = settings.GetValue(path)?.GetObject()?.Items.Where(item => item.Value.GetObject()?.Items.ContainsKey("class") == true);
@@ -45,6 +46,7 @@ internal static class ClusterOverrides
         return string.Join('\n', sections.Concat(named).Select(section => $"""
             {section}.class = {VirtualSettings.NameOf(replacement)}
             {section}.circuit-breaker.call-timeout = infinite
+            {section}.circuit-breaker.max-failures = {int.MaxValue}
             """));
     }
 }

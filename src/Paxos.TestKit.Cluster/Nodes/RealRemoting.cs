@@ -1,17 +1,26 @@
 using Akka.Actor;
 using Akka.Configuration;
+using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.AkkaCluster;
 
 /// <summary>What the processes of one simulated cluster share: the connections, the journal, and the forming of Akka.Cluster.</summary>
-internal sealed class RealRemoting(VirtualRun run, VirtualNetwork network) : IRealRemoting
+internal sealed class RealRemoting(VirtualRun run, VirtualNetwork network) : IAppRemoting
 {
     private readonly ClusterFormation formation = new();
 
-    public Wires Wires { get; } = new(run.Loop, network);
+    public Wires Wires { get; } = new(run.Loop, run.Events, network);
 
-    public SharedDatabase Database { get; } = new();
+    public SimulatedCluster Cluster { get; set; } = null!;
+
+    public AppTraffic Traffic => field ??= new(Cluster.Spec, Wires, run.Events);
+
+    /// <summary>The systems that have started, and have not terminated long ago.</summary>
+    public List<ActorSystem> Systems { get; } = [];
+
+    /// <summary>By the path of their plugin.</summary>
+    public Dictionary<string, SharedDatabase> Databases { get; } = [];
 
     /// <summary>The durable keys of DistributedData, by the machine and the path of their store.</summary>
     public Dictionary<(string Machine, string Store), SortedDictionary<string, Stored>> DurableKeys { get; } = [];
@@ -27,7 +36,15 @@ internal sealed class RealRemoting(VirtualRun run, VirtualNetwork network) : IRe
 
     public Config OverridesFor(Config settings) => ClusterOverrides.For(settings);
 
-    public void OnStarted(VirtualSystem system) => formation.OnStarted(system);
+    public void OnStarted(VirtualSystem system)
+    {
+        Systems.RemoveAll(each => each.WhenTerminated.IsCompleted);
+        Systems.Add(system.System);
+        system.System.SystemActorOf(Props.Create(() => new EventListener()).WithDeploy(Deploy.Local), "paxos-test-kit");
+        formation.OnStarted(system);
+    }
+
+    public Action BreakConnection(string process) => Traffic.BreakConnection(process);
 
     public void OnLeft(VirtualSystem system, bool isNoticed) => Wires.OnLeft(system, isNoticed);
 

@@ -1,32 +1,38 @@
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Serialization;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.TestKit.AkkaCluster;
 
-/// <summary>The events and snapshots of all nodes. It survives their crashes, and no partition cuts it off.</summary>
+/// <summary>The events or snapshots of one plugin, for all nodes. They survive crashes, and no partition cuts them off.</summary>
 internal sealed class SharedDatabase
 {
-    private static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(1);
+    private readonly Dictionary<string, Entity> entities = [];
 
-    private readonly Dictionary<(string Plugin, string PersistenceId), Entity> entities = [];
+    /// <summary>The events of all ids in the order of their commits. The offset of an event is its index plus 1. Null: deleted.</summary>
+    public List<Row?> Rows { get; } = [];
 
-    /// <summary>Returns the rows of a persistence id when a request has reached the database.</summary>
-    /// <remarks>The request waits while its process is paused, so the write of a former owner can arrive late.</remarks>
-    public static async Task<Entity> ReachAsync(ActorSystem system, string plugin, string persistenceId)
+    public Entity this[string persistenceId] => entities.GetValueOrDefault(persistenceId) ?? (entities[persistenceId] = new Entity());
+
+    /// <inheritdoc cref="SharedStore.RunAsync"/>
+    public static Task<T> RunAsync<T>(
+        ActorSystem system, string plugin, string id, Func<SharedDatabase, T> work, IReadOnlyList<object>? written = null)
     {
         var (owner, shared) = RealRemoting.Of(system);
-        await Task.Delay(Latency, owner.Process.Clock).ConfigureAwait(false);
-        var entities = shared.Database.entities;
-        return owner.Process.IsDead
-            ? throw new OperationCanceledException("The process has died.")
-            : entities.GetValueOrDefault((plugin, persistenceId)) ?? (entities[(plugin, persistenceId)] = new Entity());
+        var database = shared.Databases.GetValueOrDefault(plugin) ?? (shared.Databases[plugin] = new SharedDatabase());
+        return shared.Cluster.Store.RunAsync(new StoreRequest(owner.Process, id, written ?? []), () => work(database));
+    }
+
+    /// <param name="Event">Has a <see cref="Stored"/> as its payload.</param>
+    internal sealed record Row(IPersistentRepresentation Event, string[] Tags, int Offset = 0)
+    {
+        public IPersistentRepresentation In(ActorSystem system) => Event.WithPayload(((Stored)Event.Payload).In(system));
     }
 
     internal sealed class Entity
     {
-        /// <summary>Each event has a <see cref="Stored"/> as its payload.</summary>
-        public List<IPersistentRepresentation> Events { get; } = [];
+        public List<Row> Events { get; } = [];
 
         /// <summary>It stays when the events are deleted.</summary>
         public long HighestSequenceNr { get; set; }

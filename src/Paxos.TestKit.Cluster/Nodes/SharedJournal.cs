@@ -19,39 +19,55 @@ internal sealed class SharedJournal : AsyncWriteJournal
         long max,
         Action<IPersistentRepresentation> recoveryCallback)
     {
-        var entity = await SharedDatabase.ReachAsync(system, plugin, persistenceId).ConfigureAwait(false);
-        var wanted = entity.Events.Where(each => each.SequenceNr >= fromSequenceNr && each.SequenceNr <= toSequenceNr);
-        foreach (var each in wanted.Take((int)Math.Min(max, int.MaxValue)))
-            recoveryCallback(each.WithPayload(((Stored)each.Payload).In(system)));
+        var rows = await SharedDatabase.RunAsync(system, plugin, persistenceId, database => database[persistenceId].Events
+            .FindAll(row => row.Event.SequenceNr >= fromSequenceNr && row.Event.SequenceNr <= toSequenceNr)).ConfigureAwait(false);
+        foreach (var row in rows.Take((int)Math.Min(max, int.MaxValue)))
+            recoveryCallback(row.In(system));
     }
 
-    public override async Task<long> ReadHighestSequenceNrAsync(
-        string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
-        (await SharedDatabase.ReachAsync(system, plugin, persistenceId).ConfigureAwait(false)).HighestSequenceNr;
+    public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
+        SharedDatabase.RunAsync(system, plugin, persistenceId, database => database[persistenceId].HighestSequenceNr);
 
+    // All writes of a call are from one actor, and SQL plugins commit them together.
     protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(
         IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
     {
-        foreach (var write in messages)
+        if (messages.SelectMany(write => (IEnumerable<IPersistentRepresentation>)write.Payload).ToList() is [var first, ..] events)
         {
-            var events = ((IEnumerable<IPersistentRepresentation>)write.Payload).Select(Serialized).ToList();
-            var entity = await SharedDatabase.ReachAsync(system, plugin, write.PersistenceId).ConfigureAwait(false);
-            if (write.LowestSequenceNr <= entity.HighestSequenceNr)
-                throw new InvalidOperationException($"'{write.PersistenceId}' has an event {write.LowestSequenceNr} already.");
-            entity.Events.AddRange(events);
-            entity.HighestSequenceNr = write.HighestSequenceNr;
+            var (rows, written) = (events.ConvertAll(RowOf), events.ConvertAll(PayloadOf));
+            await SharedDatabase.RunAsync(system, plugin, first.PersistenceId, database => Append(database, rows), written)
+                .ConfigureAwait(false);
         }
         // Akka.Persistence takes null for "no event was rejected".
         return null!;
     }
 
-    protected override async Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
+    protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>
+        SharedDatabase.RunAsync(system, plugin, persistenceId, database =>
+        {
+            foreach (var row in database[persistenceId].Events.Where(row => row.Event.SequenceNr <= toSequenceNr))
+                database.Rows[row.Offset - 1] = null;
+            return database[persistenceId].Events.RemoveAll(row => row.Event.SequenceNr <= toSequenceNr);
+        });
+
+    private static long Append(SharedDatabase database, List<SharedDatabase.Row> rows)
     {
-        var entity = await SharedDatabase.ReachAsync(system, plugin, persistenceId).ConfigureAwait(false);
-        entity.Events.RemoveAll(each => each.SequenceNr <= toSequenceNr);
+        var (first, entity) = (rows[0].Event, database[rows[0].Event.PersistenceId]);
+        if (first.SequenceNr <= entity.HighestSequenceNr)
+            throw new InvalidOperationException($"'{first.PersistenceId}' has an event {first.SequenceNr} already.");
+        foreach (var row in rows)
+        {
+            entity.Events.Add(row with { Offset = database.Rows.Count + 1 });
+            database.Rows.Add(entity.Events[^1]);
+        }
+        return entity.HighestSequenceNr = rows[^1].Event.SequenceNr;
     }
 
-    private IPersistentRepresentation Serialized(IPersistentRepresentation each) => each
-        .Update(each.SequenceNr, each.PersistenceId, each.IsDeleted, ActorRefs.NoSender, each.WriterGuid)
-        .WithPayload(Stored.Of(system, each.Payload is Tagged tagged ? tagged.Payload : each.Payload));
+    private static object PayloadOf(IPersistentRepresentation each) => each.Payload is Tagged tagged ? tagged.Payload : each.Payload;
+
+    private SharedDatabase.Row RowOf(IPersistentRepresentation each) => new(
+        each.Update(each.SequenceNr, each.PersistenceId, each.IsDeleted, ActorRefs.NoSender, each.WriterGuid)
+            .WithPayload(Stored.Of(system, PayloadOf(each)))
+            .WithTimestamp(system.Scheduler.Now.UtcTicks),
+        each.Payload is Tagged tagged ? [.. tagged.Tags] : []);
 }

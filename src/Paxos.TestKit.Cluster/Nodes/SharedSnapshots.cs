@@ -13,7 +13,7 @@ internal sealed class SharedSnapshots : SnapshotStore
     protected override async Task<SelectedSnapshot> LoadAsync(
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
     {
-        var found = (await SnapshotsAsync(persistenceId).ConfigureAwait(false)).FindAll(each => Matches(criteria, each.Metadata));
+        var found = await RunAsync(persistenceId, all => all.FindAll(each => Matches(criteria, each.Metadata))).ConfigureAwait(false);
         if (found.Count == 0)
             return null!;
         var (metadata, state) = found.MaxBy(each => each.Metadata.SequenceNr);
@@ -23,22 +23,27 @@ internal sealed class SharedSnapshots : SnapshotStore
     protected override async Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken)
     {
         var state = Stored.Of(system, snapshot);
-        var snapshots = await SnapshotsAsync(metadata.PersistenceId).ConfigureAwait(false);
-        snapshots.RemoveAll(each => each.Metadata.SequenceNr == metadata.SequenceNr);
-        snapshots.Add((metadata, state));
+        await SharedDatabase.RunAsync(system, plugin, metadata.PersistenceId, Save, written: [snapshot]).ConfigureAwait(false);
+
+        int Save(SharedDatabase database)
+        {
+            var all = database[metadata.PersistenceId].Snapshots;
+            var replaced = all.RemoveAll(each => each.Metadata.SequenceNr == metadata.SequenceNr);
+            all.Add((metadata, state));
+            return replaced;
+        }
     }
 
-    protected override async Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken) =>
-        (await SnapshotsAsync(metadata.PersistenceId).ConfigureAwait(false)).RemoveAll(it => it.Metadata.SequenceNr == metadata.SequenceNr);
+    protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken) =>
+        RunAsync(metadata.PersistenceId, all => all.RemoveAll(each => each.Metadata.SequenceNr == metadata.SequenceNr));
 
-    protected override async Task DeleteAsync(
-        string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
-        (await SnapshotsAsync(persistenceId).ConfigureAwait(false)).RemoveAll(each => Matches(criteria, each.Metadata));
+    protected override Task DeleteAsync(string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
+        RunAsync(persistenceId, all => all.RemoveAll(each => Matches(criteria, each.Metadata)));
 
     private static bool Matches(SnapshotSelectionCriteria criteria, SnapshotMetadata snapshot) =>
         snapshot.SequenceNr >= criteria.MinSequenceNr && snapshot.SequenceNr <= criteria.MaxSequenceNr
         && snapshot.Timestamp >= criteria.MinTimestamp && snapshot.Timestamp <= criteria.MaxTimeStamp;
 
-    private async Task<List<(SnapshotMetadata Metadata, Stored State)>> SnapshotsAsync(string persistenceId) =>
-        (await SharedDatabase.ReachAsync(system, plugin, persistenceId).ConfigureAwait(false)).Snapshots;
+    private Task<T> RunAsync<T>(string persistenceId, Func<List<(SnapshotMetadata Metadata, Stored State)>, T> work) =>
+        SharedDatabase.RunAsync(system, plugin, persistenceId, database => work(database[persistenceId].Snapshots));
 }

@@ -1,12 +1,13 @@
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
+using Paxos.TestKit.Network;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.AkkaCluster;
 
 /// <summary>The connections between simulated processes. As in TCP, a cut delays their bytes, and loses none.</summary>
-internal sealed class Wires(VirtualLoop loop, VirtualNetwork network)
+internal sealed class Wires(VirtualLoop loop, RecentEvents events, VirtualNetwork network)
 {
     private static readonly (TimeSpan Min, TimeSpan Max) Latency = (TimeSpan.FromMicroseconds(100), TimeSpan.FromMilliseconds(1));
     private static readonly TimeSpan RetransmitAfter = TimeSpan.FromMilliseconds(200);
@@ -19,7 +20,28 @@ internal sealed class Wires(VirtualLoop loop, VirtualNetwork network)
     // The machines that have lost their power, and so refuse nothing.
     private readonly HashSet<string> silent = [];
 
+    // The app's message whose bytes Akka.Remote writes next, in the same step.
+    private (Step? Step, object? Message) serialized;
+
     private TimeSpan Now => loop.Now;
+
+    /// <summary>Notes the message of the next write. Further calls before that write are for parts of the message.</summary>
+    public void OnSerializing(object? message)
+    {
+        if (!ReferenceEquals(serialized.Step, loop.Running))
+            serialized = (loop.Running, AppMessages.In(message));
+    }
+
+    public bool AreConnected(string one, string other) => EndsOf(one, other).Count > 0;
+
+    /// <summary>Lets the connections between two processes lose all bytes from now on. The returned action resets them.</summary>
+    public Action Break(string one, string other)
+    {
+        var ends = EndsOf(one, other);
+        ends.AddRange(ends.ConvertAll(end => end.Peer));
+        ends.ForEach(end => end.IsBroken = true);
+        return () => ends.ForEach(end => end.Abort());
+    }
 
     public void Listen(VirtualTransport transport)
     {
@@ -61,6 +83,20 @@ internal sealed class Wires(VirtualLoop loop, VirtualNetwork network)
 
     private bool IsBlocked(string from, string to) => silent.Contains(to) || network.Faults.IsCut(from, to);
 
+    private List<End> EndsOf(string owner, string peer) => open.FindAll(end => end.Owner.Name == owner && end.Peer.Owner.Name == peer);
+
+    private object? TakeSerialized()
+    {
+        (var (step, message), serialized) = (serialized, default);
+        return ReferenceEquals(step, loop.Running) ? message : null;
+    }
+
+    private void Record(End from, object? message, bool isLost)
+    {
+        if (message is not null)
+            events.OnMessage(from.Owner.Name, from.Peer.Owner.Name, message, isLost, isDropped: from.IsBroken);
+    }
+
     private void After(TimeSpan delay, Action action) => loop.Post(delay, new Step(loop.Outside, action));
 
     private TimeSpan DrawArrival(string from, string to) =>
@@ -68,17 +104,21 @@ internal sealed class Wires(VirtualLoop loop, VirtualNetwork network)
 
     private sealed class End(Wires wires, VirtualTransport transport, Address remote) : AssociationHandle(transport.Address, remote)
     {
-        private readonly Queue<(TimeSpan At, IHandleEvent Event)> inFlight = new();
+        private readonly Queue<(TimeSpan At, IHandleEvent Event, object? OfApp)> inFlight = new();
         private bool isClosed;
 
         public VirtualSystem Owner => transport.Owner;
 
         public End Peer { get; set; } = null!;
 
+        public bool IsBroken { get; set; }
+
         public override bool Write(ByteString payload)
         {
             if (!isClosed)
-                Send(new InboundPayload(payload));
+                Send(new InboundPayload(payload), wires.TakeSerialized());
+            else if (!Owner.Process.IsDead)
+                wires.Record(this, wires.TakeSerialized(), isLost: true);
             // A false result would make the writer of a dead process retry, and delay its end.
             return true;
         }
@@ -94,27 +134,39 @@ internal sealed class Wires(VirtualLoop loop, VirtualNetwork network)
             wires.open.Remove(this);
         }
 
-        private void Send(IHandleEvent next)
+        public void Abort()
         {
-            inFlight.Enqueue((wires.DrawArrival(Owner.Name, Peer.Owner.Name), next));
+            if (!isClosed && ReadHandlerSource.Task.IsCompleted)
+                Receive(new Disassociated(DisassociateInfo.Unknown));
+        }
+
+        private void Send(IHandleEvent next, object? ofApp = null)
+        {
+            inFlight.Enqueue((wires.DrawArrival(Owner.Name, Peer.Owner.Name), next, ofApp));
             if (inFlight.Count == 1)
                 wires.After(inFlight.Peek().At - wires.Now, Arrive);
         }
 
         private void Arrive()
         {
-            if (wires.IsBlocked(Owner.Name, Peer.Owner.Name))
+            if (IsBroken)
+            {
+                LoseAll();
+            }
+            else if (wires.IsBlocked(Owner.Name, Peer.Owner.Name))
             {
                 // Nobody retransmits for a process that has ended.
                 if (Owner.Process.IsDead)
-                    inFlight.Clear();
+                    LoseAll();
                 else
                     wires.After(RetransmitAfter, Arrive);
             }
             else if (Peer.isClosed)
             {
-                inFlight.Clear();
-                Reset();
+                LoseAll();
+                // The peer's machine no longer knows the connection.
+                if (Peer.inFlight.Count == 0)
+                    Abort();
             }
             else if (!Peer.ReadHandlerSource.Task.IsCompleted)
             {
@@ -123,17 +175,19 @@ internal sealed class Wires(VirtualLoop loop, VirtualNetwork network)
             else
             {
                 while (inFlight.TryPeek(out var first) && first.At <= wires.Now)
+                {
+                    wires.Record(this, first.OfApp, isLost: false);
                     Peer.Receive(inFlight.Dequeue().Event);
+                }
                 if (inFlight.TryPeek(out var next))
                     wires.After(next.At - wires.Now, Arrive);
             }
         }
 
-        // The peer's machine no longer knows the connection.
-        private void Reset()
+        private void LoseAll()
         {
-            if (!isClosed && Peer.inFlight.Count == 0 && ReadHandlerSource.Task.IsCompleted)
-                Receive(new Disassociated(DisassociateInfo.Unknown));
+            while (inFlight.TryDequeue(out var lost))
+                wires.Record(this, lost.OfApp, isLost: true);
         }
 
         private void Receive(IHandleEvent arrived)

@@ -27,5 +27,6 @@ public enum FaultKinds
     /// <summary>Each write to a disk takes up to half a second.</summary>
     SlowDisk = 64,
 
+    /// <summary>All of these. By default, it also turns on <see cref="SimulatedCluster.AppFaults"/>.</summary>
     All = Crash | PowerLoss | Stop | Pause | Partition | MessageLoss | SlowDisk,
 }

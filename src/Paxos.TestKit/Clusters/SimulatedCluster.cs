@@ -60,6 +60,17 @@ public sealed class SimulatedCluster : IAsyncDisposable
     /// <summary>The network, where a spec can make faults happen. Cuts also apply to apps, and to the messages of your own actors.</summary>
     public FaultyNetwork Network { get; }
 
+    /// <summary>The database that all processes share for Akka.Persistence, where a spec can make faults happen.</summary>
+    /// <exception cref="NotSupportedException">The cluster does not run Akka.Remote with Paxos.TestKit.Cluster.</exception>
+    public SharedStore Store => field ??= Remoting is null ? throw NeedsRemoting(nameof(Store)) : new SharedStore(this);
+
+    /// <summary>
+    /// The faults that <c>ExploreAsync</c> adds for your app's own persistence and messages. Null, the default: all of them with
+    /// <see cref="FaultKinds.All"/>, and none with fewer kinds.
+    /// </summary>
+    /// <inheritdoc cref="Store" path="/exception"/>
+    public AppFaults? AppFaults { get; set => field = Remoting is null && value > 0 ? throw NeedsRemoting(nameof(AppFaults)) : value; }
+
     /// <inheritdoc cref="PaxosCluster.History"/>
     public RecordedHistory History { get; }
 
@@ -77,7 +88,11 @@ public sealed class SimulatedCluster : IAsyncDisposable
 
     internal IRealRemoting? Remoting => cluster.Network.Remoting;
 
-    internal void UseRemoting(IClusterSupport support) => cluster.UseRemoting(support);
+    internal void UseRemoting(IClusterSupport support)
+    {
+        cluster.UseRemoting(support);
+        ((IAppRemoting)Remoting!).Cluster = this;
+    }
 
     /// <summary>Makes the user's app for each start of a node.</summary>
     internal Func<IVirtualApp>? NewApp { get; set; }
@@ -402,6 +417,9 @@ public sealed class SimulatedCluster : IAsyncDisposable
 
     private static Machine Stopped(Machine machine) =>
         machine.Running is null ? machine : throw new ArgumentException($"'{machine.Name}' is up. Crash it or stop it first.", nameof(machine));
+
+    private static NotSupportedException NeedsRemoting(string member) =>
+        new($"{member} needs the package Paxos.TestKit.Cluster, and a HostedCluster whose setup calls WithRemoting or WithClustering.");
 
     private ArgumentException Down(string name) => new($"'{name}' is down. The nodes that are up: {string.Join(", ", Up)}.", nameof(name));
 

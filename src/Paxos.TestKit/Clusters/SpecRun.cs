@@ -1,6 +1,7 @@
 using Akka.Event;
 using Paxos.Actors.Wire;
 using Paxos.Protocol.SingleDecree;
+using Paxos.TestKit.Network;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Clusters;
@@ -112,9 +113,9 @@ internal sealed class SpecRun
         {
             Story.Add(next, LineKind.Fault);
         }
-        else if (!LibraryCode.Contains(next.What.GetType().Assembly))
+        else if (AppMessages.In(next.What) is not null)
         {
-            Story.Add(next, LineKind.Routine);
+            Story.Add(next, next.IsDropped ? LineKind.Notable : LineKind.Routine);
         }
         // The spec itself has asked for this loss.
         else if (next.IsDropped && !HasExplored)

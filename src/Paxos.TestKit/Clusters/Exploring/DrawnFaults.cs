@@ -9,6 +9,7 @@ internal sealed class DrawnFaults : IFaultSource
     private const double ChanceOfKind = 0.7;
     private const double ChanceOfLock = 0.7;
     private const int MaxSkips = 4;
+    private const int GapsAfterRestart = 10;
 
     private static readonly TimeSpan Recent = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxFirstGap = TimeSpan.FromSeconds(1.5);
@@ -17,15 +18,19 @@ internal sealed class DrawnFaults : IFaultSource
     private static readonly (TimeSpan Min, TimeSpan Max) Short = (TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2));
 
     // Every other pair has the weight 1.
-    private static readonly Dictionary<(Moment, FaultKinds), int> Favorites = new()
+    private static readonly Dictionary<(Moment, RandomKind), int> Favorites = new()
     {
-        [(Moment.CallSent, FaultKinds.Partition)] = 48,
-        [(Moment.BeforeAnswer, FaultKinds.Crash)] = 16,
-        [(Moment.BeforeAnswer, FaultKinds.PowerLoss)] = 16,
-        [(Moment.Read, FaultKinds.Pause)] = 8,
-        [(Moment.Logged, FaultKinds.Pause)] = 4,
-        [(Moment.Logged, FaultKinds.Crash)] = 4,
-        [(Moment.Waiting, FaultKinds.Crash)] = 4,
+        [(Moment.CallSent, RandomKind.Partition)] = 48,
+        [(Moment.BeforeAnswer, RandomKind.Crash)] = 16,
+        [(Moment.BeforeAnswer, RandomKind.PowerLoss)] = 16,
+        [(Moment.Read, RandomKind.Pause)] = 8,
+        [(Moment.Logged, RandomKind.Pause)] = 4,
+        [(Moment.Logged, RandomKind.Crash)] = 4,
+        [(Moment.Waiting, RandomKind.Crash)] = 4,
+        [(Moment.Persisting, RandomKind.Crash)] = 12,
+        [(Moment.Persisting, RandomKind.PowerLoss)] = 6,
+        [(Moment.Persisted, RandomKind.Crash)] = 12,
+        [(Moment.Persisted, RandomKind.PowerLoss)] = 6,
     };
 
     // The moments of a lock's holder. Its mistake is a write after a check, or after a read that the check has guarded.
@@ -43,14 +48,14 @@ internal sealed class DrawnFaults : IFaultSource
     private readonly ClusterFacts facts;
     private readonly SeededRandom random;
     private readonly TimeSpan end;
-    private readonly List<FaultKinds> kinds;
+    private readonly List<RandomKind> kinds;
     private readonly Series main, sparse;
     private readonly Queue<(TimeSpan At, AppEvent Event)> recent = new();
 
     // The last part of a fault that outlasts a lock.
     private (TimeSpan Begin, TimeSpan End) takeover;
 
-    public DrawnFaults(FaultKinds[] allowed, TimeSpan end, FaultTargets targets, ClusterFacts facts, SeededRandom random)
+    public DrawnFaults(RandomKind[] allowed, TimeSpan end, FaultTargets targets, ClusterFacts facts, SeededRandom random)
     {
         (this.end, this.targets, this.facts, this.random) = (end, targets, facts, random);
         // Swarm testing (Groce et al., 2012): one kind of fault can keep another from having its effect.
@@ -83,9 +88,12 @@ internal sealed class DrawnFaults : IFaultSource
                 continue;
             // A call that was just sent must lose its answer.
             var cut = random.Pick([Cut.Both, Cut.Inbound, seen?.Moment == Moment.CallSent ? Cut.Inbound : Cut.Outbound]);
-            var length = each == main || aim.Kind == FaultKinds.Partition ? DrawLength(aim, target, atLocks: each == main) : ShortLength();
+            var length = each == main || aim.Kind == RandomKind.Partition ? DrawLength(aim, target, atLocks: each == main) : ShortLength();
             var fault = new RandomFault(aim.Kind, target, Now, length, cut);
             (each.Aim, each.NextAt) = (null, Now + length + random.Between(each.MaxGap / 10, each.MaxGap));
+            // An app in Akka.Cluster hardly works between quick restarts, so faults would find no write to hit.
+            if (facts.Takeover() > TimeSpan.Zero && aim.Kind is RandomKind.Crash or RandomKind.PowerLoss or RandomKind.Stop)
+                each.NextAt += random.Between(TimeSpan.Zero, each.MaxGap * GapsAfterRestart);
             if (each == sparse && WouldDisturbTakeover(fault))
                 continue;
             if (facts.LockTimeouts.Any(timeout => length >= Outlasting(timeout)) && random.Chance(0.8))
@@ -97,7 +105,7 @@ internal sealed class DrawnFaults : IFaultSource
 
     // The next holder of a lock needs a quorum, and would lose its place in the queue with a restart.
     private bool WouldDisturbTakeover(RandomFault fault) => Now < takeover.End
-        && (Now + fault.Length > takeover.Begin || fault.Kind is FaultKinds.Crash or FaultKinds.PowerLoss or FaultKinds.Stop);
+        && (Now + fault.Length > takeover.Begin || fault.Kind is RandomKind.Crash or RandomKind.PowerLoss or RandomKind.Stop);
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
@@ -105,13 +113,13 @@ internal sealed class DrawnFaults : IFaultSource
     private Aim DrawAim(bool atLocks)
     {
         var holders = LocksThatFit().ConvertAll(held => held.Holder.Name);
-        var isAtLock = atLocks && holders.Count > 0 && kinds.Contains(FaultKinds.Pause) && random.Chance(ChanceOfLock);
+        var isAtLock = atLocks && holders.Count > 0 && kinds.Contains(RandomKind.Pause) && random.Chance(ChanceOfLock);
         List<AppEvent> seen = [.. recent.Select(each => each.Event).Where(each => !isAtLock || holders.Contains(each.Process))];
         var choices =
             from moment in Enum.GetValues<Moment>()
             where moment == Moment.AnyTime || seen.Exists(each => each.Moment == moment)
                 || (isAtLock && moment == Moment.LockChecked && facts.HasCheckedLock)
-            from kind in isAtLock ? [FaultKinds.Pause] : kinds
+            from kind in isAtLock ? [RandomKind.Pause] : kinds
             from _ in Enumerable.Range(0, isAtLock ? AtLock.GetValueOrDefault(moment) : Favorites.GetValueOrDefault((moment, kind), 1))
             select (Kind: kind, Moment: moment);
         var chosen = random.Pick(choices.ToList());
@@ -146,7 +154,7 @@ internal sealed class DrawnFaults : IFaultSource
     // A node that is down or slow has no calls that could time out, so most of those faults are short, and leave time for others.
     private TimeSpan DrawLength(Aim aim, string target, bool atLocks)
     {
-        var stalls = aim.Kind is FaultKinds.Pause or FaultKinds.Partition;
+        var stalls = aim.Kind is RandomKind.Pause or RandomKind.Partition;
         List<TimeSpan> locks = [.. LocksThatFit().Where(held => held.Holder.Name == target).Select(held => held.Timeout)];
         var isAtLock = locks.Count > 0 && (aim.IsAtLock || (atLocks && random.Chance(0.15)));
         var others = facts.Lifetimes.Count > 0 && random.Chance(0.5) ? facts.Lifetimes : facts.CallTimeouts;
@@ -163,7 +171,7 @@ internal sealed class DrawnFaults : IFaultSource
     private List<HeldLease> LocksThatFit() => facts.Locks.FindAll(held => !held.Holder.IsDead && Outlasting(held.Timeout) <= Remaining);
 
     /// <summary>The next fault of a series, which waits for its moment.</summary>
-    private sealed record Aim(FaultKinds Kind, Moment Moment, string? Verb, bool IsAtLock, TimeSpan GiveUpAt)
+    private sealed record Aim(RandomKind Kind, Moment Moment, string? Verb, bool IsAtLock, TimeSpan GiveUpAt)
     {
         /// <summary>How many matching events still pass.</summary>
         public int Skips { get; set; }

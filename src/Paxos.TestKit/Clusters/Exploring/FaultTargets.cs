@@ -8,23 +8,27 @@ internal sealed class FaultTargets(SimulatedCluster cluster, SeededRandom random
     private const int MaxAtOnce = 2;
 
     private static readonly TimeSpan SlowWrite = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan SlowRequest = TimeSpan.FromSeconds(2);
 
-    /// <summary>The processes that have a fault.</summary>
+    /// <summary>The processes that have a fault, except for <see cref="AppFaults"/>.</summary>
     public HashSet<string> Busy { get; } = [];
 
     // The spec may keep the client or the services of an app, so an app does not restart. In Akka.Cluster, it must expect that anyway.
-    private FaultKinds ForApps => FaultKinds.Pause | FaultKinds.Partition | (IsAkkaCluster ? FaultKinds.Crash | FaultKinds.Stop : 0);
+    private bool IsForApps(RandomKind kind) =>
+        kind is RandomKind.Pause or RandomKind.Partition || (IsAkkaCluster && kind is RandomKind.Crash or RandomKind.Stop);
 
     private bool IsAkkaCluster => cluster.Remoting?.Takeover > TimeSpan.Zero;
 
-    public bool CanGet(string name, FaultKinds kind) =>
-        Busy.Count < MaxAtOnce && !Busy.Contains(name)
-        && cluster.Machines.GetValueOrDefault(name) is { Running.Process.IsPaused: false } machine
-        && (machine.Disk is not null || ForApps.HasFlag(kind));
+    // An app may rightly exit if its store fails while it starts, and that would fail the run.
+    public bool CanGet(string name, RandomKind kind) =>
+        cluster.Machines.GetValueOrDefault(name) is { Running.Process.IsPaused: false } machine
+        && (kind.IsAppFault()
+            ? cluster.Machines.Values.All(each => each.Running?.App?.HasStarted != false)
+            : Busy.Count < MaxAtOnce && !Busy.Contains(name) && (machine.Disk is not null || IsForApps(kind)));
 
     public bool IsApp(string name) => cluster.Machines.GetValueOrDefault(name) is { Disk: null };
 
-    public List<string> NodesFor(FaultKinds kind) =>
+    public List<string> NodesFor(RandomKind kind) =>
         [.. (IsAkkaCluster ? cluster.Machines.Keys : cluster.Up).Where(node => CanGet(node, kind))];
 
     /// <summary>Begins the fault, and returns the action that ends it.</summary>
@@ -36,21 +40,27 @@ internal sealed class FaultTargets(SimulatedCluster cluster, SeededRandom random
             return () => { };
         switch (fault.Kind)
         {
-            case FaultKinds.Pause:
+            case RandomKind.Pause:
                 var paused = machine.Running;
                 cluster.Pause(name);
                 return () => Do(machine.Running == paused, () => cluster.Resume(name));
-            case FaultKinds.Partition:
+            case RandomKind.Partition:
                 return cluster.Network.CutOff(name, inbound: fault.Cut != Cut.Outbound, outbound: fault.Cut != Cut.Inbound);
-            case FaultKinds.MessageLoss:
+            case RandomKind.MessageLoss:
                 var loss = cluster.Network.Lose(it => ($"{it.From.Id}" == name) != ($"{it.To.Id}" == name) && random.Chance(1 / 3.0));
                 return loss.Stop + Note(name, "loses no more messages");
-            case FaultKinds.SlowDisk:
+            case RandomKind.SlowDisk:
                 cluster.DiskOf(name).Slow(SlowWrite);
                 return cluster.DiskOf(name).Heal + Note(name, "has a fast disk again");
+            case RandomKind.SlowStore:
+                return cluster.Store.BeginRandom(machine, SlowRequest) + Note(name, "has a fast store again");
+            case RandomKind.StoreOutage:
+                return cluster.Store.BeginRandom(machine, latency: null) + Note(name, "reaches the store again");
+            case RandomKind.BrokenConnection:
+                return ((IAppRemoting)cluster.Remoting!).BreakConnection(name);
             default:
-                await (fault.Kind == FaultKinds.Crash ? cluster.CrashAsync(name)
-                    : fault.Kind == FaultKinds.Stop ? cluster.StopAsync(name)
+                await (fault.Kind == RandomKind.Crash ? cluster.CrashAsync(name)
+                    : fault.Kind == RandomKind.Stop ? cluster.StopAsync(name)
                     : cluster.LosePowerAsync(name));
                 return () => Do(machine.Running is null && machine.Ended.IsCompleted, () => cluster.StartAgain(name));
         }

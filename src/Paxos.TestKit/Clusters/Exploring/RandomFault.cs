@@ -12,7 +12,7 @@ internal enum Cut
 
 /// <summary>One random fault, with all that is needed to repeat it.</summary>
 /// <param name="At">The time of its moment, since the run began.</param>
-internal sealed record RandomFault(FaultKinds Kind, string Target, TimeSpan At, TimeSpan Length, Cut Cut = Cut.Both)
+internal sealed record RandomFault(RandomKind Kind, string Target, TimeSpan At, TimeSpan Length, Cut Cut = Cut.Both)
 {
     private const string None = "none";
 
@@ -36,6 +36,10 @@ internal sealed record RandomFault(FaultKinds Kind, string Target, TimeSpan At, 
         Moment.LockChecked => $", after {Source} checked a lock",
         Moment.Logged => $", after a log line of {Source}",
         Moment.Waiting => $", while the app on {Source} waited for a timer",
+        Moment.Persisting => $", before a write of {Source} reached the store",
+        Moment.Persisted => $", after a write of {Source} was stored, but before the app learned of it",
+        Moment.Querying => $", during a query of {Source}",
+        Moment.MessageSent => $", as the app on {Source} sent a message",
         _ => "",
     };
 
@@ -53,7 +57,7 @@ internal sealed record RandomFault(FaultKinds Kind, string Target, TimeSpan At, 
 
     private static RandomFault? ParseOne(string text) =>
         text.Split(':') is [var kind, var target, var at, var length, var cut, var moment, var source, var shape]
-        && Named<FaultKinds>(kind) is { } one && int.IsPow2((int)one)
+        && Named<RandomKind>(kind) is { } one
         && Named<Cut>(cut) is { } direction && Named<Moment>(moment) is { } when
         && Time(at) is { } begin && Time(length) is { } time && ushort.TryParse(shape, CultureInfo.InvariantCulture, out var digest)
             ? new RandomFault(one, target, begin, time, direction) { Moment = when, Source = source, Shape = digest }

@@ -14,10 +14,17 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
     // After this time, the message of a call has left its process, and no answer has been sent.
     private static readonly TimeSpan InFlight = TimeSpan.FromMicroseconds(50);
 
+    // An app may wait this long before it restarts a failed actor or stream. The spec's final check must come later.
+    private static readonly TimeSpan Backoff = TimeSpan.FromSeconds(40);
+
     private readonly VirtualLoop loop = VirtualTime.Run.Loop;
     private readonly SpecRun run = cluster.Spec;
     private readonly FaultTargets targets = new(cluster, VirtualTime.Run.Loop.Random.Fork());
-    private readonly FaultKinds[] kinds = [.. Enum.GetValues<FaultKinds>().Where(kind => int.IsPow2((int)kind) && allowed.HasFlag(kind))];
+    private readonly RandomKind[] kinds = RandomKinds.In(allowed);
+
+    private readonly RandomKind[] appKinds = RandomKinds.In(
+        cluster.AppFaults ?? (cluster.Remoting is not null && allowed.HasFlag(FaultKinds.All) ? AppFaults.All : AppFaults.None));
+
     private readonly EarlySnapshots snapshots = new(cluster);
     private readonly List<RandomFault> happened = [];
     private readonly List<Task> running = [];
@@ -26,8 +33,10 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
     public void Check(TimeSpan duration)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(duration, TimeSpan.Zero);
-        if (kinds.Length == 0 || cluster.Up.Count == 0)
-            throw new ArgumentException(kinds.Length == 0 ? "Name at least one kind of fault." : "No node is up.");
+        if (kinds.Length + appKinds.Length == 0)
+            throw new ArgumentException("Name at least one kind of fault.");
+        if (cluster.Up.Count == 0)
+            throw new ArgumentException("No node is up.");
     }
 
     public async Task<IReadOnlyList<string>> RunAsync(TimeSpan duration)
@@ -41,10 +50,8 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
             cluster.Facts.Lifetimes.Add(takeover);
             cluster.Facts.LockTimeouts.Add(takeover);
         }
-        var (end, random) = (loop.Now + duration, loop.Random.Fork());
-        IFaultSource source = run.Given is { } given
-            ? new GivenFaults(given.Where(fault => fault.At >= loop.Now && allowed.HasFlag(fault.Kind)), targets)
-            : new DrawnFaults(kinds, end, targets, cluster.Facts, random);
+        var end = loop.Now + duration;
+        var sources = SourcesUntil(end, loop.Random.Fork()).ToList();
         run.OnMoment += Offer;
         for (var tick = Shortest(Tick, duration / 8); loop.Now < end && !running.Exists(fault => fault.IsFaulted);)
         {
@@ -56,6 +63,9 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
         await Task.WhenAll(running);
         WarnIfTooShort(duration);
         cluster.Network.Heal();
+        // Also if none has happened, so that a shrunk run checks at the same time.
+        if (appKinds.Length > 0)
+            await VirtualTime.DelayAsync(Backoff);
         await (cluster.Facts.Takeover() > TimeSpan.Zero ? RestartStraysAsync() : cluster.ReadyAsync());
         return happened.ConvertAll(fault => fault.Line);
 
@@ -63,7 +73,9 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
         {
             // The delay of a fault's end is rounded to milliseconds.
             var left = TimeSpan.FromMilliseconds((long)(end - loop.Now - InFlight).TotalMilliseconds);
-            if (left > TimeSpan.Zero && !loop.IsInsideWait && source.Take(seen) is { } fault)
+            if (left <= TimeSpan.Zero || loop.IsInsideWait)
+                return;
+            if (sources.Select(source => source.Take(seen)).FirstOrDefault(taken => taken is not null) is { } fault)
                 Begin(fault with { At = loop.Now, Length = Shortest(fault.Length, left) });
         }
     }
@@ -74,6 +86,19 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
 
     public Task EndAsync() => Task.CompletedTask;
 
+    private IEnumerable<IFaultSource> SourcesUntil(TimeSpan end, SeededRandom random)
+    {
+        if (run.Given is { } given)
+        {
+            yield return new GivenFaults(given.Where(it => it.At >= loop.Now && kinds.Concat(appKinds).Contains(it.Kind)), targets);
+            yield break;
+        }
+        if (kinds.Length > 0)
+            yield return new DrawnFaults(kinds, end, targets, cluster.Facts, random);
+        if (appKinds.Length > 0)
+            yield return new DrawnAppFaults(appKinds, targets, random);
+    }
+
     // In whole milliseconds, and at least one, so that the time advances.
     private static TimeSpan Shortest(TimeSpan one, TimeSpan other) =>
         Math.Max(1, (long)Math.Min(one.TotalMilliseconds, other.TotalMilliseconds)) * Millisecond;
@@ -83,7 +108,8 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
     {
         happened.Add(fault);
         run.Faults.Add(fault);
-        targets.Busy.Add(fault.Target);
+        if (!fault.Kind.IsAppFault())
+            targets.Busy.Add(fault.Target);
         var frozen = fault.Moment is Moment.AnyTime or Moment.CallSent ? null : cluster.Machines[fault.Source].Running?.Process;
         frozen = frozen?.IsPaused == false ? frozen : null;
         frozen?.Pause();
@@ -105,7 +131,8 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
         var heal = await targets.BeginAsync(fault);
         await over;
         heal();
-        targets.Busy.Remove(fault.Target);
+        if (!fault.Kind.IsAppFault())
+            targets.Busy.Remove(fault.Target);
     }
 
     // Faults in quick succession can leave nodes outside Akka.Cluster, and no app can prevent that. An operator would restart them.

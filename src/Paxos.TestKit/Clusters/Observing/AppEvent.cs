@@ -14,6 +14,10 @@ internal enum Moment
     LockChecked,
     Logged,
     Waiting,
+    Persisting,
+    Persisted,
+    Querying,
+    MessageSent,
 }
 
 /// <param name="Text">What the app did, without the outcome.</param>

@@ -1,7 +1,9 @@
+using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.Protocol.SingleDecree;
 using Paxos.TestKit.Clusters;
+using Paxos.TestKit.Network;
 
 namespace Paxos.TestKit.Tests.Clusters;
 
@@ -22,6 +24,22 @@ public sealed class SimulatedNetworkSpec
         lost.Stop();
         Assert.Equal("blue", await deciding);
         Assert.Equal(1, answers.Fired);
+    });
+
+    [Fact]
+    public Task A_message_of_the_app_can_be_lost_too() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 2);
+        var (probe, lost) = (cluster.CreateTestProbe("b"), cluster.Network.Lose<string>(from: "a", times: 1));
+        var remote = cluster.System("a").ActorSelection($"akka.tcp://paxos@b:1{probe.Ref.Path.ToStringWithoutAddress()}");
+
+        remote.Tell("first", ActorRefs.NoSender);
+        remote.Tell("second", ActorRefs.NoSender);
+
+        await probe.ExpectMsgAsync("second");
+        Assert.Equal(1, lost.Fired);
+        Assert.Throws<NotSupportedException>(() => new FaultyNetwork().Lose<string>());
+        Assert.Throws<NotSupportedException>(() => cluster.Store);
     });
 
     [Fact]

@@ -1,0 +1,26 @@
+namespace Paxos.TestKit.Clusters;
+
+/// <summary>The <see cref="FaultKinds"/> and the <see cref="AppFaults"/> together, under the same names.</summary>
+/// <remarks>They are two types, because programs have compiled in the value of <see cref="FaultKinds.All"/>.</remarks>
+internal enum RandomKind
+{
+    Crash,
+    PowerLoss,
+    Stop,
+    Pause,
+    Partition,
+    MessageLoss,
+    SlowDisk,
+    SlowStore,
+    StoreOutage,
+    BrokenConnection,
+}
+
+internal static class RandomKinds
+{
+    public static RandomKind[] In<TFlags>(TFlags flags)
+        where TFlags : struct, Enum =>
+        Array.FindAll(Enum.GetValues<RandomKind>(), kind => Enum.TryParse<TFlags>($"{kind}", out var flag) && flags.HasFlag(flag));
+
+    public static bool IsAppFault(this RandomKind kind) => kind >= RandomKind.SlowStore;
+}
