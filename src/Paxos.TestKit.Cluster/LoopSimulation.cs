@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Persistence.Query;
 using Akka.Remote;
 using Akka.Serialization;
 using Paxos.TestKit.Hosting;
@@ -35,6 +36,13 @@ internal sealed class LoopSimulation(VirtualLoop loop) : Simulation
             case (Detour.Serialize, [var message, _]):
                 RemotingOf(((Serialization)self).System)?.Wires.OnSerializing(message);
                 return null;
+            case (Detour.OpenReadJournal, [Type wanted, string id]):
+                return Clusters.SelectMany(cluster => cluster.Systems)
+                    .FirstOrDefault(each => each.TryGetExtension<PersistenceQuery>(out var queries) && queries == self) is { } owner
+                    ? ReadJournals.Open(owner, wanted, id)
+                    : null;
+            case (Detour.Query, _):
+                return Query(self, method, arguments);
             case (Detour.SerilogEvent, [{ } entry]):
                 serilog.OnEvent(entry, Process);
                 return null;
@@ -45,4 +53,18 @@ internal sealed class LoopSimulation(VirtualLoop loop) : Simulation
 
     private static RealRemoting? RemotingOf(ActorSystem? system) =>
         (system?.Scheduler as VirtualScheduler)?.Owner.Network.Remoting as RealRemoting;
+
+    private object? Query(object journal, string method, object?[] arguments)
+    {
+        try
+        {
+            return ReadJournals.Query(journal, method, arguments);
+        }
+        catch (NotSupportedException e)
+        {
+            // The actor's supervisor would hide it, and the spec would pass without its projection.
+            loop.Fail(e);
+            throw;
+        }
+    }
 }
