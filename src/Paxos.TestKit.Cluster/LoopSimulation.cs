@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Actor.Internal;
 using Akka.Persistence.Query;
 using Akka.Remote;
 using Akka.Serialization;
@@ -35,6 +36,9 @@ internal sealed class LoopSimulation(VirtualLoop loop) : Simulation
                 return RemotingOf(system)?.Traffic.TrySend(system, receiver, message, (IActorRef?)sender) == true ? true : null;
             case (Detour.Serialize, [var message, _]):
                 RemotingOf(((Serialization)self).System)?.Wires.OnSerializing(message);
+                return null;
+            case (Detour.ActorStart, _) when InternalCurrentActorCellKeeper.Current is { } cell:
+                RemotingOf(cell.System)?.Changes.OnActorStart(cell);
                 return null;
             case (Detour.OpenReadJournal, [Type wanted, string id]):
                 return Clusters.SelectMany(cluster => cluster.Systems)

@@ -16,6 +16,8 @@ internal sealed class RealRemoting(VirtualRun run, VirtualNetwork network) : IAp
 
     public AppTraffic Traffic => field ??= new(Cluster.Spec, Wires, run.Events);
 
+    public ClusterChanges Changes => field ??= new(Cluster);
+
     /// <summary>The systems that have started, and have not terminated long ago.</summary>
     public List<ActorSystem> Systems { get; } = [];
 

@@ -37,6 +37,9 @@ internal sealed class SpecRun
 
     public HashSet<CoveredEvent> Required { get; } = [];
 
+    /// <summary>Null: the run has no Akka.Cluster.</summary>
+    public Dictionary<ClusterChange, int>? ClusterChanges { get; set; }
+
     /// <summary>Gets the moments of the app.</summary>
     public Action<AppEvent>? OnMoment { get; set; }
 
@@ -78,6 +81,12 @@ internal sealed class SpecRun
     {
         Tracer?.Invoke(call);
         return Story.Add(call, isNotable ? LineKind.Notable : LineKind.Routine);
+    }
+
+    public void OnClusterChange(RunEvent change)
+    {
+        Tracer?.Invoke(change);
+        Story.Add(change, LineKind.ClusterChange);
     }
 
     // The kit cannot see the app's calls for its fakes, but most of them wait for a short time.

@@ -1,5 +1,13 @@
 namespace Paxos.TestKit.Clusters;
 
+/// <summary>Not in <see cref="CoveredEvent"/>, because a spec without Akka.Cluster may require all values of that.</summary>
+internal enum ClusterChange
+{
+    Downing,
+    SingletonMove,
+    ShardMove,
+}
+
 /// <summary>Adds up what the passed runs of a spec have covered.</summary>
 internal sealed class Coverage
 {
@@ -9,6 +17,12 @@ internal sealed class Coverage
         (CoveredEvent.ExpiredLock, "expired locks"), (CoveredEvent.Restart, "restarts"),
     ];
 
+    private static readonly (ClusterChange Change, string Name)[] ClusterNames =
+    [
+        (ClusterChange.Downing, "downings"), (ClusterChange.SingletonMove, "singleton moves"), (ClusterChange.ShardMove, "shard moves"),
+    ];
+
+    private readonly List<Dictionary<ClusterChange, int>> clusterRuns = [];
     private readonly Dictionary<CoveredEvent, int> counts = Names.ToDictionary(each => each.Event, _ => 0);
     private readonly SortedSet<CoveredEvent> required = [];
     private readonly SortedSet<string> warnings = new(StringComparer.Ordinal);
@@ -20,13 +34,19 @@ internal sealed class Coverage
     public IReadOnlyList<CoveredEvent> Missing => [.. required.Where(what => counts[what] == 0)];
 
     public IEnumerable<string> Lines => warnings.Select(warning => $"Warning: {warning}").Prepend(
-        $"Seeds passed: {seeds}. Random faults: {faults}{string.Concat(Names.Select(it => $", {it.Name}: {counts[it.Event]}"))}.");
+        $"Seeds passed: {seeds}. Random faults: {faults}{string.Concat(Names.Select(it => $", {it.Name}: {counts[it.Event]}"))}."
+        + (clusterRuns.Count == 0 ? "" : $" Akka.Cluster's {string.Join(", ", ClusterCounts)}."));
+
+    private IEnumerable<string> ClusterCounts =>
+        ClusterNames.Select(it => $"{it.Name}: {clusterRuns.Sum(run => run.GetValueOrDefault(it.Change))}");
 
     public void Add(SpecRun run)
     {
         (seeds, faults, HasExplored) = (seeds + 1, faults + run.Faults.Count, HasExplored || run.HasExplored);
         foreach (var (what, _) in Names)
             counts[what] += run.CountOf(what);
+        if (run.ClusterChanges is { } changes)
+            clusterRuns.Add(changes);
         required.UnionWith(run.Required);
         warnings.UnionWith(run.Warnings);
     }

@@ -17,6 +17,9 @@ internal enum LineKind
     /// <summary>The beginning or the end of a fault.</summary>
     Fault,
 
+    /// <summary>A downing, or the move of a singleton or a shard.</summary>
+    ClusterChange,
+
     /// <summary>A warning of Paxos or Akka.NET.</summary>
     Library,
 }
@@ -108,6 +111,8 @@ internal sealed partial class Story
             .. faults.TakeLast(FaultsWithContext).SelectMany(Around),
             .. Samples(LineKind.Notable, NotablesWithContext).SelectMany(Around),
             .. Samples(LineKind.Logged, MaxLogged),
+            // Many shards move at once, and must not hide the other changes.
+            .. Find(line => line.Kind == LineKind.ClusterChange).GroupBy(at => WordingOf(all[at])).SelectMany(same => same.TakeLast(Last)),
             .. Enumerable.Range(all.Count - Last, Last),
         ];
 
