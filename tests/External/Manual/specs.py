@@ -59,7 +59,7 @@ def run_cluster_spec(page: Page, account: Account, terminal: Terminal) -> None:
         terminal.run(command)
     write(page.blocks('csharp'), terminal.folder)
     printed = terminal.run(Command('dotnet test'))
-    terminal.check(re.search(r'Passed: +2,', printed), "the spec and the template's test pass", printed)
+    terminal.check(re.search(r'Passed: +3,', printed), "the specs and the template's test pass", printed)
 
 
 def write(examples: list[str], project: Path) -> None:

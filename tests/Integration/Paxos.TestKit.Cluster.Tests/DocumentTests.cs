@@ -2,9 +2,11 @@ namespace Paxos.TestKit.AkkaCluster.Tests;
 
 public sealed class DocumentTests
 {
-    [Fact]
-    public void The_guide_shows_the_spec_as_it_stands() => Assert.Contains(
-        Read("tests/Integration/Paxos.TestKit.Cluster.Tests/SingletonSpec.cs"),
+    [Theory]
+    [InlineData(nameof(CartSpec))]
+    [InlineData(nameof(SingletonSpec))]
+    public void The_guide_shows_the_spec_as_it_stands(string spec) => Assert.Contains(
+        Read($"tests/Integration/Paxos.TestKit.Cluster.Tests/{spec}.cs"),
         Read("docs/guide/test-akka-cluster.md"),
         StringComparison.Ordinal);
 

@@ -61,7 +61,7 @@ public sealed class ClusterPackageTests(Packages packages)
     {
         var (app, tests) = (Folder("App"), Folder("Tests"));
         var spec = (await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "guide", "test-akka-cluster.md")))
-            .Split("```csharp\n")[1].Split("```")[0]
+            .Split("```csharp\n")[^1].Split("```")[0]
             .Replace("Assert.NotEqual(", $"{Record}\nAssert.NotEqual(", StringComparison.Ordinal);
         await File.WriteAllTextAsync(Path.Combine(app, "Program.cs"), App);
         await File.WriteAllTextAsync(Path.Combine(tests, "Spec.cs"), $"using Xunit;\n{spec}");
