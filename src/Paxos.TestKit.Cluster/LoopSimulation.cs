@@ -12,6 +12,7 @@ namespace Paxos.TestKit.AkkaCluster;
 internal sealed class LoopSimulation(VirtualLoop loop) : Simulation
 {
     private readonly SerilogEvents serilog = new();
+    private long asks;
 
     public override TimeProvider Clock => Process.Clock;
 
@@ -40,6 +41,9 @@ internal sealed class LoopSimulation(VirtualLoop loop) : Simulation
             case (Detour.ActorStart, _) when InternalCurrentActorCellKeeper.Current is { } cell:
                 RemotingOf(cell.System)?.Changes.OnActorStart(cell);
                 return null;
+            // Akka.NET counts from 1 in each process, so a late answer could complete an unrelated Ask after a quick restart.
+            case (Detour.PathOfAsk, _):
+                return ((LocalActorRefProvider)self).RootPath / "temp" / $"ask{++asks}";
             case (Detour.OpenReadJournal, [Type wanted, string id]):
                 return Clusters.SelectMany(cluster => cluster.Systems)
                     .FirstOrDefault(each => each.TryGetExtension<PersistenceQuery>(out var queries) && queries == self) is { } owner

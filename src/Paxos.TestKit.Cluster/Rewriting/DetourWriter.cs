@@ -34,6 +34,7 @@ internal static class DetourWriter
         ("Akka.Remote.RemoteActorRef", "TellInternal", 2) => Detour.RemoteTell,
         ("Akka.Serialization.Serialization", "FindSerializerFor", 2) => Detour.Serialize,
         ("Akka.Actor.ActorBase", "AroundPreStart", 0) => Detour.ActorStart,
+        ("Akka.Actor.LocalActorRefProvider", "TempPath", 0) => Detour.PathOfAsk,
         ("Akka.Persistence.Query.PersistenceQuery", "ReadJournalFor", 2) => Detour.OpenReadJournal,
         ("Serilog.Core.Logger", "Dispatch", 1) => Detour.SerilogEvent,
         _ when IsQuery(method) => Detour.Query,

@@ -6,6 +6,7 @@ internal enum Detour
     RemoteTell,
     Serialize,
     ActorStart,
+    PathOfAsk,
     OpenReadJournal,
     Query,
     SerilogEvent,

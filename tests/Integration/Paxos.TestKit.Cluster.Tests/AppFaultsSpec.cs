@@ -72,8 +72,22 @@ public sealed class AppFaultsSpec
         Assert.Throws<ArgumentException>(() => network.Lose<Stock>(group: "default"));
     });
 
-    [Theory]
+    [Fact]
     [Trait("Tier", "ci")]
+    public Task A_new_process_does_not_reuse_the_paths_of_asks() => RunAsync(nodes: 1, async (_, cluster) =>
+    {
+        var before = Paths();
+
+        await cluster.RestartAsync("a");
+
+        Assert.Empty(before.Intersect(Paths()));
+
+        List<string> Paths() =>
+            [.. Enumerable.Range(0, 100).Select(_ => ((ExtendedActorSystem)cluster.System("a")).Provider.TempPath().Name)];
+    });
+
+    [Theory]
+    [Trait("Tier", "nightly")]
     [InlineData(FaultKinds.All, null, true)]
     [InlineData(FaultKinds.All, AppFaults.None, false)]
     [InlineData(FaultKinds.SlowDisk | FaultKinds.MessageLoss, null, false)]
@@ -84,7 +98,7 @@ public sealed class AppFaultsSpec
             await app.StockAsync("a", parcel: 0);
             cluster.AppFaults = ofApp;
 
-            var load = await cluster.ExploreAsync(kinds, 10 * Second, (node, parcel) => app.StockAsync(node, parcel));
+            var load = await cluster.ExploreAsync(kinds, 30 * Second, (node, parcel) => app.StockAsync(node, parcel));
 
             Assert.Equal(areDrawn, load.Faults.Any(line => Enum.GetNames<AppFaults>().Any(line.Contains)));
         });
