@@ -16,6 +16,8 @@ namespace Paxos.TestKit.Hosting;
 internal sealed class VirtualHost(Action<IHostApplicationBuilder> configure, Action<AkkaConfigurationBuilder>? onConfigured = null)
     : IVirtualApp, IHostLifetime
 {
+    private static readonly TimeSpan ExitAfterOutage = TimeSpan.FromSeconds(5);
+
     private readonly TaskCompletionSource stopping = new();
     private readonly TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IHost host = null!;
@@ -81,13 +83,18 @@ internal sealed class VirtualHost(Action<IHostApplicationBuilder> configure, Act
         catch (Exception) when (WasRemoved())
         {
         }
+        // An app may leave such a failure to its service manager.
+        catch (Exception e) when (owner.Process.Loop.Now - owner.Process.StoreFailedAt < ExitAfterOutage)
+        {
+            owner.Exit!($"its store has failed. {e.GetType().Name}: {e.Message}");
+        }
         catch (Exception e)
         {
             owner.Process.Loop.Fail(new SpecFailedException($"The app on {owner.Name} has exited. {e.GetType().Name}: {e.Message}", e));
         }
         stopped.SetResult();
         if (WasRemoved())
-            owner.Exit!();
+            owner.Exit!("Akka.Cluster has removed it");
 
         bool WasRemoved() => owner.Network.Remoting?.WasRemoved(owner.System) == true;
     }

@@ -8,6 +8,9 @@ public sealed class SharedStore
 {
     private static readonly TimeSpan Hop = TimeSpan.FromMicroseconds(500);
 
+    // An actor without a backoff would otherwise restart a thousand times a second.
+    private static readonly TimeSpan FailAfter = TimeSpan.FromMilliseconds(50);
+
     private readonly SimulatedCluster cluster;
     private readonly VirtualRun run = VirtualTime.Run;
     private readonly SeededRandom random = VirtualTime.Run.Loop.Random.Fork();
@@ -80,7 +83,8 @@ public sealed class SharedStore
     internal Task<T> RunAsync<T>(StoreRequest request, Func<T> work)
     {
         var answer = RunAfterAsync(lastRequests.GetValueOrDefault((request.Process, request.Id), Task.CompletedTask), request, work);
-        lastRequests[(request.Process, request.Id)] = answer;
+        if (request.Id is not "")
+            lastRequests[(request.Process, request.Id)] = answer;
         return answer;
     }
 
@@ -117,7 +121,9 @@ public sealed class SharedStore
             throw new OperationCanceledException("The process has died.");
         if (!faults.Exists(fault => fault.Latency is null && fault.Hits(request)))
             return;
+        await DelayAsync(request.Process, FailAfter).ConfigureAwait(false);
         Failures++;
+        request.Process.StoreFailedAt = run.Loop.Now;
         throw new TimeoutException("The shared store is unavailable.");
     }
 
@@ -136,16 +142,19 @@ public sealed class SharedStore
     {
         if (request.Id is "" && moment == Moment.Persisting && IsOfRunningApp(request))
             cluster.Spec.Offer(new AppEvent(request.Process.Name, Moment.Querying, "query"));
-        if (request.Event is null || !IsOfRunningApp(request))
+        if (request.Written is [] || !IsOfRunningApp(request))
             return;
         onWrite?.Invoke(request, moment);
-        cluster.Spec.Offer(new AppEvent(request.Process.Name, moment, request.Event.GetType().Name));
+        cluster.Spec.Offer(new AppEvent(request.Process.Name, moment, request.Written[0].GetType().Name));
     }
 
     private void Tell(StoreRequest request, string outcome, bool isNotable)
     {
-        if (request is { IsOfApp: true, Event: not null })
-            cluster.Spec.OnCall(new RunEvent(run.Loop.Now, request.Process.Name, null, $"{request.Text} → {outcome}"), isNotable);
+        foreach (var each in request.IsOfApp ? request.Written : [])
+        {
+            var text = $"'{request.Id}' persists {EventChart.Say(each)} → {outcome}";
+            cluster.Spec.OnCall(new RunEvent(run.Loop.Now, request.Process.Name, null, text), isNotable);
+        }
     }
 
     private void Begin(string? name, TimeSpan? latency, string note)
@@ -165,11 +174,9 @@ public sealed class SharedStore
 }
 
 /// <param name="Id">The persistence id. Empty: the request is a query.</param>
-/// <param name="Event">The snapshot or the first event of a write, or null.</param>
-internal sealed record StoreRequest(VirtualProcess Process, string Id, object? Event = null)
+/// <param name="Written">The events or the snapshot. Empty: the request reads or deletes.</param>
+internal sealed record StoreRequest(VirtualProcess Process, string Id, IReadOnlyList<object> Written)
 {
     /// <summary>False for the state of Akka.Cluster.Sharding itself.</summary>
     public bool IsOfApp => Id.Split('/') is not (["", "system", _, _, "singleton", "coordinator"] or ["", "sharding", ..]);
-
-    public string Text => $"'{Id}' persists {EventChart.Say(Event!)}";
 }

@@ -36,7 +36,7 @@ internal sealed class VirtualCluster : IRunPart
     /// <summary>Makes the observer for each start of a node or an app.</summary>
     public Func<VirtualProcess, IAppObserver>? NewObserver { get; init; }
 
-    /// <summary>Called when a process has exited by itself, because Akka.Cluster has removed it.</summary>
+    /// <summary>Called when a process has exited by itself, because Akka.Cluster has removed it or its store has failed.</summary>
     public Action<Machine>? OnRemoved { get; init; }
 
     /// <summary>By name, in order.</summary>
@@ -137,7 +137,7 @@ internal sealed class VirtualCluster : IRunPart
     private T Start<T>(Machine machine, string name, Config settings, PaxosSetup setup, Func<ActorSystem, T> extension)
     {
         var system = machine.Running = NewSystem(machine, NewObserver);
-        system.Exit = () => OnExit(machine, system);
+        system.Exit = reason => OnExit(machine, system, reason);
         run.Events.Note(machine.Name, "starts");
         try
         {
@@ -156,11 +156,11 @@ internal sealed class VirtualCluster : IRunPart
         }
     }
 
-    private void OnExit(Machine machine, VirtualSystem system)
+    private void OnExit(Machine machine, VirtualSystem system, string reason)
     {
         if (machine.Running != system)
             return;
-        machine.Ended = KillAsync(machine, "exits, because Akka.Cluster has removed it", isNoticed: true);
+        machine.Ended = KillAsync(machine, $"exits, because {reason}", isNoticed: true);
         OnRemoved?.Invoke(machine);
     }
 

@@ -19,6 +19,8 @@ internal sealed class Load(SimulatedCluster cluster, Func<string, int, Task> ope
     private readonly SeededRandom random = VirtualTime.Run.Loop.Random.Fork();
     private readonly List<LoadCall> calls = [];
 
+    private int StoreFailures => cluster.Remoting is null ? 0 : cluster.Store.Failures;
+
     public async Task<IReadOnlyList<LoadCall>> RunAsync(IEnumerable<Machine> callers, TimeSpan duration)
     {
         var end = VirtualTime.Elapsed + duration;
@@ -38,6 +40,9 @@ internal sealed class Load(SimulatedCluster cluster, Func<string, int, Task> ope
         _ => OutcomeOf(error.InnerException),
     };
 
+    private static bool IsAssertion(Exception error) => error is SpecFailedException
+        || error.GetType() is { Namespace: "Xunit.Sdk" } || error.GetType().Name.Contains("Assert", StringComparison.Ordinal);
+
     private async Task CallAlwaysAsync(Machine machine, TimeSpan end)
     {
         List<Task> open = [];
@@ -56,7 +61,7 @@ internal sealed class Load(SimulatedCluster cluster, Func<string, int, Task> ope
     private async Task CallAsync(Machine machine, VirtualSystem system, TimeSpan deadline)
     {
         var call = new LoadCall(machine.Name, ++cluster.Spec.LastCall, LoadOutcome.Unknown, Error: null);
-        var index = calls.Count;
+        var (index, storeFailures) = (calls.Count, StoreFailures);
         calls.Add(call);
         var (hasWritten, isCounted) = (new StrongBox<bool>(), new StrongBox<bool>());
         var task = system.Process.RunAppAsync(() =>
@@ -82,7 +87,12 @@ internal sealed class Load(SimulatedCluster cluster, Func<string, int, Task> ope
         {
             // A process that is stopping takes its services away from the operation.
             var isEnding = machine.Running != system && e is ObjectDisposedException or ArgumentException or InvalidOperationException;
-            if (OutcomeOf(e) is null && !isEnding)
+            // An app may answer a failed write with an error of its own.
+            if (OutcomeOf(e) is null && !isEnding && StoreFailures > storeFailures && !IsAssertion(e))
+            {
+                cluster.Spec.Warnings.Add($"Calls that threw {e.GetType().Name} in an outage of the store count as unknown.");
+            }
+            else if (OutcomeOf(e) is null && !isEnding)
             {
                 system.Process.Loop.Fail(e);
                 return;

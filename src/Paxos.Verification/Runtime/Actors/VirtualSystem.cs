@@ -69,8 +69,8 @@ internal sealed class VirtualSystem
     /// <summary>Null: the process has only an actor system.</summary>
     public IVirtualApp? App { get; private set; }
 
-    /// <summary>Set by the cluster. Ends the process after its app has exited by itself.</summary>
-    public Action? Exit { get; set; }
+    /// <summary>Set by the cluster. Ends the process after its app has exited by itself, for the given reason.</summary>
+    public Action<string>? Exit { get; set; }
 
     /// <summary>Returns the settings with all that puts the system into the simulation.</summary>
     public Config Adapt(Config settings) =>

@@ -39,6 +39,9 @@ internal sealed class VirtualProcess
     /// <summary>Writes to the log of its machine. Null: it has none.</summary>
     public Action<LogEvent>? Log { get; set; }
 
+    /// <summary>When an outage of the shared store has last failed one of its requests, or null.</summary>
+    public TimeSpan? StoreFailedAt { get; set; }
+
     public bool IsPaused => deferred is not null;
 
     /// <summary>A dead process reaches neither the network nor its disk. Its actors still run until they have stopped.</summary>
