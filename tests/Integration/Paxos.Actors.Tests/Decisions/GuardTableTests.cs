@@ -101,10 +101,35 @@ public sealed class GuardTableTests : IDisposable
         Assert.True(Passes(store, Name("sparse number", 0, perDay: 1)));
     }
 
-    [Fact]
-    public void One_name_in_the_far_future_does_not_excuse_a_future_bound()
+    [Theory]
+    [InlineData("number")]
+    [InlineData("date")]
+    [InlineData("UUIDv7")]
+    public void A_bound_that_closes_another_series_is_refused(string kind)
     {
-        using var store = Filled([.. Enumerable.Range(0, 300).Select(day => Name("date", day, perDay: 1)), "x/2099-12-31"]);
+        using var store = Filled([.. Enumerable.Range(0, 120).Select(number => In(number < 60 ? "eu" : "us", number % 60))]);
+
+        Assert.False(Passes(store, In("us", 30)));
+
+        string In(string region, int number) => Name(kind, number, perDay: 1).Insert(2, $"{region}_");
+    }
+
+    [Fact]
+    public void One_early_name_does_not_make_batches_look_random()
+    {
+        using var store = Filled([In(2), .. Enumerable.Range(150, 300).Select(number => In(number / 150))]);
+
+        Assert.True(Passes(store, "x/0002-00000000"));
+
+        string In(int batch) => $"x/{batch:D4}-{random.GetHexString(8, lowercase: true)}";
+    }
+
+    [Theory]
+    [InlineData("x/2027-12-01")]
+    [InlineData("x/2099-12-31")]
+    public void One_name_in_the_future_does_not_excuse_a_future_bound(string outlier)
+    {
+        using var store = Filled([.. Enumerable.Range(0, 300).Select(day => Name("date", day, perDay: 1)), outlier]);
 
         Assert.False(Passes(store, "x/2027-11-01"));
     }

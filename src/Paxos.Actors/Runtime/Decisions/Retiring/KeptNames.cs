@@ -6,12 +6,14 @@ using Paxos.Protocol.SingleDecree;
 namespace Paxos.Actors.SingleDecree;
 
 /// <summary>Tells from a sample of the names above a bound whether they are times, counters or random ids.</summary>
-internal sealed partial class KeptNames(RetiredRange range)
+internal sealed class KeptNames(RetiredRange range)
 {
     private const int MaxSample = 2000;
     private const int MaxRead = 1_000_000;
     private const int MaxDaysAfterBound = 100;
     private const int MinFirstCharacters = 8;
+    private const int OutliersDivisor = 10;
+    private const StringComparison IgnoreCase = StringComparison.OrdinalIgnoreCase;
     private const int UuidLength = 32;
     private const int UuidLengthWithDashes = 36;
     private const int UuidTimeDigits = 12;
@@ -27,6 +29,9 @@ internal sealed partial class KeptNames(RetiredRange range)
     // Fewer than this fraction of random hexadecimal ids look like a UUIDv7 by chance.
     private const int TimesDivisor = 25;
 
+    // A day or a month in the last segment, such as 2026-11-30, 20261130 or 2026-11.
+    private static readonly Regex Date = new("(?<![0-9a-f])(20[0-9]{2}-[01][0-9](-[0-3][0-9])?|20[0-9]{6})(?![0-9a-f]|.*/)");
+
     // Each name is cut to the length of the bound, and has the position of its first arrival.
     private readonly SortedDictionary<string, ulong> arrivals = new(StringComparer.Ordinal);
 
@@ -41,8 +46,13 @@ internal sealed partial class KeptNames(RetiredRange range)
     /// <summary>True if further names would not change the findings.</summary>
     public bool HasFullSample { get; private set; }
 
-    /// <summary>The lowest position in the sample.</summary>
-    public ulong FirstArrival => arrivals.Values.Min();
+    /// <summary>A low position of the sample, on which a few outliers have no effect.</summary>
+    public ulong EarlyArrival => arrivals.Values.Order().ElementAt(arrivals.Count / OutliersDivisor);
+
+    /// <summary>The text of the bound before its time or its number.</summary>
+    public string Stem => UuidOf(Bound) is { } id ? Bound[..^(Bound.EndsWith($"{id}", IgnoreCase) ? UuidLengthWithDashes : UuidLength)]
+        : Date.Match(Bound) is { Success: true } date ? Bound[..date.Index]
+        : Bound[..(Bound.AsSpan().LastIndexOfAnyExceptInRange('0', '9') + 1)];
 
     /// <summary>True if the names have times, and go on for at least a day after the bound. A far outlier does not count.</summary>
     public bool ReachLaterDay => CountWithTimes > arrivals.Count / 2
@@ -66,10 +76,6 @@ internal sealed partial class KeptNames(RetiredRange range)
 
     private bool AreDense => arrivals.Keys.Zip(arrivals.Keys.Skip(1), (one, next) => one.AsSpan().CommonPrefixLength(next))
         .Count(shared => shared >= Bound.Length - CounterDigits) > arrivals.Count / 2;
-
-    // A day or a month in the last segment, such as 2026-11-30, 20261130 or 2026-11.
-    [GeneratedRegex("(?<![0-9a-f])(20[0-9]{2}-[01][0-9](-[0-3][0-9])?|20[0-9]{6})(?![0-9a-f]|.*/)")]
-    private static partial Regex Date { get; }
 
     public void Add(IndexedName name)
     {

@@ -14,6 +14,9 @@ internal sealed class RangeSurvey
 {
     private const int ProtectedNewest = 100;
 
+    // One name alone may be an outlier in the future.
+    private const int ProtectedTimes = 2;
+
     // Of fewer than 2,000 counters, this fraction is protected, so that a job can keep the last 30 of a year.
     private const int CountersDivisor = 20;
     private const int FewestProtectedCounters = 5;
@@ -33,6 +36,7 @@ internal sealed class RangeSurvey
     private IndexedName newest;
     private long covered, newer;
     private double coveredPositions;
+    private string? lowest;
 
     /// <param name="ofVoters">Names above the bound. Those that this node lacks count as the newest.</param>
     public RangeSurvey(KnownValues known, RetiredRange range, bool isForced, RangeLimit limit, IEnumerable<string>? ofVoters = null)
@@ -70,7 +74,7 @@ internal sealed class RangeSurvey
     public Decision.Retirement Result() =>
         new(range.Prefix, range.Below, covered, newest.Name, overLimit ?? (isGuarded ? Slip() : null));
 
-    private double MeanCoveredPosition => coveredPositions / covered;
+    private double MeanCoveredPosition => coveredPositions / Math.Max(covered, 1);
 
     // Only the guard needs the names above the bound.
     private bool IsDoneAt(string next) => range.EndsBefore(next)
@@ -84,6 +88,7 @@ internal sealed class RangeSurvey
         if (range.Covers(name.Name))
         {
             (covered, newest) = (covered + 1, name.Position > newest.Position ? name : newest);
+            lowest = lowest is null || string.CompareOrdinal(name.Name, lowest) < 0 ? name.Name : lowest;
             coveredPositions += name.Position;
         }
         else if (range.HasFormOfBound(name.Name))
@@ -97,7 +102,9 @@ internal sealed class RangeSurvey
     private long Protected(long all)
     {
         var usual = Math.Clamp(all / 2, 1, ProtectedNewest);
-        return kept.ReachLaterDay ? 1
+        // The bound us-0040 also closes all of eu-, whatever the numbers say.
+        return lowest?.StartsWith(kept.Stem, StringComparison.Ordinal) == false ? usual
+            : kept.ReachLaterDay ? Math.Min(usual, ProtectedTimes)
             : kept.AreCounters ? Math.Min(usual, Math.Max(all / CountersDivisor, FewestProtectedCounters))
             : usual;
     }
@@ -113,7 +120,7 @@ internal sealed class RangeSurvey
                 + $"So the range would close only names that may be needed later. {Force}";
         }
         // Batches may each be in no order. Their covered names are older than all kept ones, unlike random ids.
-        if (kept.AreOtherUuids || (kept.AreUnordered && (covered == 0 ? kept.AreSpread : MeanCoveredPosition >= kept.FirstArrival)))
+        if (kept.AreOtherUuids || (kept.AreUnordered && (kept.AreSpread || MeanCoveredPosition >= kept.EarlyArrival)))
         {
             var finding = kept.AreOtherUuids ? "have UUIDs without a time, but the bound is a UUIDv7" : "have not arrived in their order";
             return $"The names under '{range.Prefix}' {finding}. They may not grow with time, so the range would also close future names. "
