@@ -50,7 +50,8 @@ internal sealed class Acceptor(NodeId self, LogOptions options) : IJournaledRole
                 break;
             case Confirm m:
                 // The answer is true even if the promise is not durable yet, so it need not wait for the write.
-                effects.SendNow(from, m.Ballot == promised ? new Confirmed(m.Ballot, m.Round) : new Nack(m.Ballot, promised));
+                // A lower promise confirms too. An acceptor that has missed the election promises only with the next write.
+                effects.SendNow(from, m.Ballot >= promised ? new Confirmed(m.Ballot, m.Round) : new Nack(m.Ballot, promised));
                 break;
             case Vouch m when from == self:
                 effects.SendNow(m.Leader, new ConfirmRead(m.Id) { Vouched = promised });

@@ -86,7 +86,7 @@ public sealed record Learned(ulong Through, bool IsInMemory = false) : Message
     public void Deconstruct(out ulong Through) => Through = this.Through;
 }
 
-/// <summary>Leader to acceptors. Asks whether this ballot is still the highest promised one, for a round of reads.</summary>
+/// <summary>Leader to acceptors. Asks whether no higher ballot has been promised, for a round of reads.</summary>
 public sealed record Confirm(Ballot Ballot, ulong Round) : Message
 {
     public override string ToString() => $"Confirm({Ballot}, {Round})";

@@ -17,6 +17,25 @@ public sealed class ShortReadSpec
     });
 
     [Theory]
+    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [Trait("Tier", "ci")]
+    public Task Reads_need_no_write_after_a_voter_has_missed_the_election(string protocol) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(protocol);
+        var absent = await cluster.LeaderAsync();
+        await cluster.CrashAsync(absent);
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(35));
+        var leader = await cluster.LeaderAsync();
+        cluster.Start(absent);
+        await cluster.ReadyAsync();
+
+        await cluster.CrashAsync(cluster.Others(leader).Single(node => node != absent));
+
+        foreach (var node in cluster.Up)
+            Assert.Null(await cluster[node].Registers.ReadAsync("k"));
+    });
+
+    [Theory]
     [InlineData("paxos", "lost vouching")]
     [InlineData("raft", "lost vouching")]
     [InlineData("paxos", "follower's journal")]

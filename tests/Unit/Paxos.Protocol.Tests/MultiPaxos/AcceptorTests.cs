@@ -24,7 +24,7 @@ public sealed class AcceptorTests
         Assert.Equal(["at once Nack(1.a, promised 2.b) to a"], On(Three.A, new Prepare(OneA, 1)));
         Assert.Equal(["at once Nack(1.a, promised 2.b) to a"], On(Three.A, new Accept(OneA, 7, Red, 1, 0)));
         Assert.Equal(["at once Nack(1.a, promised 2.b) to a"], On(Three.A, new Confirm(OneA, 3)));
-        Assert.Equal(["at once Nack(3.a, promised 2.b) to a"], On(Three.A, new Confirm(ThreeA, 3)));
+        Assert.Equal(["at once Confirmed(3.a, 3) to a"], On(Three.A, new Confirm(ThreeA, 3)));
         Assert.Equal(["at once Confirmed(2.b, 3) to b"], On(Three.B, new Confirm(TwoB, 3)));
     }
 

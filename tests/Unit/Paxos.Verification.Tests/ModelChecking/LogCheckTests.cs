@@ -55,7 +55,7 @@ public sealed class LogCheckTests(ITestOutputHelper output)
             new LogCheckOptions { Protocol = protocol, Slots = 3, Crashes = 0, HasFirstRules = true }, states, depth);
 
     [Theory]
-    [InlineData("paxos", 2, 0, 0, 114_889, 23)]
+    [InlineData("paxos", 2, 0, 0, 94_281, 23)]
     [InlineData("raft", 2, 1, 0, 257_770, 27)]
     [Trait("Tier", "ci")]
     public void A_read_for_which_a_follower_vouches_is_linearizable(
@@ -66,7 +66,7 @@ public sealed class LogCheckTests(ITestOutputHelper output)
             depth);
 
     [Theory]
-    [InlineData("paxos", 0, 105_621, 23)]
+    [InlineData("paxos", 0, 94_281, 23)]
     [InlineData("raft", 1, 232_130, 27)]
     [Trait("Tier", "ci")]
     public void A_read_with_two_messages_is_linearizable(string protocol, int crashes, int states, int depth) =>
@@ -74,8 +74,8 @@ public sealed class LogCheckTests(ITestOutputHelper output)
             LogCheckOptions.For(protocol) with { Reads = 2, Slots = 2, Crashes = crashes }, states, depth);
 
     [Theory]
-    [InlineData(2, 1, 0, 2_986_287, 27)]
-    [InlineData(4, 0, 1, 4_722_672, 35)]
+    [InlineData(2, 1, 0, 2_266_333, 27)]
+    [InlineData(4, 0, 1, 3_461_762, 35)]
     [Trait("Tier", "nightly")]
     public void That_read_is_linearizable_after_a_crash_or_a_change_of_voters(int slots, int crashes, int changes, int states, int depth) =>
         A_read_for_which_a_follower_vouches_is_linearizable("paxos", slots, crashes, changes, states, depth);
