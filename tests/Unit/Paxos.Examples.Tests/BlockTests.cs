@@ -56,7 +56,7 @@ public sealed partial class BlockTests
     private static string[] ContextOf(string page) => page switch
     {
         "README.md" => ["global using Xunit; global using Paxos.Protocol.SingleDecree; global using Paxos.TestKit.Clusters;"],
-        "docs/guide/hosting.md" => [Manual.Blocks("docs/guide/app.md").Single(block => block.Contains("class Stock("))],
+        "docs/guide/hosting.md" or "docs/guide/app.md" => [Manual.Blocks("docs/guide/state-machines.md")[0]],
         "docs/guide/changes.md" => ["global using Xunit;", Manual.Read("tests/Integration/Paxos.TestKit.Tests/Changes/Old/Stock.cs")],
         "docs/guide/testkit.md" => ["global using Xunit;", .. OrderService],
         "docs/guide/test-akka-cluster.md" or "src/Paxos.TestKit/README.md" => ["global using Xunit;"],

@@ -53,9 +53,9 @@ public sealed class ReadmeTests
     [Fact]
     public void The_examples_for_apps_compile()
     {
-        var blocks = Manual.Blocks("docs/guide/app.md");
-        AssertCompiles(blocks[1], Program(blocks[0], blocks[^1]));
-        AssertCompiles(blocks[1], Program("CancellationToken ct = default;\nvar config = ConfigurationFactory.Empty;", blocks[2]));
+        var (blocks, machine) = (Manual.Blocks("docs/guide/app.md"), Manual.Blocks("docs/guide/state-machines.md"));
+        AssertCompiles(machine[0], Program(blocks[0], blocks[^1]));
+        AssertCompiles(machine[0], Program("CancellationToken ct = default;\nvar config = ConfigurationFactory.Empty;", machine[1]));
     }
 
     // The other examples of this page are files in Paxos.TestKit.Tests.
