@@ -12,6 +12,7 @@ namespace Paxos.Conventions.Tests;
 public sealed partial class LinkTests
 {
     private const string IndexPage = "docs/README.md";
+    private const string ForwardingPage = "docs/security.md";
 
     // This file names the pages of an old commit.
     private const string ReleasedApps = "tests/System/Paxos.Packages.Tests/ReleasedApps.cs";
@@ -47,10 +48,20 @@ public sealed partial class LinkTests
         where !Entries.Contains(page)
         select $"{file}: {page}");
 
+    [Theory]
+    [InlineData(ForwardingPage, "operations/security.md")]
+    [InlineData("docs/operations/security.md", "paxos.insecure")]
+    [InlineData("docs/operations/upgrade.md", "assumed-settings")]
+    [InlineData("docs/operations/upgrade.md", "newer log rules")]
+    [InlineData("docs/operations/earlier-builds.md", "DataOptionsSetup")]
+    [InlineData("docs/guide/changes.md", "skip-undecodable")]
+    [InlineData("docs/guide/changes.md", "Replicas that differ")]
+    public void A_page_that_a_released_message_names_leads_to_its_topic(string page, string topic) => Assert.Contains(topic, Read(page));
+
     [Fact]
     public void The_index_links_to_every_page_of_the_manual()
     {
-        var linked = Links(Read(IndexPage)).Select(url => Target(IndexPage, url)).Append(IndexPage);
+        var linked = Links(Read(IndexPage)).Select(url => Target(IndexPage, url)).Append(IndexPage).Append(ForwardingPage);
 
         AssertNone(Pages().Where(page => page.StartsWith("docs/", StringComparison.Ordinal)).Except(linked));
     }
