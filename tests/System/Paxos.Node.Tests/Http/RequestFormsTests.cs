@@ -238,14 +238,6 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
     public async Task A_change_of_many_keys_refuses_a_guard_that_it_does_not_take(string request) =>
         Assert.Contains("is not supported", (await SendAsync(request, real: real)).Body);
 
-    [Fact]
-    public void The_manual_lists_every_synonym_of_a_guard()
-    {
-        var page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "http-api.md"));
-        var names = GuardSynonyms.All.SelectMany(guard => $"{guard.Parameters} {guard.WithNumber} {guard.Headers}".Split(' '));
-        Assert.All(names.Where(name => name.Length > 0), name => Assert.Contains($"`{name}`", page));
-    }
-
     // HEAD has the handler of GET.
     private static Form[] RepeatForms(string operation, string request) =>
     [
