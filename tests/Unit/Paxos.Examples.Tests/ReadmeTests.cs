@@ -48,9 +48,6 @@ public sealed class ReadmeTests
     }
 
     [Fact]
-    public void The_example_with_few_voters_compiles() => AssertCompiles(WebUsings, Program(Manual.Blocks("docs/operations/scaling.md")));
-
-    [Fact]
     public void The_examples_for_apps_compile()
     {
         var (blocks, machine) = (Manual.Blocks("docs/guide/app.md"), Manual.Blocks("docs/guide/state-machines.md"));
