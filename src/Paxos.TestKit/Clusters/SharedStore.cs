@@ -94,7 +94,7 @@ public sealed class SharedStore
         try
         {
             // An answer that the app has sent before its write leaves the process meanwhile.
-            await DelayAsync(request.Process, Hop).ConfigureAwait(false);
+            await request.Process.Clock.DelayAsync(Hop).ConfigureAwait(false);
             Offer(request, Moment.Persisting);
             await TravelAsync(request, previous).ConfigureAwait(false);
             var result = work();
@@ -113,26 +113,18 @@ public sealed class SharedStore
 
     private async Task TravelAsync(StoreRequest request, Task previous)
     {
-        await DelayAsync(request.Process, Hop).ConfigureAwait(false);
+        await request.Process.Clock.DelayAsync(Hop).ConfigureAwait(false);
         if (faults.Where(fault => fault.Hits(request)).Max(fault => fault.Latency) / 2 is { } oneWay)
-            await DelayAsync(request.Process, random.Between(oneWay / 4, oneWay)).ConfigureAwait(false);
+            await request.Process.Clock.DelayAsync(random.Between(oneWay / 4, oneWay)).ConfigureAwait(false);
         await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (request.Process.IsDead)
             throw new OperationCanceledException("The process has died.");
         if (!faults.Exists(fault => fault.Latency is null && fault.Hits(request)))
             return;
-        await DelayAsync(request.Process, FailAfter).ConfigureAwait(false);
+        await request.Process.Clock.DelayAsync(FailAfter).ConfigureAwait(false);
         Failures++;
         request.Process.StoreFailedAt = run.Loop.Now;
         throw new TimeoutException("The shared store is unavailable.");
-    }
-
-    // Task.Delay would round to milliseconds.
-    private static Task DelayAsync(VirtualProcess process, TimeSpan delay)
-    {
-        var over = new TaskCompletionSource();
-        process.Clock.After(delay, over.SetResult);
-        return over.Task;
     }
 
     private bool IsOfRunningApp(StoreRequest request) =>

@@ -92,7 +92,7 @@ internal sealed class DrawnFaults : IFaultSource
             var fault = new RandomFault(aim.Kind, target, Now, length, cut);
             (each.Aim, each.NextAt) = (null, Now + length + random.Between(each.MaxGap / 10, each.MaxGap));
             // An app in Akka.Cluster hardly works between quick restarts, so faults would find no write to hit.
-            if (facts.Takeover() > TimeSpan.Zero && aim.Kind is RandomKind.Crash or RandomKind.PowerLoss or RandomKind.Stop)
+            if (facts.Takeover() > TimeSpan.Zero && aim.Kind.IsRestart())
                 each.NextAt += random.Between(TimeSpan.Zero, each.MaxGap * GapsAfterRestart);
             if (each == sparse && WouldDisturbTakeover(fault))
                 continue;
@@ -105,7 +105,7 @@ internal sealed class DrawnFaults : IFaultSource
 
     // The next holder of a lock needs a quorum, and would lose its place in the queue with a restart.
     private bool WouldDisturbTakeover(RandomFault fault) => Now < takeover.End
-        && (Now + fault.Length > takeover.Begin || fault.Kind is RandomKind.Crash or RandomKind.PowerLoss or RandomKind.Stop);
+        && (Now + fault.Length > takeover.Begin || fault.Kind.IsRestart());
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 

@@ -119,11 +119,7 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
     private async Task RunAsync(RandomFault fault, VirtualProcess? frozen)
     {
         if (fault.Moment == Moment.CallSent)
-        {
-            var sent = new TaskCompletionSource();
-            loop.Outside.Clock.After(InFlight, sent.SetResult);
-            await sent.Task;
-        }
+            await loop.Outside.Clock.DelayAsync(InFlight);
         frozen?.Resume();
         var text = FormattableString.Invariant($"random fault: {fault.Kind} for {fault.Length.TotalSeconds:F3} s{fault.When}");
         VirtualTime.Run.Events.Note(fault.Target, text);

@@ -22,5 +22,7 @@ internal static class RandomKinds
         where TFlags : struct, Enum =>
         Array.FindAll(Enum.GetValues<RandomKind>(), kind => Enum.TryParse<TFlags>($"{kind}", out var flag) && flags.HasFlag(flag));
 
+    public static bool IsRestart(this RandomKind kind) => kind is RandomKind.Crash or RandomKind.PowerLoss or RandomKind.Stop;
+
     public static bool IsAppFault(this RandomKind kind) => kind >= RandomKind.SlowStore;
 }

@@ -34,6 +34,14 @@ internal sealed class VirtualClock(VirtualProcess process) : TimeProvider
     public void After(TimeSpan delay, Action action) =>
         process.Loop.Post(TimeSpan.FromTicks((long)Math.Ceiling(Math.Min(delay.Ticks / Rate, long.MaxValue / 2))), new Step(process, action));
 
+    /// <summary>Waits for exactly this time. <see cref="Task.Delay(TimeSpan)"/> would round it to milliseconds.</summary>
+    public Task DelayAsync(TimeSpan delay)
+    {
+        var over = new TaskCompletionSource();
+        After(delay, over.SetResult);
+        return over.Task;
+    }
+
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
         var timer = new VirtualTimer(this, callback, state);
