@@ -91,7 +91,7 @@ internal sealed class CopyModel
             var answer = new StoreTurn(node, prepare, First, next).Sent.FirstOrDefault()?.Input ?? "nothing";
             if (node.Store.Holes.Contains(row.Name) && answer is "nothing")
                 continue;
-            if (answer is Retired retired && retired.Range.Covers(row.Name))
+            if (answer is Retired { Range: var range } && (range == Range || range == SecondRange) && range.Covers(row.Name))
                 continue;
             if (!answer.Equals(new Chosen(row.Value)) && !answer.Equals(new Promise(ballot, Decided)))
                 return new(Invariant.ChosenStaysChosen, $"{id} would send {answer} for {row.Name}, but {Decided} was chosen");

@@ -113,7 +113,8 @@ internal sealed class CopySearch(StoreCheckOptions options, IProgress<CheckProgr
         if (next[place] == state[place] && sent.Length == 0)
             return;
         Continue(next, sent, letter);
-        if (next[Delayed] != None || next[Delays] == 0)
+        // A letter may take the place of a delayed mark, which then stays unwritten until a crash.
+        if ((next[Delayed] != None && !IsMark(next[Delayed])) || next[Delays] == 0)
             return;
         next[Delays]--;
         foreach (var delayed in sent)
@@ -123,12 +124,14 @@ internal sealed class CopySearch(StoreCheckOptions options, IProgress<CheckProgr
         }
     }
 
+    private bool IsMark(int letter) => model.LetterOf(letter).Input is StoreAction.WriteMark;
+
     // A delayed letter may arrive at once too, which duplicates it. Only a crash loses a mark.
     private void Continue(Span<int> next, int[] sent, int letter)
     {
         foreach (var mark in sent)
         {
-            if (mark == next[Delayed] || model.LetterOf(mark).Input is not StoreAction.WriteMark)
+            if (mark == next[Delayed] || !IsMark(mark))
                 continue;
             next[Due] = mark;
             Reach(next, null, letter);

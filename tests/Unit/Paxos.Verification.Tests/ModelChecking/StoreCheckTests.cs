@@ -79,7 +79,7 @@ public sealed class StoreCheckTests(ITestOutputHelper output)
     [Fact]
     [Trait("Tier", "ci")]
     public void A_late_page_does_not_rely_on_lost_ranges() =>
-        Check(new() { Nodes = 2, Changes = 0, Heartbeats = 1, Retires = 2, Delays = 1, Crashes = 1 }, 8_314, 13);
+        Check(new() { Nodes = 2, Changes = 0, Heartbeats = 1, Retires = 2, Delays = 2, Crashes = 1 }, 18_531, 15);
 
     [Theory]
     [InlineData(4, 0, 193_598, 17)]
