@@ -28,7 +28,7 @@ public interface IPaxos
     IRegister<T> Register<T>(string key, ICodec<T>? codec = null);
 
     /// <summary>
-    /// Decides a value for a name, once and for ever. Returns the decided value: this one, or the one that was decided before. The call
+    /// Decides a value for a name, once and forever. Returns the decided value: this one, or the one that was decided before. The call
     /// takes at most <c>paxos.operation-timeout</c> (<c>paxos.client.operation-timeout</c> from elsewhere).
     /// </summary>
     /// <param name="name">1 to 512 bytes as UTF-8, see <see cref="InstanceName"/>.</param>
@@ -62,7 +62,7 @@ public interface IPaxos
     Task<string> WaitForDecisionAsync(string name, CancellationToken ct = default) => throw Unsupported.By(this);
 
     /// <summary>
-    /// Closes a range of names for ever, and deletes their values. Each later call for such a name fails with a
+    /// Closes a range of names forever, and deletes their values. Each later call for such a name fails with a
     /// <see cref="DecisionRetiredException"/>. It cannot be undone, and it is safe to repeat.
     /// </summary>
     /// <param name="prefix">Such as <c>orders/</c>.</param>

@@ -40,7 +40,7 @@ public sealed class NotAppliedException(NotAppliedReason reason, string message)
 public sealed class OutcomeUnknownException(string message) : PaxosException(message);
 
 /// <summary>
-/// The name is retired for ever, and its value is no longer kept. A call that raced with the retirement may have had its value chosen.
+/// The name is retired forever, and its value is no longer kept. A call that raced with the retirement may have had its value chosen.
 /// </summary>
 public sealed class DecisionRetiredException(string message) : PaxosException(message)
 {

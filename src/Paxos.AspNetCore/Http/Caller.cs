@@ -19,7 +19,7 @@ internal sealed record Caller(User User, UserDirectory Users)
             ? users.WhileHeldAsync(user, read, LostAccess, context.RequestAborted)
             : read(context.RequestAborted);
 
-    /// <summary>Catches up on the users before a late answer. A node that was cut off may get a value before the removal.</summary>
+    /// <summary>Updates the list of users after a long wait. A node that was cut off may not know of the user's removal yet.</summary>
     public static async ValueTask RefreshAsync(HttpContext context, CancellationToken ct)
     {
         if (Of(context) is var (user, users) && !ReferenceEquals(user, User.BuiltIn))

@@ -18,7 +18,7 @@ internal sealed class RealRemoting(VirtualRun run, VirtualNetwork network) : IAp
 
     public ClusterChanges Changes => field ??= new(Cluster);
 
-    /// <summary>The systems that have started, and have not terminated long ago.</summary>
+    /// <summary>The actor systems that have started. Each start removes those that have terminated.</summary>
     public List<ActorSystem> Systems { get; } = [];
 
     /// <summary>By the path of their plugin.</summary>

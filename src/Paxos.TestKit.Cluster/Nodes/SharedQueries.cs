@@ -58,6 +58,7 @@ internal sealed class SharedQueries(ActorSystem system, string plugin, TimeSpan 
         {
             if (!cursor.GoesOn)
                 return Option<(Cursor, List<Row>)>.None;
+            // A live query polls at the plugin's interval, in virtual time.
             if (!cursor.IsFirst)
                 await Task.Delay(refreshInterval, RealRemoting.Of(system).Owner.Process.Clock).ConfigureAwait(false);
             return await SharedDatabase.RunAsync(system, plugin, id: "", database => Read(database, cursor)).ConfigureAwait(false);

@@ -42,7 +42,7 @@ internal static class EventChart
         {
             return ChartWords.Cut($"{ofApp}".ReplaceLineEndings(" "), MaxOfApp);
         }
-        // In production, nobody may ever call this ToString.
+        // A bug in the app's ToString must not fail the run, because production may never call it.
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             return ofApp.GetType().Name;

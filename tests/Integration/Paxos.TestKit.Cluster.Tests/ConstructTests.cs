@@ -196,6 +196,7 @@ public sealed class ConstructTests
             for (var failures = 0; failures < 2; failures++)
                 await Assert.ThrowsAsync<FormatException>(() => breaker(() => throw new FormatException()));
             await Assert.ThrowsAsync<BrokenCircuitException>(() => breaker(() => Task.CompletedTask));
+            // The break of 5 s must end in virtual time.
             await Task.Delay(6 * Second);
             await breaker(() => Task.CompletedTask);
         }
@@ -210,6 +211,7 @@ public sealed class ConstructTests
         using var own = new MemoryCache(new MemoryCacheOptions());
         foreach (var cache in (IMemoryCache[])[own, cluster.ServicesOf("a").GetRequiredService<IMemoryCache>()])
         {
+            // The entry must expire between the two virtual delays.
             cache.Set("price", 7, 10 * Second);
             await Task.Delay(9 * Second);
             Assert.Equal(7, cache.Get("price"));

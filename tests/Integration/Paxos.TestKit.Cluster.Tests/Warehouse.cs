@@ -93,6 +93,7 @@ public sealed class Warehouse(WarehouseBug bug = WarehouseBug.None)
         Action store = () => offset = ((Sequence)next.Offset).Value, apply = () => Report.Add(((Stocked)next.Event).Parcel);
         foreach (var write in bug == WarehouseBug.OffsetStoredTooEarly ? [store, apply] : (Action[])[apply, store])
         {
+            // The virtual latency of a database. A crash can happen only during such a wait.
             await Task.Delay(TimeSpan.FromMilliseconds(10));
             write();
         }

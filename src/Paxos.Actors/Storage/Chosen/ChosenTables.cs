@@ -137,7 +137,7 @@ internal sealed class ChosenTables : IDisposable
     /// <summary>The table of names is empty afterwards.</summary>
     public void AddTablesForRepair() => SqliteFiles.Ask(Connection, LayoutForRepair);
 
-    /// <summary>Switches to format 3, in a transaction that also commits the state.</summary>
+    /// <summary>Converts the store to format 3. The caller must commit the state in the same transaction.</summary>
     public void UseFormat3(RetiredRanges stored)
     {
         HasFormat3 = true;
@@ -389,7 +389,7 @@ internal sealed class ChosenTables : IDisposable
     private void DeleteRows(Gap span) =>
         Command("DELETE FROM chosen WHERE position > $1 AND position <= $2", (long)span.After, (long)span.Last).ExecuteNonQuery();
 
-    // Splits names wherever more than so many positions lie between two of them.
+    // Groups the names into runs. A new run begins after more than maxSkipped positions without a name.
     private static List<List<IndexedName>> Runs(IEnumerable<IndexedName> names, ulong maxSkipped)
     {
         var runs = new List<List<IndexedName>>();

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Paxos.Actors.Storage;
 
-/// <summary>The gaps in one block of positions, with a bit for each position.</summary>
+/// <summary>A bitmap for 4,096 consecutive positions of a store. A set bit means that the position has no row.</summary>
 /// <param name="content">The number of the block, and then the bits.</param>
 internal sealed class GapBitmap(byte[] content)
 {

@@ -20,7 +20,7 @@ internal sealed class RangeTables(ChosenTables tables)
 
     private static readonly Statements[] Copies = [new("retired"), new("retired_copies")];
 
-    /// <summary>The checksums of the records of format 3, combined by XOR. It proves that no record is missing or stale.</summary>
+    /// <summary>The XOR of the checksums of all records in format 3. A missing or stale record changes it.</summary>
     public long Hash { get; private set; }
 
     /// <summary>Writes a change in the writer's transaction.</summary>

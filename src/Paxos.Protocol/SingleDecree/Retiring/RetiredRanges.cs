@@ -13,7 +13,7 @@ internal readonly record struct RetiredRanges
     /// <summary>Every member keeps all ranges in memory. Only the node that gets a call checks this limit.</summary>
     public const int MaxBytes = 16 * 1024 * 1024;
 
-    /// <summary>The ranges in one message. Earlier versions send all of theirs at once, so this is their limit too.</summary>
+    /// <summary>The size of the ranges in one message. Below log rules 12, all ranges together must fit into it.</summary>
     public const int PartBytes = 16 * 1024;
 
     private static readonly Comparer<RetiredRange> Order = Comparer<RetiredRange>.Create((one, other) =>
@@ -59,7 +59,7 @@ internal readonly record struct RetiredRanges
         return all is null ? this : new(all, bytes);
     }
 
-    /// <summary>Returns the items that are no items of the other set.</summary>
+    /// <summary>Returns the ranges that the other set does not have.</summary>
     public IEnumerable<RetiredRange> Except(RetiredRanges other)
     {
         var next = 0;
@@ -122,7 +122,7 @@ internal readonly record struct RetiredRanges
     private static bool Includes(ReadOnlySpan<RetiredRange> sorted, RetiredRange range) =>
         Find(sorted, range.Prefix, range, static (own, other) => own.Includes(other)) is not null;
 
-    // Tests the ranges with whose prefixes the key begins, the longest prefix first.
+    // Tests each range whose prefix matches the start of the key, the longest prefix first.
     private static RetiredRange? Find<T>(ReadOnlySpan<RetiredRange> sorted, ReadOnlySpan<char> key, T of, Func<RetiredRange, T, bool> test)
     {
         for (var end = CountThrough(sorted, key); end > 0;)

@@ -28,7 +28,7 @@ internal sealed class StoreLearner(Member self, IChosenStore store, int pageByte
     /// <summary>Returns the <see cref="RoundTrip.Ms"/> to a node. It affects only the speed.</summary>
     public Func<NodeId, ulong> RoundTripMs { private get; init; } = _ => 0;
 
-    /// <summary>How far the store has the ranges of the sources whose rows lag behind. A restart loses it, and reads them again.</summary>
+    /// <summary>For each source whose ranges are copied ahead of its rows, their last position. It is kept only in memory.</summary>
     public EquatableArray<Cursor> RangeCursors { get; set; }
 
     public void Recover(Event @event)

@@ -124,6 +124,7 @@ public sealed class DecisionCommandTests(RealNode node) : IClassFixture<RealNode
         {
             await destination.WriteAsync(new byte[1], ct);
             isCopying = true;
+            // The backup stays open until the removal cancels it.
             await Task.Delay(Timeout.Infinite, ct);
         }
     }

@@ -35,7 +35,7 @@ internal sealed class KeptNames(RetiredRange range)
     // Each name is cut to the length of the bound, and has the position of its first arrival.
     private readonly SortedDictionary<string, ulong> arrivals = new(StringComparer.Ordinal);
 
-    // The sample has one of so many ids. All names under an id count as one.
+    // The sample takes every nth id, where n is the stride. All names under an id count as one.
     private int stride = 1;
     private long ids;
     private string? lastId;

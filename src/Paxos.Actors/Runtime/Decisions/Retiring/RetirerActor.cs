@@ -50,7 +50,7 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
                 $"Nothing was retired, because that needs log rules {LogRules.DecisionsCanBeRetired}. They begin when a leader has heard "
                 + "all members, each with a version that supports them, unless paxos.log.newest-rules is lower.");
         }
-        // A node whose disk is full lacks the newest names, so its guard would refuse the retirement that it has advised.
+        // A node that lags, for example on a full disk, lacks the newest names. Without them, the guard would refuse a correct bound.
         else if (Node.Board.Decisions.Store is { Lags: true, TakesPages: false } or { IsFarBehind: true }
             && request is { Force: false, Range: (var prefix, { } below) })
         {
