@@ -18,6 +18,7 @@ internal sealed class ClusterFormation
     private static readonly TimeSpan Suspicion = TimeSpan.FromSeconds(1);
 
     private readonly List<(VirtualProcess Process, Cluster Cluster)> nodes = [];
+    private readonly HashSet<UniqueAddress> removed = [];
 
     /// <inheritdoc cref="IRealRemoting.Takeover"/>
     public TimeSpan Takeover { get; private set; }
@@ -40,9 +41,13 @@ internal sealed class ClusterFormation
         return $"\n   Akka.Cluster: {string.Join(", ", members.DefaultIfEmpty("not joined"))}";
     }
 
+    public IReadOnlyList<string> Removed() =>
+        [.. nodes.Where(node => !node.Process.IsDead && IsRemoved(node.Cluster)).Select(node => node.Process.Name)];
+
     public IReadOnlyList<string> Strays() =>
     [
-        .. nodes.Where(node => !node.Process.IsDead)
+        .. Removed(),
+        .. nodes.Where(node => !node.Process.IsDead && !IsRemoved(node.Cluster))
             .GroupBy(node => string.Join(' ', node.Cluster.State.Members.Select(member => member.UniqueAddress)))
             .OrderByDescending(sameView => sameView.Count())
             .Skip(1)
@@ -61,6 +66,15 @@ internal sealed class ClusterFormation
         nodes.Add((system.Process, cluster));
         system.Process.Clock.After(FirstAttemptAfter, () => Join(system.Process, cluster, attempt: 0));
     }
+
+    public void OnMemberEvent(Cluster viewer, ClusterEvent.IMemberEvent change)
+    {
+        // A node that continues alone after its removal reports all others as removed, and so does one that shuts down.
+        if (change is ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down } && !IsRemoved(viewer) && !viewer.IsTerminated)
+            removed.Add(change.Member.UniqueAddress);
+    }
+
+    private bool IsRemoved(Cluster node) => removed.Contains(node.SelfUniqueAddress);
 
     private void Join(VirtualProcess process, Cluster cluster, int attempt)
     {

@@ -14,6 +14,6 @@ internal sealed class EventListener : ReceiveActor
         Context.System.EventStream.Subscribe<ClusterEvent.IMemberEvent>(Self);
         Receive<object>(_ => owner.Process.IsDead, _ => { });
         Receive<DeadLetter>(letter => shared.Traffic.OnDeadLetter(owner.Name, letter));
-        Receive<ClusterEvent.IMemberEvent>(change => shared.Changes.OnMemberEvent(change));
+        Receive<ClusterEvent.IMemberEvent>(change => shared.OnMemberEvent(Cluster.Get(Context.System), change));
     }
 }

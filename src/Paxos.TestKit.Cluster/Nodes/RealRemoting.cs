@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Cluster;
 using Akka.Configuration;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;
@@ -56,6 +57,14 @@ internal sealed class RealRemoting(VirtualRun run, VirtualNetwork network) : IAp
     public string Describe(ActorSystem system) => ClusterFormation.Describe(system);
 
     public IReadOnlyList<string> Strays() => formation.Strays();
+
+    public IReadOnlyList<string> Removed() => formation.Removed();
+
+    public void OnMemberEvent(Cluster viewer, ClusterEvent.IMemberEvent change)
+    {
+        formation.OnMemberEvent(viewer, change);
+        Changes.OnMemberEvent(change);
+    }
 
     public bool AreUp(IEnumerable<ActorSystem> systems) => ClusterFormation.AreUp(systems);
 }

@@ -136,9 +136,11 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
     {
         var settled = cluster.ReadyAsync(within: DecisionsToSettle * cluster.Facts.Takeover());
         await settled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        if (settled.IsCompletedSuccessfully)
+        // Even if all others have joined a removed node, it never starts a singleton again that it has handed over.
+        var outside = settled.IsCompletedSuccessfully ? cluster.Remoting!.Removed() : cluster.Remoting!.Strays();
+        if (settled.IsCompletedSuccessfully && outside.Count == 0)
             return;
-        List<string> strays = [.. cluster.Remoting!.Strays().Where(name => cluster.Machines[name].Running is not null)];
+        List<string> strays = [.. outside.Where(name => cluster.Machines[name].Running is not null)];
         if (strays.Count > 0)
             run.Warnings.Add("In some runs, Akka.Cluster has left nodes outside for good. The kit has restarted them.");
         await Task.WhenAll(strays.Select(cluster.CrashAsync));

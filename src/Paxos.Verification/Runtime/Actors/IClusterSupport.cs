@@ -39,7 +39,10 @@ internal interface IRealRemoting
     /// <summary>Returns how the system sees Akka.Cluster, for the report of a failure.</summary>
     string Describe(ActorSystem system);
 
-    /// <summary>Returns the processes whose members of Akka.Cluster differ from those that most processes see.</summary>
+    /// <summary>Returns the processes that still run, although Akka.Cluster has removed them.</summary>
+    IReadOnlyList<string> Removed();
+
+    /// <summary>Returns the removed processes, and those whose members of Akka.Cluster differ from what most others see.</summary>
     IReadOnlyList<string> Strays();
 
     /// <summary>Returns true if those of the systems that use Akka.Cluster see each other as up and reachable.</summary>
