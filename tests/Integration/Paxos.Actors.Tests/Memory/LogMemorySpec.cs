@@ -1,4 +1,7 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
 using Paxos.Protocol.Log;
@@ -95,10 +98,20 @@ public sealed class LogMemorySpec
         for (var i = 0; i < 3 * Limit; i++)
         {
             await cluster[leader].Registers.WriteAsync("key", new byte[ValueBytes]);
-            Assert.InRange(SlotsOn(cluster[slow]), 0, Limit + 10);
+            // A copied snapshot skips slots that were never in this log. The log is trimmed a moment later.
+            Assert.InRange((int)Group().Applied - Math.Max((int)Group().Trimmed, CopiedSlot()), 0, Limit + 10);
         }
         await cluster.AllAppliedAsync();
-        Assert.Contains(cluster.LogOf(slow), line => $"{line.Message}".Contains("another node's snapshot", StringComparison.Ordinal));
+        Assert.NotEqual(0, CopiedSlot());
+        await cluster.UntilAsync(() => (int)Group().Trimmed >= CopiedSlot(), "the log is trimmed up to the copied snapshot");
+
+        GroupStatus Group() => Assert.Single(cluster[slow].Status.Groups);
+
+        int CopiedSlot() => cluster.LogOf(slow)
+            .Select(line => Regex.Match($"{line.Message}", @"another node's snapshot of slot (\d+)"))
+            .Where(match => match.Success)
+            .Select(match => int.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture))
+            .LastOrDefault();
     });
 
     [Theory]
