@@ -20,7 +20,10 @@ run_at() { exec env LD_PRELOAD="$work/bad-disk.so" BAD_DISK="$work/bad-$1" "${@:
 break_() { : >"$work/bad-$1/$2"; }
 mend() { rm "$work/bad-$1/$2"; }
 fired() { local count; count=$(stat -c %s "$work/bad-$1/$2.fired" 2>/dev/null || echo 0); rm -f "$work/bad-$1/$2.fired"; ((count > 0)); }
-acknowledged() { awk -v from="$1" -v to="$2" '$5 == "ack" && $1 * 1000 >= from && $1 * 1000 <= to' "$log" | wc -l; }
+
+# Counts the acknowledged writes that were sent after this time. An earlier one may be durable, however late its answer comes.
+# Each node's writer sends its next write at least 20 ms after the previous line, whose time is rounded.
+acknowledged() { awk -v from="$1" '$5 == "ack" && previous[$2] * 1000 + 19 > from; { previous[$2] = $1 }' "$log" | wc -l; }
 
 until_it_says() { # ID
   local deadline=$((SECONDS + held))
@@ -62,7 +65,7 @@ measure() { # GOAL TEXT CALL ID...
   ((silent == 0 || (silent == 1 && $# == ${#ids[@]}))) || said="$silent node(s) did not report that the journal could not be written. "
   while (($(now_ms) < began + held * 1000)); do sleep 0.1; done
   if (($# == ${#ids[@]})); then
-    count=$(acknowledged $((broken + 200)) "$(now_ms)") # writes synced earlier may be acknowledged now
+    count=$(acknowledged "$broken")
     ((count == 0)) || said+="$count writes were acknowledged, but no disk could store them. "
     key=$(awk '$5 == "ack" { key = $3 } END { print key }' "$log")
     curl -sf -o /dev/null --max-time 5 "$(http a)/v1/registers/$key?consistency=local" \
