@@ -22,8 +22,7 @@ mend() { rm "$work/bad-$1/$2"; }
 fired() { local count; count=$(stat -c %s "$work/bad-$1/$2.fired" 2>/dev/null || echo 0); rm -f "$work/bad-$1/$2.fired"; ((count > 0)); }
 
 # Counts the acknowledged writes that were sent after this time. An earlier one may be durable, however late its answer comes.
-# Each node's writer sends its next write at least 20 ms after the previous line, whose time is rounded.
-acknowledged() { awk -v from="$1" '$5 == "ack" && previous[$2] * 1000 + 19 > from; { previous[$2] = $1 }' "$log" | wc -l; }
+acknowledged() { awk -v from="$1" '$5 == "ack" && $6 * 1000 > from' "$log" | wc -l; }
 
 until_it_says() { # ID
   local deadline=$((SECONDS + held))

@@ -21,8 +21,8 @@ def lines(path):
     with open(path) as log:
         for line in log:
             words = line.split()
-            if len(words) == 5 and line.endswith("\n"):
-                yield float(words[0]), *words[1:]
+            if len(words) == 6 and line.endswith("\n"):
+                yield float(words[0]), *words[1:5]
 
 
 def gap(path, start, end):

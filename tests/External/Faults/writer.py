@@ -2,7 +2,7 @@
 
 usage: writer.py LOG ID=URL...
 
-Appends one line per write to LOG: SECONDS ID KEY VALUE ack|no|unknown
+Appends one line per write to LOG: SECONDS ID KEY VALUE ack|no|unknown SENT_SECONDS
 
 Each key belongs to one thread, which sends one write at a time. If the outcome of a write is unknown, the thread replaces the key with a
 new one, because the cluster may still apply that write after a later one.
@@ -41,8 +41,9 @@ def run(node, url, log, ended):
     while not ended.is_set():
         number += 1
         at = number % KEYS
+        sent = time.time()
         outcome = write(connection, keys[at], str(number))
-        log.write(f"{time.time():.3f} {node} {keys[at]} {number} {outcome}\n")
+        log.write(f"{time.time():.3f} {node} {keys[at]} {number} {outcome} {sent:.6f}\n")
         if outcome == "unknown":
             keys[at] = f"written/{time.time_ns()}/{node}/{at}"
         time.sleep(PAUSE)

@@ -12,7 +12,7 @@ begin_writing() {
   python3 "$faults/writer.py" "$log" "${all[@]}" 2>>"$work/writer.err" &
   pids[writer]=$!
   # On a busy machine, the writer may need seconds to start. They must not count as a part of the fault.
-  until grep -qs ' ack$' "$log"; do
+  until grep -qs ' ack ' "$log"; do
     kill -0 "${pids[writer]}" 2>/dev/null || fail "the writer exited: $(tail -1 "$work/writer.err")"
     ((SECONDS < deadline)) || fail "no write was acknowledged within 120 s before the fault."
     sleep 0.05
