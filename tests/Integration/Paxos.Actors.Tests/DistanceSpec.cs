@@ -100,7 +100,7 @@ public sealed class DistanceSpec
     private static Task MeasureAsync(string protocol, int voters, int roundTripMs, int load) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"paxos.protocol = {protocol}", voters);
-        // Only the network may count. The time on the disk depends on the journal, and would look like part of a short round trip.
+        // This spec measures network round trips, so it makes the disk latency negligible.
         foreach (var node in cluster.Names)
             cluster.DiskOf(node).Slow(TimeSpan.FromMicroseconds(4));
         var client = cluster.StartApp();

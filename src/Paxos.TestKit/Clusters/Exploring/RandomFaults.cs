@@ -136,7 +136,7 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
     {
         var settled = cluster.ReadyAsync(within: DecisionsToSettle * cluster.Facts.Takeover());
         await settled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        // Even if all others have joined a removed node, it never starts a singleton again that it has handed over.
+        // A removed node must restart even if the cluster looks healthy, because it can no longer host singletons.
         var outside = settled.IsCompletedSuccessfully ? cluster.Remoting!.Removed() : cluster.Remoting!.Strays();
         if (settled.IsCompletedSuccessfully && outside.Count == 0)
             return;

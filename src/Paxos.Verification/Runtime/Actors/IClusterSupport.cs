@@ -42,7 +42,7 @@ internal interface IRealRemoting
     /// <summary>Returns the processes that still run, although Akka.Cluster has removed them.</summary>
     IReadOnlyList<string> Removed();
 
-    /// <summary>Returns the removed processes, and those whose members of Akka.Cluster differ from what most others see.</summary>
+    /// <summary>Returns the removed processes, and those whose view of the membership differs from the most common one.</summary>
     IReadOnlyList<string> Strays();
 
     /// <summary>Returns true if those of the systems that use Akka.Cluster see each other as up and reachable.</summary>
