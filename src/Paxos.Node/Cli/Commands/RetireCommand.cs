@@ -23,7 +23,7 @@ internal static class RetireCommand
         var dryRun = new Option<bool>("--dry-run") { Description = "Only say what the range would cover" };
         return ClientCommand.Create(
             "retire",
-            "Delete old decisions, and close their names for ever. This cannot be undone",
+            "Delete old decisions, and close their names forever. This cannot be undone",
             [prefix, below, force, dryRun],
             (parsed, run, ct) =>
             {
