@@ -1,7 +1,7 @@
 namespace Paxos.AspNetCore.Http;
 
 /// <summary>Refuses a change whose condition, fence, session or time to live has another name, because it would run without it.</summary>
-/// <remarks>The names are a closed list in docs/reference/http-api.md, so that whatever proxies and frameworks add still passes.</remarks>
+/// <remarks>The names are a closed list, so that whatever proxies and frameworks add still passes.</remarks>
 internal static class GuardSynonyms
 {
     private const string Fence = "fence";
