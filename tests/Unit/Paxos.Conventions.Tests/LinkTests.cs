@@ -53,6 +53,7 @@ public sealed partial class LinkTests
     [InlineData("docs/operations/security.md", "paxos.insecure")]
     [InlineData("docs/operations/upgrade.md", "assumed-settings")]
     [InlineData("docs/operations/upgrade.md", "newer log rules")]
+    [InlineData("docs/operations/upgrade.md", "WithMachine")]
     [InlineData("docs/operations/earlier-builds.md", "DataOptionsSetup")]
     [InlineData("docs/guide/changes.md", "skip-undecodable")]
     [InlineData("docs/guide/changes.md", "Replicas that differ")]
