@@ -103,11 +103,16 @@ public sealed class ClientFailoverSpec
         var (client, leader) = await StartClientAsync(cluster);
         cluster.Network.Isolate(leader);
         using var cancel = new CancellationTokenSource();
-        var write = client.StateMachine<int, int>("count").ApplyAsync(1, ct: cancel.Token);
+        var count = client.StateMachine<int, int>("count");
+        var (canceled, kept) = (count.ApplyAsync(1, ct: cancel.Token), count.ApplyAsync(10));
         await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(50));
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => write);
-        Assert.Equal(0, await client.StateMachine<int, int>("count").ApplyAsync(0));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => canceled);
+        Assert.Equal(10, await kept);
+
+        // A hedge may bring that answer before the client repeats its other calls.
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
+        Assert.Equal(10, await count.ApplyAsync(0));
     });
 
     [Fact]
