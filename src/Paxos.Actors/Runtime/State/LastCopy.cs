@@ -27,7 +27,8 @@ internal sealed class LastCopy : IDisposable
         $"The file {file} {Loss}, so a restart would not find what this node acknowledges. The process may hold the last "
         + "copy of the data. Before any restart, save it with 'paxos backup FILE --endpoints THIS-NODE', or in an app "
         + "with BackupLastCopyAsync. "
-        + "If a majority of the voters still serves, replace this node. Otherwise restore that backup.";
+        + "Start the voters that are down. If a majority of the voters still serves, replace this node. If no majority can come back, "
+        + "restore that backup. But if the cluster served after this loss, run 'paxos recover' on an intact disk, which has later writes.";
 
     public void Keep(GroupId group, Replica replica) => replicas[group] = replica;
 

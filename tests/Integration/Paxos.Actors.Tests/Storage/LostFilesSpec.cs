@@ -81,6 +81,41 @@ public sealed class LostFilesSpec
         Assert.Equal(names.Take(10), (await restored["a"].Registers.RangeAsync("")).Items.Select(item => item.Key));
     });
 
+    [UnixTheory]
+    [InlineData(true, "Start the voters that are down")]
+    [InlineData(false, "run 'paxos recover' on an intact disk")]
+    public Task The_advice_keeps_the_writes_that_the_last_copy_lacks(bool voterReturns, string advice) => VirtualTime.RunAsync(async () =>
+    {
+        using var folder = new TemporaryDirectory();
+        await using var old = await Simulated.StartAsync();
+        File.Delete(old.StoreOf("c"));
+        await old.UntilAsync(() => old["c"].Status.State == NodeState.Failed, "c has stopped", TenSeconds);
+        await old.ReadyAsync(except: "c");
+        await old["a"].Register<string>("lamp").WriteAsync("on");
+        await old.CrashAsync("b");
+        await using (var file = File.Create(folder["backup"]))
+            await old["c"].BackupLastCopyAsync(file);
+        Assert.Contains(advice, old["c"].Status.Reason, StringComparison.Ordinal);
+
+        await using var next = Simulated.Create();
+        if (voterReturns)
+        {
+            await old.Start("b").ReadyAsync();
+        }
+        else
+        {
+            await old.CrashAsync("a");
+            await next.RecoverAsync(old.DirectoryOf("a"), "a");
+            await next.Start("a").ReadyAsync();
+        }
+        Assert.Equal("on", (await (voterReturns ? old["b"] : next["a"]).Register<string>("lamp").ReadAsync())?.Value);
+
+        await using var restored = Simulated.Create();
+        await restored.RestoreAsync(folder["backup"], "a");
+        await restored.Start("a").ReadyAsync();
+        Assert.Null(await restored["a"].Register<string>("lamp").ReadAsync());
+    });
+
     private static void Overwrite(string file, byte[] bytes)
     {
         using var stream = new FileStream(file, FileMode.Truncate, FileAccess.Write, FileShare.ReadWrite);
