@@ -204,6 +204,21 @@ public sealed class RetirementSpec
     });
 
     [Fact]
+    public Task The_advice_for_a_lost_value_warns_of_the_names_below_it() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        await DecideAsync(cluster);
+        await cluster["a"].DecideAsync("order/02/paid", "yes");
+        cluster.Rot("a", "order/02");
+        await cluster.NoticedAsync("a", "also deletes all names that begin with 'NAME/', so try it with --dry-run first");
+
+        var preview = await cluster["a"].RetireDecisionsAsync("order/02", below: null, force: true, dryRun: true);
+
+        Assert.Equal((2, "order/02/paid"), (preview.Count, preview.Newest));
+        Assert.Equal("yes", await cluster["a"].ReadDecisionAsync("order/02/paid"));
+    });
+
+    [Fact]
     public Task A_cluster_at_its_reserve_accepts_a_retirement_and_then_decides_again() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync("paxos.decisions.disk-reserve-bytes = 1MiB");
