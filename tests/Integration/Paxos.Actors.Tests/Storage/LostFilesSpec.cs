@@ -81,10 +81,8 @@ public sealed class LostFilesSpec
         Assert.Equal(names.Take(10), (await restored["a"].Registers.RangeAsync("")).Items.Select(item => item.Key));
     });
 
-    [UnixTheory]
-    [InlineData(true, "Start the voters that are down")]
-    [InlineData(false, "run 'paxos recover' on an intact disk")]
-    public Task The_advice_keeps_the_writes_that_the_last_copy_lacks(bool voterReturns, string advice) => VirtualTime.RunAsync(async () =>
+    [UnixFact]
+    public Task The_advice_keeps_the_writes_that_the_last_copy_lacks() => VirtualTime.RunAsync(async () =>
     {
         using var folder = new TemporaryDirectory();
         await using var old = await Simulated.StartAsync();
@@ -95,25 +93,23 @@ public sealed class LostFilesSpec
         await old.CrashAsync("b");
         await using (var file = File.Create(folder["backup"]))
             await old["c"].BackupLastCopyAsync(file);
-        Assert.Contains(advice, old["c"].Status.Reason, StringComparison.Ordinal);
-
-        await using var next = Simulated.Create();
-        if (voterReturns)
-        {
-            await old.Start("b").ReadyAsync();
-        }
-        else
-        {
-            await old.CrashAsync("a");
-            await next.RecoverAsync(old.DirectoryOf("a"), "a");
-            await next.Start("a").ReadyAsync();
-        }
-        Assert.Equal("on", (await (voterReturns ? old["b"] : next["a"]).Register<string>("lamp").ReadAsync())?.Value);
 
         await using var restored = Simulated.Create();
         await restored.RestoreAsync(folder["backup"], "a");
         await restored.Start("a").ReadyAsync();
         Assert.Null(await restored["a"].Register<string>("lamp").ReadAsync());
+
+        Assert.Contains("run 'paxos recover' on an intact disk", old["c"].Status.Reason, StringComparison.Ordinal);
+        await old.CrashAsync("a");
+        await using var recovered = Simulated.Create();
+        await recovered.RecoverAsync(old.DirectoryOf("a"), "a");
+        await recovered.Start("a").ReadyAsync();
+        Assert.Equal("on", (await recovered["a"].Register<string>("lamp").ReadAsync())?.Value);
+
+        Assert.Contains("Start the voters that are down", old["c"].Status.Reason, StringComparison.Ordinal);
+        old.Start("a");
+        await old.Start("b").ReadyAsync();
+        Assert.Equal("on", (await old["b"].Register<string>("lamp").ReadAsync())?.Value);
     });
 
     private static void Overwrite(string file, byte[] bytes)
