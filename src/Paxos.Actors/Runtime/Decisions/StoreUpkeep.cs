@@ -192,5 +192,5 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
             + $"'{holes[0]}'{(holes.Count > 1 ? ", and of others" : "")}. "
             + "The node asks the other members for it. If this lasts, start the members that are down. If no disk has the value any more, "
             + "give up the name with 'paxos retire NAME --force', restore a backup, or begin a new cluster without that decision, with "
-            + "'paxos recover --partial'. That retirement also deletes all names that begin with 'NAME/', so try it with --dry-run first.";
+            + "'paxos recover --partial'. 'paxos retire' also deletes all names that begin with 'NAME/', so try it with --dry-run first.";
 }

@@ -28,7 +28,7 @@ internal sealed class LastCopy : IDisposable
         + "copy of the data. Before any restart, save it with 'paxos backup FILE --endpoints THIS-NODE', or in an app "
         + "with BackupLastCopyAsync. "
         + "Start the voters that are down. If a majority of the voters still serves, replace this node. If no majority can come back, "
-        + "restore that backup. But if the cluster served after this loss, run 'paxos recover' on an intact disk, which has later writes.";
+        + "run 'paxos recover' on an intact disk whose node kept serving after this loss. Without such a disk, restore that backup.";
 
     public void Keep(GroupId group, Replica replica) => replicas[group] = replica;
 
