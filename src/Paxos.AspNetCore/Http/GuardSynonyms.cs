@@ -1,7 +1,7 @@
 namespace Paxos.AspNetCore.Http;
 
 /// <summary>Refuses a change whose condition, fence, session or time to live has another name, because it would run without it.</summary>
-/// <remarks>The names are a closed list, so that whatever proxies and frameworks add still passes.</remarks>
+/// <remarks>Only the listed names are refused, because proxies and frameworks add parameters and headers of their own.</remarks>
 internal static class GuardSynonyms
 {
     private const string Fence = "fence";

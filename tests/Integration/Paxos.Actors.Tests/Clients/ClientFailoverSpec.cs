@@ -110,7 +110,7 @@ public sealed class ClientFailoverSpec
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => canceled);
         Assert.Equal(10, await kept);
 
-        // A hedge may bring that answer before the client repeats its other calls.
+        // A hedged request may complete the second write early. Wait until the client would have retried the canceled one.
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
         Assert.Equal(10, await count.ApplyAsync(0));
     });
