@@ -1,5 +1,5 @@
 // record.sh compiles this program with an earlier release. SERVICES is defined if the release has backups, leases, users and ZooKeeper,
-// TRANSACTIONS if it has log rules 6, and RULES9 and RULES11 if it has those rules.
+// TRANSACTIONS if it has log rules 6, and RULES9, RULES11 and RULES12 if it has those rules.
 using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
@@ -45,6 +45,12 @@ switch (args)
     case ["client", var data, var settings, var stage]:
         var withoutUsers = await SampleApp.StartAsync(data, settings, [.. kinds.Where(kind => kind is not SampleUsers)]);
         await SampleRules11.WriteAsClientAsync(withoutUsers.Paxos, stage);
+        break;
+#endif
+
+#if RULES12
+    case ["old-copy", var folder]:
+        await SampleOldCopy.RecordAsync(folder);
         break;
 #endif
 

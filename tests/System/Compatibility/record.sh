@@ -15,6 +15,7 @@ trap 'rm -rf "$scratch"' EXIT
 
 support=$PWD/tests/Support
 sources="$PWD/tests/System/Compatibility/Recorder.cs;$support/Ports/*.cs;$support/Programs/*.cs;$support/Paths/HoconPath.cs"
+sources+=";$support/Paths/Folders.cs"
 sources+=";$tests/Processes/NodeProcess.cs;$tests/Processes/Eventually.cs"
 shared=(ProgramSurface NodeSurface SampleApp SampleData) protocols=(paxos) journals=(journal sqlite-journal) symbols=
 if [ -d "$release/src/Paxos.ZooKeeper" ]; then
@@ -28,6 +29,9 @@ if grep -q TransactionsMayBeLong "$release/src/Paxos.Protocol/Log/LogRules.cs" 2
 fi
 if grep -q DecisionsCanBeRetired "$release/src/Paxos.Protocol/Log/LogRules.cs" 2>/dev/null; then
   shared+=(SampleRules11) symbols+=';RULES11'
+fi
+if grep -q StoresHoldManyRanges "$release/src/Paxos.Protocol/Log/LogRules.cs" 2>/dev/null; then
+  shared+=(SampleOldCopy) journals+=(outside) symbols+=';RULES12'
 fi
 for name in "${shared[@]}"; do sources+=";$tests/Compatibility/$name.cs"; done
 
@@ -61,6 +65,9 @@ mkdir "$recorded" "$scratch/surface"
 for protocol in "${protocols[@]}"; do
   for journal in "${journals[@]}"; do
     settings="paxos { protocol = $protocol, journal-plugin = \"paxos.$journal\" }"
+    # A journal that a connection string names has the file journal-ends.
+    [ "$journal" != outside ] || settings="paxos.protocol = $protocol
+      paxos.journal.connection-string = \"Data Source=$scratch/data/outside.db\""
     # One fixture has many small segments, and the other one has segments of the default size.
     [ "$protocol.$journal" != raft.segment-journal ] || settings+=$'\npaxos.segment-journal.segment-bytes = 4096'
     # Only a cluster that began with log rules below 10 has the file assumed-settings. The fixtures of Raft begin with the newest rules.
@@ -73,6 +80,10 @@ for protocol in "${protocols[@]}"; do
     rm -r "$scratch/data"
   done
 done
+if [[ $symbols = *RULES12* ]]; then
+  record old-copy "$scratch/copies"
+  tar -C "$scratch" --sort=name --owner=0 --group=0 --numeric-owner -czf "$recorded/old-copy.tgz" copies
+fi
 
 target=tests/System/Compatibility/releases/$(basename "$release")
 rm -rf "$target"

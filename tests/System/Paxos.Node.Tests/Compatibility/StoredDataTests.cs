@@ -1,8 +1,12 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Registers;
+using Paxos.Actors.Storage;
 using Paxos.Coordination;
 using Paxos.Node.Tests.Processes;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Node.Tests.Compatibility;
 
@@ -12,6 +16,7 @@ namespace Paxos.Node.Tests.Compatibility;
 public sealed class StoredDataTests : IDisposable
 {
     private const string Later = "later";
+    private const string Outside = "outside";
 
     private static readonly string[] Stages = [SampleApp.InSnapshot, SampleApp.InJournal];
 
@@ -23,6 +28,8 @@ public sealed class StoredDataTests : IDisposable
 
     private string Data => scratch["data"];
 
+    private string OutsideFile => Path.Combine(Data, "outside.db");
+
     public void Dispose() => scratch.Dispose();
 
     [Theory]
@@ -30,9 +37,51 @@ public sealed class StoredDataTests : IDisposable
     public async Task A_data_directory_of_a_release_opens_whole_and_takes_writes(string fixture)
     {
         await ExtractAsync(fixture);
-        var doctor = await CommandLineRun.Of("doctor", Data);
-        Assert.True(doctor.ExitCode == 0, doctor.Output + doctor.Error);
+        // The offline commands do not read a SQLite file that a connection string names.
+        if (!fixture.Contains(Outside, StringComparison.Ordinal))
+        {
+            var doctor = await CommandLineRun.Of("doctor", Data);
+            Assert.True(doctor.ExitCode == 0, doctor.Output + doctor.Error);
+        }
         await CheckAsync(fixture);
+    }
+
+    [Fact]
+    public async Task The_journal_ends_of_a_release_reveal_a_lost_record()
+    {
+        await ExtractAsync($"38da1c0/paxos.{Outside}.tar.gz");
+        SqliteFiles.With(OutsideFile, connection => SqliteFiles.Ask(
+            connection, "DELETE FROM journal WHERE ordering = (SELECT MAX(ordering) FROM journal WHERE persistence_id LIKE '%/acceptor')"));
+
+        var refused = await Assert.ThrowsAsync<NotAppliedException>(
+            () => SampleApp.StartAsync(Data, $"paxos.protocol = paxos\n{SettingsOf(Outside)}", []));
+
+        Assert.Matches("older copy: it lacks record [0-9]+ of .*/acceptor", refused.Message);
+    }
+
+    [Fact]
+    public async Task The_refusal_of_an_older_copy_by_a_release_lasts_until_the_newest_data_is_back()
+    {
+        await ExtractAsync("38da1c0/old-copy.tgz");
+        await VirtualTime.RunAsync(async () =>
+        {
+            await using var cluster = SimulatedCluster.Create(nodes: 3);
+            foreach (var node in cluster.Names)
+                Folders.Copy(Path.Combine(scratch["copies"], node), cluster.DirectoryOf(node));
+            cluster.Start("c");
+            await cluster.UntilAsync(() => cluster["c"].Status.State == NodeState.Refused, "c is refused");
+            Assert.Contains("its journal still has only", cluster["c"].Status.Reason);
+
+            await cluster.StopAsync("c");
+            cluster.Wipe("c");
+            Folders.Copy(Path.Combine(scratch["copies"], SampleOldCopy.Newest), cluster.DirectoryOf("c"));
+            var mark = Path.Combine(cluster.DirectoryOf("c"), "old-copy");
+            File.Copy(Path.Combine(scratch["copies"], "c", "old-copy"), mark);
+            cluster.Start("b");
+            await cluster.Start("c").ReadyAsync();
+            Assert.Equal("blue", await cluster["c"].DecideAsync("color", "red"));
+            Assert.False(File.Exists(mark));
+        });
     }
 
     [Theory]
@@ -42,6 +91,7 @@ public sealed class StoredDataTests : IDisposable
     [InlineData("aab5db6/raft.segment-journal.tar.gz", "sqlite segments")]
     [InlineData("1b2f68b/paxos.segment-journal.tar.gz", "sqlite segments")]
     [InlineData("982eab7/raft.journal.tar.gz", "segments")]
+    [InlineData("38da1c0/paxos.segment-journal.tar.gz", "sqlite")]
     public async Task A_data_directory_of_a_release_is_whole_after_its_logs_have_moved(string fixture, string targets)
     {
         await ExtractAsync(fixture);
@@ -96,11 +146,15 @@ public sealed class StoredDataTests : IDisposable
         Assert.Equal("written", await ProcessCluster.RunAsync(endpoint, "get", Later));
     }
 
+    private string SettingsOf(string journal) => journal == Outside
+        ? $"paxos.journal.connection-string = \"Data Source={HoconPath.Of(OutsideFile)}\""
+        : $"paxos.journal-plugin = \"paxos.{journal}\"";
+
     private async Task CheckAsync(string fixture, string moreSettings = "")
     {
         // RELEASE/PROTOCOL.JOURNAL.EXTENSION
         var name = Path.GetFileName(fixture).Split('.');
-        var settings = $"paxos.protocol = {name[0]}\npaxos.journal-plugin = \"paxos.{name[1]}\"\n{moreSettings}";
+        var settings = $"paxos.protocol = {name[0]}\n{SettingsOf(name[1])}\n{moreSettings}";
         var expected = await File.ReadAllLinesAsync(Path.Combine(Releases.Folder, Path.GetDirectoryName(fixture)!, $"{name[0]}.{name[1]}.txt"));
         var hasLeases = expected.Any(line => line.StartsWith("lease ", StringComparison.Ordinal));
         var hasTransactions = expected.Any(line => line.StartsWith("transaction ", StringComparison.Ordinal));

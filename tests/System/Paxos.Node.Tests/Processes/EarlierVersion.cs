@@ -7,9 +7,12 @@ internal sealed record EarlierVersion(string Commit, int LogRules)
     private static readonly string Gate = Path.Combine(Repository.Root, "tests", "System", "Compatibility");
 
     /// <summary>The release that this build must stay compatible with.</summary>
-    public static EarlierVersion Release => new(File.ReadAllText(Path.Combine(Gate, "release")).Trim(), LogRules: 11);
+    public static EarlierVersion Release => new(File.ReadAllText(Path.Combine(Gate, "release")).Trim(), LogRules: 12);
 
-    /// <summary>The last release whose log does not record its settings. Only nightly tests use this and the older releases.</summary>
+    /// <summary>The last release whose store has format 2. Only nightly tests use this and the older releases.</summary>
+    public static EarlierVersion WithLogRules11 => new("982eab7752b30d7e37324d8b8e35346ebe6432c3", LogRules: 11);
+
+    /// <summary>The last release whose log does not record its settings.</summary>
     public static EarlierVersion WithLogRules9 => new("1b2f68bd3b587446f502b58a1436b712c5a48760", LogRules: 9);
 
     /// <summary>The release before <see cref="WithLogRules9"/>. It has no store of decisions.</summary>

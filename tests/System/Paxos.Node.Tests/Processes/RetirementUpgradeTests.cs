@@ -5,7 +5,7 @@ namespace Paxos.Node.Tests.Processes;
 
 [Collection(OneClusterAtATime.Name)]
 [Trait("Protocol", "paxos")]
-[Trait("Tier", "ci")]
+[Trait("Tier", "nightly")]
 public sealed class RetirementUpgradeTests
 {
     private const string Swept = "The sweep of retired decisions has ended";
@@ -15,9 +15,9 @@ public sealed class RetirementUpgradeTests
     private static readonly string Large = new('x', 30_000);
 
     [Fact]
-    public async Task A_half_swept_store_of_the_last_release_opens_whole_and_both_versions_copy_its_range()
+    public async Task A_half_swept_store_of_format_2_opens_whole_and_both_versions_copy_its_range()
     {
-        var release = await EarlierVersion.Release.BuildAsync();
+        var release = await EarlierVersion.WithLogRules11.BuildAsync();
         await using var cluster = new ProcessCluster { Program = release };
         await cluster.InitializeAsync();
         await cluster.KillAsync("a", "c");

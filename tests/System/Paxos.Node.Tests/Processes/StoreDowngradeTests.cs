@@ -15,6 +15,10 @@ public sealed class StoreDowngradeTests
     [Trait("Tier", "nightly")]
     public Task The_first_release_with_a_store_and_this_version_take_turns_too() => TakeTurnsAsync(EarlierVersion.WithLogRules9);
 
+    [Fact]
+    [Trait("Tier", "nightly")]
+    public Task The_release_with_store_format_2_and_this_version_take_turns_too() => TakeTurnsAsync(EarlierVersion.WithLogRules11);
+
     private static async Task TakeTurnsAsync(EarlierVersion version)
     {
         var release = await version.BuildAsync();
