@@ -1,3 +1,4 @@
+using Microsoft.Data.Sqlite;
 using Paxos.Actors.Storage;
 using Paxos.MariaDb;
 using Paxos.Node.Tests.Processes;
@@ -48,13 +49,38 @@ internal sealed class InDirectory(ProcessCluster cluster, string settings) : IJo
         return Task.CompletedTask;
     }
 
-    // Another program holds the write lock of a file.
-    public async Task InterruptAsync(Func<Task> meanwhile)
+    public Task InterruptAsync(Func<Task> meanwhile) => LockAsync(Path.Combine(cluster.DataOf("c"), Files[0]), meanwhile);
+
+    /// <summary>Holds the write lock of a file, as another program could.</summary>
+    public static async Task LockAsync(string file, Func<Task> meanwhile)
     {
-        await using var other = SqliteFiles.Connect(Path.Combine(cluster.DataOf("c"), Files[0]));
+        await using var other = SqliteFiles.Connect(file);
         SqliteFiles.Ask(other, "BEGIN IMMEDIATE");
         await meanwhile();
     }
+}
+
+/// <summary>Each journal is a SQLite file that a connection string names.</summary>
+internal sealed class InOutsideFile(ProcessCluster cluster) : IJournalPlace
+{
+    public Task<string> CreateAsync(string node) =>
+        Task.FromResult($"paxos.journal.connection-string = \"Data Source={HoconPath.Of(FileOf(node))}\"");
+
+    public Task SaveAsync(string node, string copy) => RunAsync(node, $"VACUUM INTO '{FileOf(copy)}'");
+
+    public Task PutBackAsync(string node, string? copy) => RunAsync(node, copy is null
+        ? "DELETE FROM journal"
+        : $"ATTACH '{FileOf(copy)}' AS copy; DELETE FROM journal; INSERT INTO journal SELECT * FROM copy.journal");
+
+    public Task InterruptAsync(Func<Task> meanwhile) => InDirectory.LockAsync(FileOf("c"), meanwhile);
+
+    private string FileOf(string name) => cluster.DataOf($"{name}.db");
+
+    private Task RunAsync(string node, string sql) => Task.Run(() => SqliteFiles.With(FileOf(node), connection =>
+    {
+        using var command = new SqliteCommand(sql, connection);
+        return command.ExecuteNonQuery();
+    }));
 }
 
 /// <summary>Each journal has a schema of its own, which MariaDB also calls a database.</summary>
