@@ -73,7 +73,7 @@ internal static class NodeSetup
         ExtendedActorSystem system, PaxosSettings settings, PaxosSetup setup, DataDirectory directory, PortCounts ports)
     {
         var discovery = AddressSource.ForNode(system, settings.Discovery);
-        var storeFolder = Path.GetDirectoryName(NewDirectory.RealPath(directory.StoreFile))!;
+        var storeFolder = Path.GetDirectoryName(RealPath.Of(directory.StoreFile))!;
         var board = new StatusBoard(settings, settings.Time)
         {
             Reported = new ReportedNodeState(settings.Time)

@@ -167,7 +167,7 @@ internal static class ClusterRecovery
     }
 
     private static bool IsInside(string path, string directory) =>
-        Path.GetRelativePath(NewDirectory.RealPath(directory), NewDirectory.RealPath(path)) is var relative
+        Path.GetRelativePath(RealPath.Of(directory), RealPath.Of(path)) is var relative
         && relative.Split(Path.DirectorySeparatorChar)[0] != ".."
         && !Path.IsPathRooted(relative);
 

@@ -38,7 +38,7 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
         JournalMove.Run(directory, toSegments: false, Platform.Real);
         using var held = TakeDirectory();
         var moved = Import(stored);
-        File.Delete(Path.Combine(directory, JournalCopies.LeftName));
+        File.Delete(Path.Combine(directory, DataDirectory.LeftDatabaseName));
         files.Replace(Path.Combine(directory, DataDirectory.JournalElsewhereName), DataDirectory.JournalElsewhereText);
         Delete(file);
         return moved;
@@ -52,7 +52,8 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
         if (!File.Exists(file))
             JournalCopies.RefuseLeftOver(directory);
         long? moved = File.Exists(file) && !IsFileBehind() ? null : Export();
-        files.Replace(Path.Combine(directory, JournalCopies.LeftName), "This node's rows in its former database are an older copy.\n"u8);
+        files.Replace(
+            Path.Combine(directory, DataDirectory.LeftDatabaseName), "This node's rows in its former database are an older copy.\n"u8);
         return moved;
     }
 
@@ -68,7 +69,7 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
                 if (JournalCopies.FindLost(table, directory, Owner) is { } lost)
                     throw new PaxosConfigurationException($"{JournalEnds.Loss(database.Name, lost)} {StorageFault.WayBackToDatabase}");
             }
-            File.Delete(Path.Combine(directory, JournalCopies.LeftName));
+            File.Delete(Path.Combine(directory, DataDirectory.LeftDatabaseName));
             Delete(file);
             files.Move(copy, file, overwrite: false);
             return moved;

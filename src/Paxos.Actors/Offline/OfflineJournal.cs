@@ -27,7 +27,7 @@ internal sealed class OfflineJournal(IJournalReader reader) : IDisposable
     {
         var copy = Path.Combine(scratch, Path.GetFileName(file));
         // SQLite keeps the write-ahead log next to the target of a link.
-        file = NewDirectory.RealPath(file);
+        file = RealPath.Of(file);
         File.Copy(file, copy);
         // After a crash, the last records are only in the write-ahead log.
         if (withLog && File.Exists($"{file}-wal"))

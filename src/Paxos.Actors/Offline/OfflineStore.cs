@@ -35,7 +35,7 @@ internal sealed class OfflineStore
         }
         if (marked == 0 && SqliteFiles.IsTorn(file))
             return;
-        StaleLog = Storage.StaleLog.OfStore(file, owner);
+        StaleLog = ChosenTables.FindStaleLog(file, owner);
         withLog = StaleLog is null;
         if (RefusalOf(file, marked) is { } why)
         {

@@ -14,7 +14,7 @@ internal sealed class VirtualCluster : IRunPart
     private const int MaxLogEntries = 10_000;
 
     private readonly VirtualRun run;
-    private readonly string directory = NewDirectory.RealPath(TemporaryFiles.NewDirectory("paxos-virtual-").FullName);
+    private readonly string directory = RealPath.Of(TemporaryFiles.NewDirectory("paxos-virtual-").FullName);
     private readonly SortedDictionary<string, Machine> machines = new(StringComparer.Ordinal);
     private readonly List<VirtualDisk> disks = [];
     private readonly List<VirtualSystem> commands = [];

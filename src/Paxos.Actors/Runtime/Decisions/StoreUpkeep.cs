@@ -50,7 +50,7 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
                 EndScrub();
             return delay;
         }
-        catch (Exception e) when (ChosenTables.IsDamage(e) || e is RewriteNeededException)
+        catch (Exception e) when (SqliteFiles.IsDamage(e) || e is RewriteNeededException)
         {
             store.NeedRewrite(e.Message);
             return PacedScrub.FirstDelay;
@@ -68,7 +68,7 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
             if (!sweep.MoveNext())
                 sweep = null;
         }
-        catch (Exception e) when (ChosenTables.IsDamage(e) || e is RewriteNeededException)
+        catch (Exception e) when (SqliteFiles.IsDamage(e) || e is RewriteNeededException)
         {
             store.NeedRewrite(e.Message);
         }

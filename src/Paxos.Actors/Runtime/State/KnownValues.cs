@@ -152,7 +152,7 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
             supervisor.Tell(new Damaged($"{failure.Message} A voter must have lost data. Keep the data directories of all nodes."));
         else if (failure is StaleLogException)
             supervisor.Tell(new Damaged(StaleLog.Advice(failure.Message)));
-        else if (ChosenTables.IsDamage(failure))
+        else if (SqliteFiles.IsDamage(failure))
             ReportDamage(failure.Message);
         else
             return false;

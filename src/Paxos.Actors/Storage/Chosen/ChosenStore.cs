@@ -101,7 +101,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
         {
             loaded.Load(writer, record, hole => AddHole(hole.Position, hole.Name));
         }
-        catch (Exception e) when (ChosenTables.IsDamage(e))
+        catch (Exception e) when (SqliteFiles.IsDamage(e))
         {
             found = e.Message;
         }
@@ -331,7 +331,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
             throw new DamagedRecordException(StoreHeader.Mistake);
         if (!File.Exists(file))
             PrivateFiles.Open(file, FileMode.CreateNew).Dispose();
-        else if (StaleLog.OfStore(file, owner) is { } stale)
+        else if (ChosenTables.FindStaleLog(file, owner) is { } stale)
             throw new StaleLogException(stale);
         StoreRewrite.DeleteUnfinished(file);
     }
@@ -404,7 +404,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
             Tables.Begin();
             write();
         }
-        catch (Exception e) when (ChosenTables.IsDamage(e))
+        catch (Exception e) when (SqliteFiles.IsDamage(e))
         {
             NeedRewrite(e.Message);
             Tables.RollBackIfBegun();
@@ -418,7 +418,7 @@ internal sealed class ChosenStore(string file, Incarnation owner, long recentByt
         {
             return read(this, argument);
         }
-        catch (Exception e) when (ChosenTables.IsDamage(e))
+        catch (Exception e) when (SqliteFiles.IsDamage(e))
         {
             NeedRewrite(e.Message);
             throw RewriteNeeded();

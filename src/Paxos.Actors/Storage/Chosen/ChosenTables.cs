@@ -51,15 +51,6 @@ internal sealed class ChosenTables : IDisposable
     // Enough for a step of a sweep, even if other files fill the disk.
     private const int KeptShortLogBytes = 2 * 1024 * 1024;
 
-    // SQLite error: a statement does not fit the schema.
-    private const int WrongSchema = 1;
-
-    // SQLite error: a stored length is impossible.
-    private const int TooBig = 18;
-
-    // SQLite error: a position is taken.
-    private const int Constraint = 19;
-
     // The value comes last, so that a header can be read without it.
     private const string Layout = """
         CREATE TABLE chosen (position INTEGER PRIMARY KEY, name BLOB, digest INTEGER, checksum INTEGER, value BLOB);
@@ -106,8 +97,12 @@ internal sealed class ChosenTables : IDisposable
     /// <summary>True if the last <see cref="ReadState"/> has found a state with a valid checksum, even one of another node.</summary>
     public bool HasIntactState { get; private set; }
 
-    public static bool IsDamage(Exception failure) =>
-        StorageFault.IsDamage(failure) || failure is SqliteException { SqliteErrorCode: WrongSchema or TooBig or Constraint };
+    /// <inheritdoc cref="StaleLog.Find"/>
+    public static string? FindStaleLog(string file, Incarnation owner) => StaleLog.Find(file, connection =>
+    {
+        using var tables = new ChosenTables(connection, owner);
+        return tables.ReadState().State.Head;
+    });
 
     public static long DigestOf(Value value) => Hash(value.Bytes.Span, seed: 0);
 
@@ -429,7 +424,7 @@ internal sealed class ChosenTables : IDisposable
         {
             return Command(sql, after).ExecuteReader();
         }
-        catch (SqliteException e) when (IsDamage(e))
+        catch (SqliteException e) when (SqliteFiles.IsDamage(e))
         {
             return null;
         }
@@ -444,7 +439,7 @@ internal sealed class ChosenTables : IDisposable
             hasFailed = reader is null;
             return reader?.Read() == true;
         }
-        catch (SqliteException e) when (IsDamage(e))
+        catch (SqliteException e) when (SqliteFiles.IsDamage(e))
         {
             hasFailed = true;
             return false;

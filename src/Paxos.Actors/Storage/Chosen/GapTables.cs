@@ -47,7 +47,7 @@ internal sealed class GapTables(ChosenTables tables)
                 if ((recent = NextBitmap(copy, GapBitmap.BlockOf(position)))?.From(position) is { } inBitmap)
                     return inBitmap;
             }
-            catch (Exception e) when (ChosenTables.IsDamage(e))
+            catch (Exception e) when (SqliteFiles.IsDamage(e))
             {
                 // The scrub reports a damaged copy. A store without ranges has no such tables.
             }

@@ -13,7 +13,7 @@ internal sealed class StoreRewrite(ChosenStore store)
     private const int CommitBytes = 1024 * 1024;
     private const int NamesPerCommit = 4000;
 
-    private readonly string file = NewDirectory.RealPath(store.Path);
+    private readonly string file = RealPath.Of(store.Path);
     private readonly List<RowHeader> holes = [];
     private ulong unnamed;
     private ulong vacant;
@@ -24,14 +24,14 @@ internal sealed class StoreRewrite(ChosenStore store)
     /// <summary>Deletes what a crash during a rewrite has left.</summary>
     public static void DeleteUnfinished(string file)
     {
-        var next = NextOf(NewDirectory.RealPath(file));
+        var next = NextOf(RealPath.Of(file));
         DeleteLog(next);
         File.Delete(next);
     }
 
     /// <summary>Does the work in short steps, between which the learner can answer other nodes. The last step replaces the file.</summary>
     /// <exception cref="Exception">
-    /// If <see cref="ChosenTables.IsDamage"/>, the header or both copies of a name are lost. The old file stays.
+    /// If <see cref="SqliteFiles.IsDamage"/>, the header or both copies of a name are lost. The old file stays.
     /// </exception>
     public IEnumerable<bool> Steps()
     {
@@ -151,7 +151,7 @@ internal sealed class StoreRewrite(ChosenStore store)
         {
             SqliteFiles.SyncLog(store.Tables.Connection);
         }
-        catch (SqliteException e) when (ChosenTables.IsDamage(e))
+        catch (SqliteException e) when (SqliteFiles.IsDamage(e))
         {
             // The old file is beyond help, and the new one has all that was left of it.
         }

@@ -12,7 +12,7 @@ internal static class StoreScrub
     /// Continues the pass, and returns the size of each part that it has read. The store notes damaged rows by itself. Commits may happen
     /// between two parts.
     /// </summary>
-    /// <exception cref="Exception">If <see cref="ChosenTables.IsDamage"/>, the store needs a rewrite.</exception>
+    /// <exception cref="Exception">If <see cref="SqliteFiles.IsDamage"/>, the store needs a rewrite.</exception>
     public static IEnumerable<long> Pass(ChosenStore store)
     {
         // A fixed end, because new rows may arrive faster than the scrub reads.

@@ -39,7 +39,7 @@ internal sealed class StoreSweep(ChosenStore store, RetiredRanges ranges)
     public Func<bool> IsDiskTight { private get; init; } = () => false;
 
     /// <summary>Deletes in steps, so that the learner can commit in between. Call it only after the ranges' mark is durable.</summary>
-    /// <exception cref="Exception">If <see cref="ChosenTables.IsDamage"/>, the store needs a rewrite.</exception>
+    /// <exception cref="Exception">If <see cref="SqliteFiles.IsDamage"/>, the store needs a rewrite.</exception>
     public IEnumerable<bool> Steps()
     {
         var found = new List<Extent>();

@@ -31,19 +31,8 @@ internal sealed class DurableEndFile(string segments) : IDisposable
     public static string PathOf(string segments) => System.IO.Path.GetFullPath(System.IO.Path.Combine(segments, "..", Name));
 
     /// <summary>Returns null if the file is missing, damaged or unreadable, because a power loss can leave it so.</summary>
-    public static DurableEnd? Read(string segments)
-    {
-        try
-        {
-            using var file = File.OpenHandle(PathOf(segments), share: Shared);
-            Span<byte> bytes = stackalloc byte[DurableEnd.Bytes];
-            return SegmentFiles.TryFill(file, bytes, 0) ? DurableEnd.Decode(bytes) : null;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
+    public static DurableEnd? Read(string segments) =>
+        EndRecord.Read(PathOf(segments), DurableEnd.Bytes) is { } bytes ? DurableEnd.Decode(bytes) : null;
 
     /// <summary>Writes and syncs the first place. After a failure, <see cref="NeedsSync"/> is true.</summary>
     public void Begin(DurableEnd end)

@@ -131,7 +131,7 @@ public sealed class ChosenStoreTests : IDisposable
             file.Write(bytes);
         store.Tables.DropCache();
 
-        Assert.True(ChosenTables.IsDamage(Assert.ThrowsAny<Exception>(() => Repair(store))));
+        Assert.True(SqliteFiles.IsDamage(Assert.ThrowsAny<Exception>(() => Repair(store))));
 
         store.Dispose();
         Assert.Equal(bytes, File.ReadAllBytes(folder["store"]));
@@ -191,7 +191,7 @@ public sealed class ChosenStoreTests : IDisposable
         Assert.InRange(offline.Rows().Count(), names.Count - (cutBytes / 100), names.Count);
         Assert.NotNull(offline.Loss ?? offline.Mistake());
         using var damaged = new ChosenStore(folder["store"], default);
-        Assert.True(ChosenTables.IsDamage(Assert.ThrowsAny<Exception>(() => damaged.Open(mayCreate: false))));
+        Assert.True(SqliteFiles.IsDamage(Assert.ThrowsAny<Exception>(() => damaged.Open(mayCreate: false))));
     }
 
     // Returns the file after each of its commits.
@@ -241,7 +241,7 @@ public sealed class ChosenStoreTests : IDisposable
                 outcome = outcome is "rewritten" ? outcome : done;
             }
         }
-        catch (Exception e) when (ChosenTables.IsDamage(e))
+        catch (Exception e) when (SqliteFiles.IsDamage(e))
         {
             return "refused";
         }
@@ -263,7 +263,7 @@ public sealed class ChosenStoreTests : IDisposable
             store.Append([], store.State);
             _ = StoreScrub.Pass(store).TakeWhile(_ => store.Holes.Count == 0).Count();
         }
-        catch (Exception e) when (e is RewriteNeededException || ChosenTables.IsDamage(e))
+        catch (Exception e) when (e is RewriteNeededException || SqliteFiles.IsDamage(e))
         {
             store.NeedRewrite(e.Message);
         }

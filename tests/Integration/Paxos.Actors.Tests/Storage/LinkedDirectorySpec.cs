@@ -85,7 +85,7 @@ public sealed class LinkedDirectorySpec : IDisposable
         await using var cluster = await StartAsync(DataDirectory.JournalName);
         await cluster["a"].DecideAsync("color", "blue");
         await cluster.CrashAsync("a");
-        var file = NewDirectory.RealPath(Path.Combine(cluster.DirectoryOf("a"), DataDirectory.JournalName));
+        var file = RealPath.Of(Path.Combine(cluster.DirectoryOf("a"), DataDirectory.JournalName));
         Assert.True(new FileInfo($"{file}-wal").Length > 0);
         using var node = Examine(cluster.DirectoryOf("a"));
         Assert.Equal("blue", Assert.Single(node.Decisions!.Read()).Value);

@@ -18,7 +18,7 @@ public sealed class SegmentFaultTests : IDisposable
         for (var seed = 1UL; seed <= 25; seed++)
         {
             var random = new SeededRandom(seed);
-            using var disk = new VirtualDisk(Path.Combine(NewDirectory.RealPath(temporary.Path), $"{seed}"), random.Fork());
+            using var disk = new VirtualDisk(Path.Combine(RealPath.Of(temporary.Path), $"{seed}"), random.Fork());
             SegmentStore.Create(disk.DataDirectory, SegmentRows.Owner, random);
             // The journal may have any of these after a restart. The first one has the confirmed changes.
             List<Model> possible = [new([], 0)];

@@ -194,7 +194,7 @@ public class StoreSweepTests : IDisposable
                 outcome = outcome is "rewritten" ? outcome : done;
             }
         }
-        catch (Exception e) when (ChosenTables.IsDamage(e))
+        catch (Exception e) when (SqliteFiles.IsDamage(e))
         {
             return "refused";
         }
@@ -215,7 +215,7 @@ public class StoreSweepTests : IDisposable
             _ = new StoreSweep(store, retired).Steps().Count();
             _ = StoreScrub.Pass(store).TakeWhile(_ => store.Holes.Count == 0).Count();
         }
-        catch (Exception e) when (e is RewriteNeededException || ChosenTables.IsDamage(e))
+        catch (Exception e) when (e is RewriteNeededException || SqliteFiles.IsDamage(e))
         {
             store.NeedRewrite(e.Message);
         }

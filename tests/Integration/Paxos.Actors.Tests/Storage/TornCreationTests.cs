@@ -18,7 +18,7 @@ public sealed class TornCreationTests
         for (var seed = 0; seed < 200; seed++)
         {
             using var folder = new TemporaryDirectory();
-            var root = NewDirectory.RealPath(folder.Path);
+            var root = RealPath.Of(folder.Path);
             var file = Path.Combine(root, name);
             using var disk = new VirtualDisk(root, new((ulong)seed));
             var syncsLeft = 1 + (seed % 12);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Paxos.Actors.Settings;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -278,7 +279,7 @@ internal sealed class SnapshotFiles : IDisposable
     /// <summary>Creates the folder again if it was deleted. A data directory that is gone stays so.</summary>
     public void RestoreDirectory()
     {
-        if (!Directory.Exists(directory) && File.Exists(Path.Combine(Path.GetDirectoryName(directory)!, DataDirectory.IdentityName)))
+        if (!Directory.Exists(directory) && File.Exists(Path.Combine(Path.GetDirectoryName(directory)!, DataPath.IdentityName)))
             files.CreateDirectory(directory);
     }
 

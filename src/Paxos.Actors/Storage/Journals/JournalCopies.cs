@@ -7,9 +7,6 @@ namespace Paxos.Actors.Storage;
 /// <remarks>Invariant: the file shows if the database is older, and the <see cref="JournalEnds"/> show if the file is older.</remarks>
 internal static class JournalCopies
 {
-    /// <summary>This file says that the rows in the database are left over from a move, in case journal.db is lost.</summary>
-    public const string LeftName = "left-database";
-
     /// <summary>
     /// The role name of a placeholder row, which belongs to no actor. A database counts events as the sum of the highest sequence
     /// numbers. A move adds this row if that sum would be lower than the count that the peers remember.
@@ -41,7 +38,7 @@ internal static class JournalCopies
     public static string MoveCommand(string directory, string to) => $"'paxos journal move {directory} --to {to} --config FILE'";
 
     /// <summary>Returns why the database is no substitute for a lost journal.db, or null.</summary>
-    public static string? LeftOver(string directory) => File.Exists(Path.Combine(directory, LeftName))
+    public static string? LeftOver(string directory) => File.Exists(Path.Combine(directory, DataDirectory.LeftDatabaseName))
         ? $"The journal was moved to {Path.Combine(directory, DataDirectory.JournalName)}, which is missing or damaged. "
             + "The rows in the database are an older copy."
         : null;
@@ -69,7 +66,7 @@ internal static class JournalCopies
                 + $"Run {MoveCommand(directory, "database")} with these settings, and start the node again. After a restore or a "
                 + "recovery, first let the settings name an empty database.");
         }
-        CleanUp.Try(() => File.Delete(Path.Combine(directory, LeftName)));
+        CleanUp.Try(() => File.Delete(Path.Combine(directory, DataDirectory.LeftDatabaseName)));
     }
 
     /// <summary>Called before a node or a move uses the file. It deletes the ends, because the file has a guard of its own.</summary>

@@ -29,6 +29,9 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>This file says that the journal is not missing, but in a database or with another plugin.</summary>
     public const string JournalElsewhereName = "journal-elsewhere";
 
+    /// <summary>This file says that the rows in the database are left over from a move, in case journal.db is lost.</summary>
+    public const string LeftDatabaseName = "left-database";
+
     private const string ClusterSeenName = "cluster-seen";
 
     private readonly Lock gate = new();

@@ -29,7 +29,7 @@ internal static class NewDirectory
     /// <exception cref="IOException">The directory is not empty.</exception>
     public static void Require(string directory)
     {
-        var target = FullPath(directory);
+        var target = RealPath.FullPath(directory);
         if (new FileInfo(target).LinkTarget is { } link && !Directory.Exists(target))
             throw new IOException($"{target} is a link to {link}, which is not a directory. Create that directory, or mount its disk.");
         if (File.Exists(target))
@@ -58,7 +58,7 @@ internal static class NewDirectory
     public static async Task FillAsync(string directory, Func<string, Task> fill)
     {
         Require(directory);
-        var target = FullPath(directory);
+        var target = RealPath.FullPath(directory);
         var isNew = !Directory.Exists(target);
         var files = new DurableFile();
         try
@@ -79,18 +79,6 @@ internal static class NewDirectory
             }
             throw new IOException($"{target} could not be filled: {e.Message}", e);
         }
-    }
-
-    /// <summary>Returns the full path without links, as far as it exists.</summary>
-    public static string RealPath(string path)
-    {
-        var full = FullPath(path);
-        if (Path.GetDirectoryName(full) is not { } parent)
-            return full;
-        var entry = new DirectoryInfo(Path.Combine(RealPath(parent), Path.GetFileName(full)));
-        var resolved = entry.LinkTarget is null ? entry.FullName : FullPath(entry.ResolveLinkTarget(returnFinalTarget: true)!.FullName);
-        // On Windows, a mount point is a link to itself.
-        return resolved.Equals(entry.FullName, StringComparison.OrdinalIgnoreCase) ? resolved : RealPath(resolved);
     }
 
     private static async Task FillMarkedAsync(string target, DurableFile files, Func<string, Task> fill)
@@ -178,6 +166,4 @@ internal static class NewDirectory
     }
 
     private static bool IsOurs(string name) => Ours.Any(ours => name == ours || name == $"{ours}.new");
-
-    private static string FullPath(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
 }

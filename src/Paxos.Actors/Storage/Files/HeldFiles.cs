@@ -12,14 +12,14 @@ internal sealed class HeldFiles(params IReadOnlyList<string> paths)
     private readonly List<(string Path, FileNode? Node)> files = [.. paths.Select(path => (path, FileNode.Of(path)))];
 
     /// <param name="file">A database with a write-ahead log, which SQLite keeps next to the target of a link.</param>
-    public static HeldFiles OfSqlite(string file) => new(file, $"{NewDirectory.RealPath(file)}-wal");
+    public static HeldFiles OfSqlite(string file) => new(file, $"{RealPath.Of(file)}-wal");
 
     /// <summary>Returns false if the disk gives no clear answer, because a passing error must not stop a node.</summary>
     public static bool IsGone(string path)
     {
         try
         {
-            File.GetAttributes(NewDirectory.RealPath(path));
+            File.GetAttributes(RealPath.Of(path));
             return false;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -24,6 +24,15 @@ internal static class SqliteFiles
 
     private const int Busy = 5;
 
+    // SQLite error: a statement does not fit the schema.
+    private const int WrongSchema = 1;
+
+    // SQLite error: a stored length is impossible.
+    private const int TooBig = 18;
+
+    // SQLite error: a key is taken.
+    private const int Constraint = 19;
+
     // PRAGMA synchronous = FULL: the log is synced at each commit.
     private const long Full = 2;
 
@@ -239,7 +248,7 @@ internal static class SqliteFiles
     /// <param name="withLog">False: the write-ahead log is ignored.</param>
     public static SqliteConnection ConnectReadOnly(string file, bool withLog = true)
     {
-        file = NewDirectory.RealPath(file);
+        file = RealPath.Of(file);
         withLog &= new FileInfo($"{file}-wal") is { Exists: true, Length: > 0 };
         var path = string.Join('/', file.Split(Path.DirectorySeparatorChar).Select(Uri.EscapeDataString)).TrimStart('/');
         var options = !withLog ? "immutable=1" : OperatingSystem.IsWindows() ? "vfs=win32-none" : "vfs=unix-none";
@@ -278,6 +287,10 @@ internal static class SqliteFiles
             throw;
         }
     }
+
+    /// <summary>Unlike <see cref="StorageFault.IsDamage"/>, this includes errors that our statements cause only in a damaged file.</summary>
+    public static bool IsDamage(Exception failure) =>
+        StorageFault.IsDamage(failure) || failure is SqliteException { SqliteErrorCode: WrongSchema or TooBig or Constraint };
 
     public static PaxosConfigurationException Explain(string file, Exception e) => e switch
     {

@@ -85,7 +85,7 @@ internal sealed class OldCopyMark(string directory, Identity identity, DurableFi
                 SqliteFiles.ConnectReadOnly(Path.Combine(directory, DataDirectory.StoreName)), identity.Incarnation);
             return tables.ReadState().State.Head;
         }
-        catch (Exception e) when (e is System.Data.Common.DbException or IOException || ChosenTables.IsDamage(e))
+        catch (Exception e) when (e is System.Data.Common.DbException or IOException || SqliteFiles.IsDamage(e))
         {
             return 0;
         }

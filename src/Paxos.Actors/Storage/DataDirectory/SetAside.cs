@@ -16,7 +16,7 @@ internal sealed class SetAside(string directory, DurableFile files)
     private static readonly string[] Patterns =
     [
         DataDirectory.IdentityName, $"{DataDirectory.StoreName}*", DataDirectory.Snapshots, DurableEndFile.Name, ProtocolsFile.Name,
-        RegisterGroupsFile.Name, AssumedSettingsFile.Name, OldCopyMark.Name, JournalEnds.Name, JournalCopies.LeftName,
+        RegisterGroupsFile.Name, AssumedSettingsFile.Name, OldCopyMark.Name, JournalEnds.Name, DataDirectory.LeftDatabaseName,
         DataDirectory.Segments,
         $"{DataDirectory.JournalName}-*", DataDirectory.JournalName,
     ];
@@ -27,7 +27,7 @@ internal sealed class SetAside(string directory, DurableFile files)
 
     /// <summary>False if a part of the data is elsewhere: in a database, behind a link, or on another mount.</summary>
     public bool IsPossible => File.Exists(Path.Combine(directory, DataDirectory.JournalName)) && LinkedPart.In(directory).Count == 0
-        && !Directory.GetLogicalDrives().Any(mount => Path.GetDirectoryName(mount) == NewDirectory.RealPath(directory));
+        && !Directory.GetLogicalDrives().Any(mount => Path.GetDirectoryName(mount) == RealPath.Of(directory));
 
     public string FolderOf(Incarnation incarnation) => Path.Combine(directory, $"replaced-{incarnation}");
 

@@ -47,7 +47,7 @@ internal readonly record struct FileNode(ulong Device, ulong Number, uint Names)
     /// <summary>Returns true if both paths lead to one file or directory, also through links or a bind mount.</summary>
     public static bool AreSame(string one, string other) => (Of(one), Of(other)) is ({ } first, { } second)
         ? (first.Device, first.Number) == (second.Device, second.Number)
-        : NewDirectory.RealPath(one) == NewDirectory.RealPath(other);
+        : RealPath.Of(one) == RealPath.Of(other);
 
     [DllImport("libc", EntryPoint = "statx")]
     private static extern int Statx(int directory, byte[] path, int flags, uint mask, [Out] byte[] facts);

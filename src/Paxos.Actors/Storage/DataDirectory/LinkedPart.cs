@@ -24,9 +24,9 @@ internal sealed class LinkedPart
 
     private LinkedPart(string directory, string name)
     {
-        (this.directory, Name) = (NewDirectory.RealPath(directory), name);
+        (this.directory, Name) = (RealPath.Of(directory), name);
         link = Path.Combine(directory, name);
-        target = NewDirectory.RealPath(link);
+        target = RealPath.Of(link);
         ownerFile = (Directory.Exists(target) ? Path.Combine(target, name) : target) + OwnerExtension;
     }
 

@@ -43,18 +43,8 @@ internal sealed class SqliteEnd(string journal, ulong owner, bool hasSegments, u
     /// <param name="owner">Null: the owner is not checked.</param>
     public static string? Loss(string journal, Incarnation? owner, SqliteConnection connection)
     {
-        Span<byte> found = stackalloc byte[Bytes];
-        try
-        {
-            using var file = File.OpenHandle(journal + Suffix, share: Shared);
-            if (!SegmentFiles.TryFill(file, found, 0))
-                return null;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-        return EndRecord.Decode(found, Magic, count: 3) is [var writer, var segments, var durable]
+        return EndRecord.Read(journal + Suffix, Bytes) is { } found
+            && EndRecord.Decode(found, Magic, count: 3) is [var writer, var segments, var durable]
             && (writer, segments) == ((ulong?)owner?.Number ?? writer, SqliteFiles.HasSegments(connection) ? 1UL : 0)
             && SqliteFiles.HighestOrdering(connection) is var highest && highest < durable
             ? $"The journal {journal} is damaged, or is an older copy: it ends with row {highest}, but it was durable up to row {durable}."

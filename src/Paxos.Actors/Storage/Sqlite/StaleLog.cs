@@ -1,5 +1,4 @@
 using Microsoft.Data.Sqlite;
-using Paxos.Protocol;
 
 namespace Paxos.Actors.Storage;
 
@@ -21,21 +20,15 @@ internal static class StaleLog
         (new FileInfo(file).Length > SqliteFiles.QuickCheckMaxBytes || SqliteFiles.Ask(connection, "PRAGMA integrity_check(1)") is "ok")
         && SqliteEnd.Loss(file, owner: null, connection) is null ? 1UL : 0);
 
-    /// <summary>Returns a sentence that names the cause, or null.</summary>
-    public static string? OfStore(string file, Incarnation owner) => Find(file, connection =>
-    {
-        using var tables = new ChosenTables(connection, owner);
-        return tables.ReadState().State.Head;
-    });
-
     /// <summary>Returns the whole advice for a node that does not start.</summary>
     public static string Advice(string cause) =>
         $"{cause} Nothing was changed. {WayOut} Otherwise the log is damaged. {StorageFault.WayBack("it")}";
 
-    // With its own log, a file is never behind what it has alone. A file that cannot be read has the progress 0.
-    private static string? Find(string file, Func<SqliteConnection, ulong> progress)
+    /// <summary>Returns a sentence that names the cause if the log of the file is stale, or null.</summary>
+    /// <remarks>With its own log, a file is never behind what it has alone. A file that cannot be read has the progress 0.</remarks>
+    public static string? Find(string file, Func<SqliteConnection, ulong> progress)
     {
-        var log = $"{NewDirectory.RealPath(file)}-wal";
+        var log = $"{RealPath.Of(file)}-wal";
         return new FileInfo(log) is { Exists: true, Length: > 0 }
             && Read(withLog: false) is > 0 and var alone && Read(withLog: true) < alone
             ? $"The write-ahead log {log} does not fit its file. It is probably left from an earlier copy of the directory, as rsync "
@@ -49,9 +42,9 @@ internal static class StaleLog
                 using var connection = SqliteFiles.ConnectReadOnly(file, withLog);
                 return progress(connection);
             }
-            catch (Exception e) when (ChosenTables.IsDamage(e) || e is SqliteException)
+            catch (Exception e) when (SqliteFiles.IsDamage(e) || e is SqliteException)
             {
-                return ChosenTables.IsDamage(e) ? 0 : null;
+                return SqliteFiles.IsDamage(e) ? 0 : null;
             }
         }
     }

@@ -17,7 +17,7 @@ internal static class SharedFiles
     /// <param name="file">SQLite keeps its other files next to the target of a link.</param>
     public static void SeparateSqlite(string file)
     {
-        var real = NewDirectory.RealPath(file);
+        var real = RealPath.Of(file);
         foreach (var suffix in SqliteSuffixes)
             Separate(real + suffix);
     }
@@ -38,7 +38,7 @@ internal static class SharedFiles
 
     private static void Separate(string file)
     {
-        if (!IsShared(file) || !File.Exists(NewDirectory.RealPath(file)))
+        if (!IsShared(file) || !File.Exists(RealPath.Of(file)))
             return;
         var next = file + ".new";
         File.Delete(next);

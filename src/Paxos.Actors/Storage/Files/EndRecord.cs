@@ -27,5 +27,21 @@ internal static class EndRecord
         return fields;
     }
 
+    /// <summary>Returns null if the file is missing, short or unreadable, because a power loss can leave it so.</summary>
+    public static byte[]? Read(string path, int bytes)
+    {
+        try
+        {
+            using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+            var record = new byte[bytes];
+            file.ReadExactly(record);
+            return record;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     private static int OffsetOf(int field) => (field + 1) * sizeof(ulong);
 }
