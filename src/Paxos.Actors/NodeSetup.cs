@@ -1,6 +1,8 @@
 using Akka.Actor;
+using Akka.Event;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Lookups;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
@@ -101,8 +103,8 @@ internal static class NodeSetup
             InheritedId = setup.InheritedId,
             Discovery = discovery,
         };
-        board.Reported.JournalWarnings = node.Journal.Warnings;
-        SettingWarnings.Log(system, node.Journal.Warnings);
+        board.Reported.Notices.Replace(
+            NoticeTopic.Journal, [.. node.Journal.Warnings.Select(text => new Notice(text))], Logging.GetLogger(system, typeof(NodeSetup)));
         // Akka.NET runs the last registered callback first, and does not wait for the others. So this is one callback, registered after the
         // meter's. When it has run, a new actor system may open the directory.
         system.RegisterOnTermination(() =>

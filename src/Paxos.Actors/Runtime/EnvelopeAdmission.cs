@@ -1,5 +1,6 @@
 using Akka.Event;
 using Paxos.Actors.Log;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
@@ -11,10 +12,7 @@ namespace Paxos.Actors;
 /// <summary>Decides whether a message from another node is for this cluster and this incarnation, and comes from a member.</summary>
 internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory directory, HostedLogs hosted, ILoggingAdapter log)
 {
-    private const int MaxDropped = 1000;
     private const string OtherIncarnation = "the configuration names another incarnation of that node";
-
-    private readonly HashSet<(Member, string)> dropped = [];
 
     public Membership? Membership { get; set; }
 
@@ -26,10 +24,8 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
     {
         if (Problem(envelope) is not { } problem)
             return true;
-        if (dropped.Count >= MaxDropped)
-            dropped.Clear();
-        if (dropped.Add((envelope.From, problem)))
-            log.Warning("Dropping messages from node {0} ({1}), because {2}.", envelope.From.Id, envelope.From.Incarnation, problem);
+        var warning = $"Dropping messages from node {envelope.From.Id} ({envelope.From.Incarnation}), because {problem}.";
+        node.Board.Reported.Notices.Raise(NoticeTopic.DroppedMessages, new Notice(warning) { IsInStatus = false }, log);
         return false;
     }
 

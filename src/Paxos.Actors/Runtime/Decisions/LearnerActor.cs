@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
@@ -237,7 +238,12 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         });
     }
 
-    private void PublishTrouble(string? trouble) => Board.PublishStore(Board.Store with { Trouble = trouble });
+    // The status shows the trouble as the reason why the node is not ready.
+    private void PublishTrouble(string? trouble)
+    {
+        Node.Board.Reported.Notices.Replace(NoticeTopic.Store, trouble is null ? [] : [new Notice(trouble) { IsInStatus = false }], Log);
+        Board.PublishStore(Board.Store with { Trouble = trouble });
+    }
 
     private void ScheduleWork()
     {
@@ -272,10 +278,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         if (known.ReportIfFatal(failure))
             return;
         var cause = StorageFault.IsDiskFull(failure) ? "The disk is full. Free some space." : failure.Message;
-        var trouble = $"The file {store.Path} cannot be used. {cause}";
-        if (Board.Store.Trouble != trouble)
-            Log.Warning("{0}", trouble);
-        PublishTrouble(trouble);
+        PublishTrouble($"The file {store.Path} cannot be used. {cause}");
         Context.System.EventStream.Publish(new JournalFailed(store.Path, failure));
     }
 

@@ -1,4 +1,5 @@
 using Akka.Event;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
@@ -13,8 +14,6 @@ internal sealed class ReplicaReport
     private readonly ILoggingAdapter logger;
     private ReplicatedSettings? settings;
     private ulong rulesOfNotice;
-    private bool hasWarnedOfSettings;
-    private bool hasWarnedOfHash;
     private Exception? lastLogged;
 
     // The log of this node begins after this slot, which the replica has not reached, and no snapshot has arrived since this time.
@@ -43,16 +42,10 @@ internal sealed class ReplicaReport
         log.Board.PublishRules(replica.Rules, Math.Max(log.Board.Version, replica.Version));
         if (!ReferenceEquals(settings, replica.Settings) || rulesOfNotice != replica.Rules)
             OnSettings();
-        if (!hasWarnedOfSettings && Notices.OtherSettings is { } waiting && replica.Rules < LogRules.SettingsAreReplicated && HasCaughtUp)
-        {
-            hasWarnedOfSettings = true;
-            logger.Warning("{0}", waiting);
-        }
-        if (!hasWarnedOfHash && replica.HashFailure is { } failure)
-        {
-            hasWarnedOfHash = true;
-            logger.Warning(failure, "Group {0}: StateHash has thrown an exception, so this state is not compared.", Group);
-        }
+        if (Notices.OtherSettings is { } waiting && replica.Rules < LogRules.SettingsAreReplicated && HasCaughtUp)
+            WarnOnce("settings", waiting);
+        if (replica.HashFailure is { } failure)
+            WarnOnce("hash", $"Group {Group}: StateHash has thrown an exception, so this state is not compared.", failure);
         if (gap?.Through <= replica.AppliedSlot)
             OnSnapshotArrives();
     }
@@ -124,6 +117,9 @@ internal sealed class ReplicaReport
 
     // During a replay, the rules of old entries say nothing about those in force.
     private bool HasCaughtUp => log.Board.State.Leader != default && log.Board.WhyNotReady(Self) is null;
+
+    private void WarnOnce(string subject, string warning, Exception? cause = null) => log.Group.Node.Board.Reported.Notices.Raise(
+        NoticeTopic.Replicas, new Notice($"{Group}/{subject}", warning) { IsInStatus = false, Cause = cause }, logger);
 
     private string KeepSnapshot()
     {

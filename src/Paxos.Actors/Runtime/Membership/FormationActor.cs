@@ -16,13 +16,11 @@ namespace Paxos.Actors.Members;
 /// <summary>Sends heartbeats, forms the cluster at the first start, and finds out whether this node may take part.</summary>
 internal sealed class FormationActor : JournaledActor
 {
-    private const int MaxSaid = 1000;
     private const string AddressesUnsaved =
         "The addresses of the other nodes cannot be written, so a node that moved may not be found after a restart";
 
     private readonly DataDirectory directory;
     private readonly Formation formation;
-    private readonly HashSet<string> said = [];
     private readonly SortedDictionary<NodeId, string> conflicts = [];
     private readonly PeerAddresses whereabouts;
     private readonly RecentSenders senders;
@@ -72,6 +70,8 @@ internal sealed class FormationActor : JournaledActor
 
     private PeerBoard Peers => Node.Board.Peers;
 
+    private Notices Notices => Node.Board.Reported.Notices;
+
     protected override void Recover(Event @event)
     {
         formation.Recover(@event);
@@ -94,12 +94,12 @@ internal sealed class FormationActor : JournaledActor
         GoOn();
         // A failed write may have reached the journal.
         if (!IsWriting)
-            Node.Board.Reported.UnwrittenMembers = null;
+            Notices.Replace(NoticeTopic.UnwrittenMembers, [], Log);
     }
 
     protected override void Written(Event @event)
     {
-        Node.Board.Reported.UnwrittenMembers = null;
+        Notices.Replace(NoticeTopic.UnwrittenMembers, [], Log);
         Recover(@event);
         GoOn();
     }
@@ -107,8 +107,8 @@ internal sealed class FormationActor : JournaledActor
     // This actor now stops, so the other nodes see only that its heartbeats end.
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
     {
-        Node.Board.Reported.UnwrittenMembers =
-            $"Node {Node.Self.Id} cannot write the members to the journal {JournalName}, and is silent until it can. {Explain(cause)}";
+        var text = $"Node {Node.Self.Id} cannot write the members to the journal {JournalName}, and is silent until it can. {Explain(cause)}";
+        Notices.Replace(NoticeTopic.UnwrittenMembers, [new Notice(text) { Level = null }], Log);
         base.OnPersistFailure(cause, @event, sequenceNr);
     }
 
@@ -446,13 +446,7 @@ internal sealed class FormationActor : JournaledActor
     }
 
     // Each warning is logged once, because heartbeats repeat.
-    private void Warn(string warning)
-    {
-        if (said.Count >= MaxSaid)
-            said.Clear();
-        if (said.Add(warning))
-            Log.Warning("{0}", warning);
-    }
+    private void Warn(string warning) => Notices.Raise(NoticeTopic.Heartbeats, new Notice(warning) { IsInStatus = false }, Log);
 
     private void SayHello()
     {

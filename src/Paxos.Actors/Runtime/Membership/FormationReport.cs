@@ -12,8 +12,6 @@ internal sealed class FormationReport(
     // Most problems of a start end by themselves within this many heartbeats.
     private const int BeatsUntilLogged = 10;
 
-    private Dictionary<string, int> beats = [];
-
     public string AddressTaken =>
         $"Another process answers at {node.Settings.Self.Address}, the address of node {node.Self.Id}. "
         + "Give each node its own id and address.";
@@ -21,17 +19,18 @@ internal sealed class FormationReport(
     /// <summary>Called with each round of heartbeats. Updates the notices in the status, and logs each one that lasts.</summary>
     public void Publish(ILoggingAdapter log)
     {
-        List<string> notices = [.. Notices()];
-        node.Board.Reported.Notices = notices;
+        List<Notice> notices = [.. Problems().Select(Lasting)];
+        // The status gets the next two kinds from their owners.
+        notices.AddRange(node.Board.Peers.Preferred.Notices(formation.Newest).Select(line => Lasting(line) with { IsInStatus = false }));
         // An app may have nothing but its log to show why no cluster forms.
-        var waits = node.Settings.AutoJoin && node.Board.Current is { State: NodeState.Forming, Reason: { } reason } ? notices.Append(reason) : notices;
-        List<string> preferences = [.. node.Board.Peers.Preferred.Notices(formation.Newest)];
-        beats = waits.Union(preferences).ToDictionary(line => line, line => beats.GetValueOrDefault(line) + 1);
-        foreach (var (line, _) in beats.Where(each => each.Value == BeatsUntilLogged))
-            log.Log(notices.Concat(preferences).Contains(line) ? LogLevel.WarningLevel : LogLevel.InfoLevel, cause: null, "{0}", line);
+        if (node.Settings.AutoJoin && node.Board.Current is { State: NodeState.Forming, Reason: { } reason })
+            notices.Add(Lasting(reason) with { IsInStatus = false, Level = LogLevel.InfoLevel });
+        node.Board.Reported.Notices.Replace(NoticeTopic.Peers, notices, log);
+
+        static Notice Lasting(string line) => new(line) { RaisesUntilLogged = BeatsUntilLogged };
     }
 
-    private IEnumerable<string> Notices()
+    private IEnumerable<string> Problems()
     {
         if (search.Last.Problem is { } problem)
             yield return problem;

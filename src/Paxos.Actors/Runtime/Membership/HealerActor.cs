@@ -26,9 +26,6 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
     };
 
     private IReadOnlyList<HealingChange> changes = [];
-
-    // The waits that were logged since the last change, or since all was well.
-    private readonly HashSet<string> logged = [];
     private uint epoch;
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -62,7 +59,7 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
     private void OnApplied(ConfigurationApplied applied)
     {
         changes = [.. applied.Configurations.Where(each => each.Healing.Reason is not "").TakeLast(MaxChanges).Select(each => new HealingChange(each.Epoch, each.Healing.Reason))];
-        logged.Clear();
+        ForgetWaits();
         foreach (var change in changes.Where(change => change.Epoch > epoch))
             log.Info("Self-healing, configuration {0}: {1}", change.Epoch, change.Reason);
         epoch = applied.Configuration.Epoch;
@@ -81,11 +78,17 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
             members.Tell(call);
         }
         if (healer.Waits.Count == 0)
-            logged.Clear();
-        foreach (var wait in healer.Waits.Where(wait => leader == node.Self.Id && logged.Add(wait)))
-            log.Info("Self-healing waits. {0}", wait);
+            ForgetWaits();
+        foreach (var wait in healer.Waits.Where(_ => leader == node.Self.Id))
+        {
+            var notice = new Notice($"Self-healing waits. {wait}") { IsInStatus = false, Level = LogLevel.InfoLevel };
+            node.Board.Reported.Notices.Raise(NoticeTopic.Healing, notice, log);
+        }
         Publish(current, healer.Waits);
     }
+
+    // After a change, or after all was well, the same wait is logged again.
+    private void ForgetWaits() => node.Board.Reported.Notices.Replace(NoticeTopic.Healing, [], log);
 
     private static string? WhyUnfit(NodeContext node, Member learner)
     {

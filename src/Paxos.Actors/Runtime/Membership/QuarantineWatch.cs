@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Transport;
@@ -14,6 +15,7 @@ internal sealed class QuarantineWatch(NodeContext node) : UntypedActor, IWithTim
 {
     private const string Advice = "Restart this node: a new actor system is accepted again.";
 
+    private readonly ILoggingAdapter log = Context.GetLogger();
     private TimeSpan? refusedSince;
     private TimeSpan? cutOffSince;
 
@@ -34,7 +36,8 @@ internal sealed class QuarantineWatch(NodeContext node) : UntypedActor, IWithTim
         List<NodeId> refusing = [.. all.Keys.Where(peer => all[peer].IsByPeer)];
         List<NodeId> cutOff = [.. all.Keys.Where(peer => !node.Board.Hearing.Hears(peer))];
         var cause = string.Concat(cutOff.Select(peer => $" {all[peer]}"));
-        node.Board.Reported.Quarantines = [.. all.Select(each => $"Node {each.Key}: {each.Value}")];
+        node.Board.Reported.Notices.Replace(
+            NoticeTopic.Quarantines, [.. all.Select(each => new Notice($"Node {each.Key}: {each.Value}") { Level = null })], log);
         node.Board.Reported.QuarantineCause = cause;
         if (all.Count > 0)
             Timers.StartSingleTimer(Tick.Instance, Tick.Instance, node.Settings.HeartbeatInterval);
@@ -61,7 +64,7 @@ internal sealed class QuarantineWatch(NodeContext node) : UntypedActor, IWithTim
     private void AskForRestart(string reason)
     {
         if (!node.Board.Current.IsFinal && node.Board.Quarantined.TrySetResult(reason))
-            Context.GetLogger().Error("{0}", reason);
+            log.Error("{0}", reason);
     }
 
     public static Props Props(NodeContext node) => LocalProps.Create(() => new QuarantineWatch(node));

@@ -134,7 +134,7 @@ internal sealed class PaxosMeter : IDisposable
             "paxos.node.running", () => OfNode(board.State == NodeState.Running ? 1 : 0), null,
             "1 while the node takes part.");
         meter.CreateObservableGauge(
-            "paxos.node.notices", () => OfNode(board.Reported.Notices.Count), "{notice}",
+            "paxos.node.notices", () => OfNode(board.Reported.Notices.InStatus(NoticeTopic.Peers).Count), "{notice}",
             "Problems with other nodes, such as another cluster of the same name. The status has their texts.");
         meter.CreateObservableGauge(
             "paxos.healing.missing_voters", () => OfNode(MissingVoters(settings)), "{node}",

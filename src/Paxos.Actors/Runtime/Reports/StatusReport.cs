@@ -33,8 +33,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             PreferredLeaders = board.Peers.Preferred.Named,
             Notices = now.State is NodeState.Refused or NodeState.Failed
                 ? []
-                : [.. NoticesOfJournal(), .. board.Reported.Notices, .. board.Reported.Quarantines, .. board.Reported.Damage.Notices,
-                    .. NoticesOfDecisions(), .. NoticesOfLeaders(), .. OfLogs()],
+                : [.. board.Reported.Notices.InStatus(), .. NoticesOfDecisions(), .. NoticesOfLeaders(), .. OfLogs()],
         };
 
         IEnumerable<string> OfLogs() => Logs.All.SelectMany(NoticesOf);
@@ -114,9 +113,6 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
         var notices = log.Board.WhyNotReady(self.Id) is null ? all : all with { OtherSettings = null };
         return new VersionObstacles(log, self.Id, board.Hearing).Notice() is { } version ? notices.All.Append(version) : notices.All;
     }
-
-    private IEnumerable<string> NoticesOfJournal() =>
-        board.Reported.JournalWarnings.Concat(board.Reported.UnwrittenMembers is { } notice ? [notice] : []);
 
     private IEnumerable<string> NoticesOfDecisions() => new[]
     {

@@ -5,26 +5,18 @@ using Paxos.Protocol;
 namespace Paxos.Actors.State;
 
 /// <summary>What the status, the metrics and the log lines say about the node. No protocol depends on it. Any thread may use it.</summary>
-internal sealed class ReportedNodeState(TimeProvider time)
+internal sealed class ReportedNodeState
 {
-    public CallTimes Calls { get; } = new(time);
+    public ReportedNodeState(TimeProvider time) => (Calls, Damage) = (new CallTimes(time), new DamageBoard(Notices));
 
-    public DamageBoard Damage { get; } = new();
+    public CallTimes Calls { get; }
 
-    /// <inheritdoc cref="NodeStatus.Notices"/>
-    public IReadOnlyList<string> Notices { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+    public Notices Notices { get; } = new();
 
-    /// <inheritdoc cref="Storage.JournalNumber.Warnings"/>
-    public IReadOnlyList<string> JournalWarnings { get; set; } = [];
-
-    /// <summary>A notice for each quarantine between this node and a member.</summary>
-    public IReadOnlyList<string> Quarantines { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+    public DamageBoard Damage { get; }
 
     /// <summary>Ends the error of a call that has reached no quorum. Empty unless a quarantine keeps this node from a member.</summary>
     public string QuarantineCause { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = "";
-
-    /// <summary>Why the node cannot write the members to its journal. Null: it can.</summary>
-    public string? UnwrittenMembers { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <inheritdoc cref="NodeStatus.Healing"/>
     public HealingStatus? Healing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }

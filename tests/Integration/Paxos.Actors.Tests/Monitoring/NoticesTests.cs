@@ -1,0 +1,59 @@
+using Akka.Event;
+using Paxos.Actors.Monitoring;
+
+namespace Paxos.Actors.Tests;
+
+public sealed class NoticesTests
+{
+    private readonly Notices notices = new();
+    private readonly Lines log = new();
+
+    [Fact]
+    public void A_notice_is_logged_once_until_it_is_cleared_and_the_status_has_its_last_text()
+    {
+        notices.Raise(NoticeTopic.Damage, new Notice("file", "first"), log);
+        notices.Raise(NoticeTopic.Damage, new Notice("file", "second") { WhenCleared = "repaired" }, log);
+        Assert.Equal(["second"], notices.InStatus());
+
+        Assert.True(notices.Clear(NoticeTopic.Damage, "file", log));
+        Assert.False(notices.Clear(NoticeTopic.Damage, "file", log));
+        Assert.Empty(notices.InStatus());
+        notices.Raise(NoticeTopic.Damage, new Notice("file", "third"), log);
+        Assert.Equal(["first", "repaired", "third"], log.All);
+    }
+
+    [Fact]
+    public void A_patient_notice_is_logged_only_if_it_lasts()
+    {
+        foreach (var text in (string[])["short", "short", "long", "long", "long", "long", "short"])
+            notices.Replace(NoticeTopic.Peers, [new Notice(text) { RaisesUntilLogged = 3 }], log);
+
+        Assert.Equal(["long"], log.All);
+        Assert.Equal(["short"], notices.InStatus());
+    }
+
+    [Fact]
+    public void A_notice_may_be_only_in_the_log_or_only_in_the_status()
+    {
+        notices.Raise(NoticeTopic.Quarantines, new Notice("shown") { Level = null }, log);
+        notices.Replace(NoticeTopic.Journal, [new Notice("logged") { IsInStatus = false }, new Notice("both")], log);
+
+        Assert.Equal(["logged", "both"], log.All);
+        Assert.Equal(["both", "shown"], notices.InStatus());
+    }
+
+    private sealed class Lines() : LoggingAdapterBase(DefaultLogMessageFormatter.Instance)
+    {
+        public List<string> All { get; } = [];
+
+        public override bool IsDebugEnabled => true;
+
+        public override bool IsInfoEnabled => true;
+
+        public override bool IsWarningEnabled => true;
+
+        public override bool IsErrorEnabled => true;
+
+        protected override void NotifyLog(LogLevel logLevel, object message, Exception? cause = null) => All.Add($"{message}");
+    }
+}
