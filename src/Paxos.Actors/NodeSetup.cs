@@ -93,7 +93,7 @@ internal static class NodeSetup
             settings,
             directory.Identity.Member,
             setup.Transport ?? new AkkaTransport(system, setup.Users is not null),
-            JournalSetup.Prepare(system, settings, directory),
+            JournalSetup.Open(system, settings, directory),
             board,
             meter,
             setup.Random ?? settings.Platform.Random,
@@ -103,8 +103,7 @@ internal static class NodeSetup
             InheritedId = setup.InheritedId,
             Discovery = discovery,
         };
-        board.Reported.Notices.Replace(
-            NoticeTopic.Journal, [.. node.Journal.Warnings.Select(text => new Notice(text))], Logging.GetLogger(system, typeof(NodeSetup)));
+        board.Reported.Notices.Replace(NoticeTopic.Journal, node.Journal.Notices, Logging.GetLogger(system, typeof(NodeSetup)));
         // Akka.NET runs the last registered callback first, and does not wait for the others. So this is one callback, registered after the
         // meter's. When it has run, a new actor system may open the directory.
         system.RegisterOnTermination(() =>

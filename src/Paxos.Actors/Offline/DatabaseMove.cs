@@ -33,7 +33,7 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
             JournalCopies.RefuseLeftOver(directory);
             return stored.Count > 0 ? null : throw new PaxosConfigurationException(
                 $"The records of this node are neither in {file} nor in {database.Name}. To change the database, first run "
-                + $"{JournalCopies.MoveCommand(directory, "sqlite")} with the earlier settings.");
+                + $"{StorageFault.MoveCommand(directory, "sqlite")} with the earlier settings.");
         }
         JournalMove.Run(directory, toSegments: false, Platform.Real);
         using var held = TakeDirectory();
@@ -67,7 +67,10 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
             using (var table = JournalCopies.Open(copy))
             {
                 if (JournalCopies.FindLost(table, directory, Owner) is { } lost)
-                    throw new PaxosConfigurationException($"{JournalEnds.Loss(database.Name, lost)} {StorageFault.WayBackToDatabase}");
+                {
+                    var finding = LossVerdict.Describe(LostRecords.Of(database.Name, lost));
+                    throw new PaxosConfigurationException($"{finding} {StorageFault.WayBackToDatabase}");
+                }
             }
             File.Delete(Path.Combine(directory, DataDirectory.LeftDatabaseName));
             Delete(file);

@@ -7,7 +7,7 @@ using Paxos.Protocol;
 
 namespace Paxos.Actors.Offline;
 
-/// <summary>Copies the rows of one node between a database and a SQLite file. The node's <see cref="JournalNumber"/> never falls.</summary>
+/// <summary>Copies the rows of one node between a database and a SQLite file. The node's <see cref="EventCount"/> never falls.</summary>
 internal sealed class DatabaseRows(JournalDatabase database, Identity owner)
 {
     private JournalTableColumnNames Names => database.Columns;

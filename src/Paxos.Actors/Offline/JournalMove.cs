@@ -10,7 +10,7 @@ namespace Paxos.Actors.Offline;
 /// <summary>Moves the records of a stopped node's logs from its SQLite file to segments, or back.</summary>
 /// <remarks>
 /// Invariant: one SQLite transaction changes both the rows and the mark that says where the logs are. So after a crash, the logs are whole
-/// in one place, and the node ignores the other (<see cref="SpareSegments"/>). The node's <see cref="JournalNumber"/> never falls. A move
+/// in one place, and the node ignores the other (<see cref="SpareSegments"/>). The node's <see cref="EventCount"/> never falls. A move
 /// that fails gives its space back, because the node cannot work on a full disk.
 /// </remarks>
 internal static class JournalMove
@@ -58,7 +58,7 @@ internal static class JournalMove
         }
     }
 
-    /// <summary>A move may raise the node's <see cref="JournalNumber"/>, which would lift the refusal.</summary>
+    /// <summary>A move may raise the node's <see cref="EventCount"/>, which would lift the refusal.</summary>
     public static void RefuseOldCopy(string directory)
     {
         if (OldCopyMark.In(directory) is { } refusal)

@@ -37,13 +37,15 @@ internal sealed class OfflineJournal(IJournalReader reader) : IDisposable
 
     public bool IsBehind(string segmentDirectory) => SpareSegments.AreAhead(segmentDirectory, reader);
 
-    /// <inheritdoc cref="SqliteEnd.Loss"/>
+    /// <summary>Returns a sentence that says which durable rows the journal has lost, or null.</summary>
     /// <param name="file">The original of this copy.</param>
     public string? Loss(string file, Incarnation owner)
     {
         try
         {
-            return reader is JournalTable table ? SqliteEnd.Loss(file, owner, table.Connection) : null;
+            return reader is JournalTable table && SqliteEnd.Loss(file, owner, table.Connection) is { } lost
+                ? LossVerdict.Describe(lost)
+                : null;
         }
         catch (SqliteException e)
         {

@@ -121,7 +121,10 @@ internal sealed class OfflineNode : IDisposable
         var isReadable = journal is not null && problems.TrueForAll(problem => problem.Loses is null);
         var isOldCopy = isReadable && !journal!.HasSegments && journal.IsBehind(folder);
         if (isOldCopy)
-            Add(SegmentSetup.OlderThanSegments(journalFile, folder), StorageFault.WayBack("that file"), "the decisions that are newer than that file");
+        {
+            var older = LossVerdict.Describe(SegmentSetup.OlderThanSegments(journalFile, folder));
+            Add(older, StorageFault.WayBack("that file"), "the decisions that are newer than that file");
+        }
         using var segments = isOldCopy || (journal?.HasSegments ?? Directory.Exists(folder)) ? OpenSegments(folder) : null;
         HasSegments = segments is not null;
         foreach (var (key, id) in ReadIds(segments, folder))
@@ -132,7 +135,8 @@ internal sealed class OfflineNode : IDisposable
         if (isReadable && !HasSegments && journal!.FindLost(directory, Identity.Incarnation) is { } lost)
         {
             var hint = Database is null ? " If the node has used a database last, add --config." : "";
-            Add(JournalEnds.Loss(journalFile, lost) + hint, StorageFault.WayBackToDatabase, "the newest writes and decisions of this node");
+            var finding = LossVerdict.Describe(LostRecords.Of(journalFile, lost));
+            Add(finding + hint, StorageFault.WayBackToDatabase, "the newest writes and decisions of this node");
         }
         if (isReadable && Database is null && journal!.Loss(journalFile, Identity.Incarnation) is { } loss)
             Add(loss, StorageFault.WayBack("the journal"), "the newest records of that file");
@@ -190,8 +194,8 @@ internal sealed class OfflineNode : IDisposable
     {
         var copy = Path.Combine(scratch, DataDirectory.JournalName);
         new DatabaseRows(database, JournalMove.OwnerOf(directory)).Export(copy);
-        if (!File.Exists(Path.Combine(directory, DataDirectory.JournalName)) && JournalCopies.LeftOver(directory) is { } cause)
-            Add(cause, StorageFault.WayBack("that file"), "the writes and decisions since that move");
+        if (!File.Exists(Path.Combine(directory, DataDirectory.JournalName)) && JournalCopies.LeftOver(directory) is { } lost)
+            Add(LossVerdict.Describe(lost), StorageFault.WayBack("that file"), "the writes and decisions since that move");
         (Database, JournalBytes) = (database.Name, new FileInfo(copy).Length);
         return new OfflineJournal(JournalCopies.Open(copy));
     }

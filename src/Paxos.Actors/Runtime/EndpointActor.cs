@@ -50,8 +50,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         Context.System.EventStream.Subscribe(Self, typeof(Damaged));
         decisions = Context.ActorOf(DecisionsActor.Props(node), "decisions");
         Context.ActorOf(QuarantineWatch.Props(node), "quarantine");
-        if (node.Journal.Schema is { } schema)
-            Context.ActorOf(JournalWatch.Props(node, schema), "journal");
+        if (node.Journal.IsWatched)
+            Context.ActorOf(JournalWatch.Props(node), "journal");
         if (node.Journal.Ends is { } ends)
             Context.ActorOf(JournalAudit.Props(node, ends), "audit");
         Context.ActorOf(FileWatch.Props(node, directory), "files");
@@ -177,18 +177,11 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case FileLost lost:
                 KeepLastCopy(lost.Path);
                 break;
-            // A role may meet the loss before the watch does.
-            case Damaged when directory.FindLostFile() is { } file:
-                KeepLastCopy(file);
-                break;
             case Damaged damaged:
-                StopTakingPart(NodeState.Failed, damaged.Reason);
+                Fail(damaged.Reason);
                 break;
-            case OldCopyFound found:
-                directory.OldCopy.Set(found);
-                // After a failure, the formation warns and tries again.
-                CleanUp.Try(directory.OldCopy.Save);
-                StopTakingPart(NodeState.Refused, found.Reason);
+            case LostRecords lost:
+                OnLoss(lost);
                 break;
         }
         groups.CarryOut();
@@ -313,6 +306,26 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     {
         if (latestEpoch > Configuration.FirstEpoch && Open.TryGetValue(logs.Membership.Group, out var log))
             rosterKeeper.Tell(new RosterNeeded(log));
+    }
+
+    private void OnLoss(LostRecords lost)
+    {
+        var (state, reason) = directory.Losses.Judge(lost, isAudited);
+        // After a failure, the formation warns and tries again.
+        CleanUp.Try(directory.Losses.Save);
+        if (state == NodeState.Failed)
+            Fail(reason);
+        else
+            StopTakingPart(state, reason);
+    }
+
+    private void Fail(string reason)
+    {
+        // A role may meet the loss of a file before the watch does.
+        if (directory.FindLostFile() is { } file)
+            KeepLastCopy(file);
+        else
+            StopTakingPart(NodeState.Failed, reason);
     }
 
     private void KeepLastCopy(string lostFile)

@@ -32,9 +32,7 @@ internal sealed class FileWatch(NodeContext node, DataDirectory directory) : Unt
 
     private void Look()
     {
-        if (node.Journal.IsOurPlugin)
-            Persistence.Instance.Apply(Context.System).JournalFor(node.Journal.Plugin).Tell(new FindLostFiles());
-        if (node.Journal.OfLogs is var (plugin, _))
+        foreach (var plugin in node.Journal.PluginsWithFiles)
             Persistence.Instance.Apply(Context.System).JournalFor(plugin).Tell(new FindLostFiles());
         // A snapshot needs no stop, because the replica can write it again.
         foreach (var log in node.Board.Logs.All)

@@ -61,8 +61,7 @@ internal sealed class JournalAudit(NodeContext node, JournalEnds ends) : Untyped
                 break;
             case Probed:
                 ends.OnLost(due[0]);
-                var reason = node.Journal.RefusalFor(due[0]);
-                Context.Parent.Tell(hasStarted ? new Damaged(reason) : new OldCopyFound(reason));
+                Context.Parent.Tell(LostRecords.Of(node.Journal.Name, due[0]));
                 Context.Stop(Self);
                 break;
         }

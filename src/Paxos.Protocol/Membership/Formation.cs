@@ -101,8 +101,13 @@ internal sealed class Formation
 
     public string? Reason { get; private set; }
 
-    /// <inheritdoc cref="JournalWitness.Required"/>
-    public ulong RequiredEvents => witness.Required;
+    /// <summary>The evidence for which the node was refused as an old copy, or null.</summary>
+    public Shortfall? Shortfall { get; private set; }
+
+    /// <summary>
+    /// Returns the <see cref="Reason"/> for a shortfall. The host words it, together with all other kinds of lost records.
+    /// </summary>
+    public Func<Shortfall, string> Explain { get; init; } = shortfall => shortfall.ToString();
 
     /// <summary>True if the node refuses its journal unless that belongs to a cluster of one.</summary>
     public bool MustBeAlone { get; init; }
@@ -363,6 +368,7 @@ internal sealed class Formation
     private void Note(Member from, Hello hello, ulong journal)
     {
         founding.Hear(from, hello);
-        Refuse(witness.Hear(from, hello, journal));
+        if ((Shortfall = witness.Hear(from, hello, journal)) is not null)
+            Refuse(Explain(Shortfall));
     }
 }

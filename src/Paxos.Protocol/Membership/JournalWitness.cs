@@ -1,5 +1,8 @@
 namespace Paxos.Protocol;
 
+/// <summary>A peer remembers more events of this node than its journal has.</summary>
+internal sealed record Shortfall(Member Witness, ulong Heard, ulong Has);
+
 /// <summary>
 /// Detects old disks. A data directory that was restored from a copy has the right incarnation and an old journal. So each node remembers
 /// in memory how many events the journals of its peers had, and tells them.
@@ -15,18 +18,15 @@ internal sealed class JournalWitness(Identity self, ulong process, ulong began, 
 
     public ulong Began => began;
 
-    /// <summary>The number of events that this node's journal must have, if a peer has shown that it has fewer. Otherwise 0.</summary>
-    public ulong Required { get; private set; }
-
     public IEnumerable<NodeId> Peers => heard.Keys;
 
     public Heard? Of(NodeId peer) => heard.TryGetValue(peer, out var last) ? last : null;
 
     public bool HasHeard(Member peer) => heard.TryGetValue(peer.Id, out var last) && last.Incarnation == peer.Incarnation;
 
-    /// <summary>Returns why this node's data directory is an old copy, or null.</summary>
+    /// <summary>Returns the evidence that this node's data directory is an old copy, or null.</summary>
     /// <param name="journal">The number of events that this node has ever durably written.</param>
-    public string? Hear(Member from, Hello hello, ulong journal)
+    public Shortfall? Hear(Member from, Hello hello, ulong journal)
     {
         var last = HasHeard(from) ? heard[from.Id] : default;
         // Another process that began with fewer events runs on an old copy of the disk, or its Hello is late. A copy may have heard
@@ -38,7 +38,6 @@ internal sealed class JournalWitness(Identity self, ulong process, ulong began, 
             return null;
         // If the peer heard the number from an earlier process, this process must have begun with at least that many events.
         var has = mine.Process == process ? journal : beganAsCountedBy?.Invoke(mine.Process) ?? began;
-        Required = mine.Journal > has ? mine.Journal : 0;
-        return Required > 0 ? new RefusalText(self).RestoredCopy(Required, has, from) : null;
+        return mine.Journal > has ? new Shortfall(from, mine.Journal, has) : null;
     }
 }

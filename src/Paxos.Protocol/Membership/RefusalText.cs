@@ -3,7 +3,7 @@ namespace Paxos.Protocol;
 /// <summary>Tells the operator why a node takes no part, and what to do.</summary>
 internal sealed class RefusalText(Identity self)
 {
-    private const string IfItIsLost =
+    public const string IfItIsLost =
         "If that is lost and a majority of the other voters serves, keep this directory, and replace this node: start a new node of the "
         + "same name with another, empty data directory and --join, and run 'paxos members replace'.";
 
@@ -27,21 +27,6 @@ internal sealed class RefusalText(Identity self)
         $"Node {Name(from)} knows that this node ({Name(self.Member)}) was there when the cluster was formed, but its journal does not "
         + "say so. The data directory is an older copy, or its journal was exchanged. The node does not know what it has promised since, "
         + $"so it takes no part. Start it with its newest data directory. {IfItIsLost}";
-
-    public string RestoredCopy(ulong heard, ulong journal, Member from) =>
-        $"Node {from.Id} knows that the journal of this node ({Name(self.Member)}) had {heard} events, but it has {journal}. The data "
-        + "directory is an older copy, or another copy of it is in use elsewhere. The node does not know what it has promised since, "
-        + $"so it takes no part. Start it with its newest data directory, and in one place only. {IfItIsLost}";
-
-    public string StoreIsOlder(ulong copied, ulong head, Member from) =>
-        $"Node {from.Id} has copied the decisions of this node ({Name(self.Member)}) up to row {copied}, but they end with row {head}. "
-        + "The data directory is an older copy, for example from a snapshot of a VM or a volume. The node does not know what it has "
-        + $"promised since, so it takes no part. Start it with its newest data directory. {IfItIsLost}";
-
-    public string StillOldCopy(string file, string lack) =>
-        $"This node ({Name(self.Member)}) was refused as an older copy, and {lack} (file {file}). The node does not know what it has "
-        + "promised, so it takes no part. Start it with its newest data directory and database. "
-        + $"{IfItIsLost} If no majority can come back, 'paxos recover' begins a new cluster from the newest data that is left.";
 
     public string OtherIncarnation(Member known, Member from) =>
         $"Node {from.Id} knows this node ({self.Node}) by the incarnation {known.Incarnation}, but its data directory has the "

@@ -366,7 +366,7 @@ public sealed class FormationTests
         Say(a, b);
         a.Forget(kept: 3, roleEvents: 9);
         Say(b, a);
-        Refused(a.Formation, "had 13 events, but it has 12", "older copy", "newest data directory");
+        RefusedForShortfall();
         Assert.Null(a.HelloTo(b));
         Assert.False(a.Formation.TakesPartWith(b.Identity.Member));
     }
@@ -381,7 +381,7 @@ public sealed class FormationTests
         a.TakePart(5);
         Say(a, b);
         Say(b, a);
-        Refused(a.Formation, "had 13 events, but it has 12");
+        RefusedForShortfall();
     }
 
     [Fact]
@@ -392,7 +392,7 @@ public sealed class FormationTests
         Say(a, b);
         a.TakePart(-1);
         Say(b, a);
-        Refused(a.Formation, "had 13 events, but it has 12");
+        RefusedForShortfall();
     }
 
     [Fact]
@@ -528,6 +528,12 @@ public sealed class FormationTests
         var stranger = new FormingNode("d", 4);
         stranger.WriteAll();
         Assert.True(stranger.Formation.WaitsToBeAdded);
+    }
+
+    private void RefusedForShortfall()
+    {
+        Refused(a.Formation);
+        Assert.Equal(new Shortfall(b.Identity.Member, Heard: 13, Has: 12), a.Formation.Shortfall);
     }
 
     private static void Refused(Formation formation, params string[] says)

@@ -163,7 +163,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
             return;
         isOpen = false;
         Effects.Clear();
-        Context.Parent.Tell(new OldCopyFound(new RefusalText(directory.Identity).StoreIsOlder(copied, head, peer.Member), Rows: copied));
+        Context.Parent.Tell(new LostRecords(Evidence.PeerCursor, store.Path, copied, head) { Witness = peer.Member.Id, Most = head });
     }
 
     private void TakePage(NodeId from, Rows page)
@@ -292,7 +292,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         {
             case RowsLost lost:
                 isOpen = false;
-                known.ReportDamage($"it ends with row {lost.Head}, but was durable up to row {lost.Marked}. It may be an older copy");
+                Context.Parent.Tell(new LostRecords(Evidence.StoreMark, store.Path, lost.Marked, lost.Head));
                 return;
             case ValueWanted wanted:
                 foreach (var member in group.Configuration.Everyone.Where(member => member != Node.Self.Id))

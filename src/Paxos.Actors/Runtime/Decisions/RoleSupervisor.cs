@@ -165,7 +165,7 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
             case SupervisedRole down:
                 Start(down);
                 break;
-            case Damaged or OldCopyFound:
+            case Fatal:
                 Context.Parent.Forward(message);
                 break;
         }

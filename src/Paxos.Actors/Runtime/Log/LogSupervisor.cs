@@ -132,8 +132,8 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
             case ReplicaStopped stopped:
                 StopServing(stopped.Fault);
                 break;
-            case Damaged damaged:
-                Context.Parent.Forward(damaged);
+            case Fatal:
+                Context.Parent.Forward(message);
                 break;
         }
         CarryOut();

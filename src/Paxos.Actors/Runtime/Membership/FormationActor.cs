@@ -49,11 +49,12 @@ internal sealed class FormationActor : JournaledActor
             members.Where(member => !member.Roles.HasFlag(NodeRoles.Acceptor)).Select(member => member.Id),
             joins: node.Settings.Join || directory.HasSeenCluster,
             process: node.Process,
-            began: node.Journal.Began,
+            began: node.Journal.Events.Began,
             beganAsCountedBy: node.Journal.BeganAsCountedBy,
             succession: node.Succession,
             inheritedId: node.InheritedId)
         {
+            Explain = shortfall => directory.Losses.Explain(LossOf(shortfall)),
             Rules = node.Settings.NewestLogRules,
             MustBeAlone = node.Settings.IsSingleNode && !SingleNodeMark.IsIn(node.Settings),
             Rejoins = node.Settings is { AutoJoin: true, Healing: not null },
@@ -72,6 +73,8 @@ internal sealed class FormationActor : JournaledActor
 
     private Notices Notices => Node.Board.Reported.Notices;
 
+    private ulong Events => Node.Journal.Events.Current;
+
     protected override void Recover(Event @event)
     {
         formation.Recover(@event);
@@ -86,7 +89,7 @@ internal sealed class FormationActor : JournaledActor
             Context.Stop(Self);
             return;
         }
-        directory.OldCopy.Check(Node.Journal.Began);
+        directory.Losses.Recall(Node.Journal.Events.Began);
         Timers.StartPeriodicTimer(Beat.Instance, Beat.Instance, TimeSpan.Zero, Node.Settings.HeartbeatInterval);
         if (formation.Genesis is { } genesis)
             AssumeSettings(genesis);
@@ -107,7 +110,8 @@ internal sealed class FormationActor : JournaledActor
     // This actor now stops, so the other nodes see only that its heartbeats end.
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
     {
-        var text = $"Node {Node.Self.Id} cannot write the members to the journal {JournalName}, and is silent until it can. {Explain(cause)}";
+        var text = $"Node {Node.Self.Id} cannot write the members to the journal {JournalName}, and is silent until it can. "
+            + Explain(cause);
         Notices.Replace(NoticeTopic.UnwrittenMembers, [new Notice(text) { Level = null }], Log);
         base.OnPersistFailure(cause, @event, sequenceNr);
     }
@@ -165,7 +169,7 @@ internal sealed class FormationActor : JournaledActor
 
     private void Probe()
     {
-        if (formation.HelloTo(Node.Self.Id, Node.Journal.Current) is not { } hello)
+        if (formation.HelloTo(Node.Self.Id, Events) is not { } hello)
             return;
         // A node with a quorum need not search, because the others look for it.
         var isLost = formation.State != FormationState.Open || !formation.Newest!.HasQuorum(senders.Contains);
@@ -185,7 +189,7 @@ internal sealed class FormationActor : JournaledActor
         Save(() => rejoin.OnBeat(Log), "This node cannot set its data aside, so it stays out");
         foreach (var (peer, address) in rejoin.Asked)
         {
-            var question = HeartbeatFor(peer, formation.Introduce(peer, Node.Journal.Current)) with { WantsAnswer = true };
+            var question = HeartbeatFor(peer, formation.Introduce(peer, Events)) with { WantsAnswer = true };
             // A second spelling of an address would open a second connection.
             var isReached = Peers.LastOf(peer)?.Address == address && question.SentTo is not "";
             SayAt(isReached ? question.SentTo : address, peer, question);
@@ -209,7 +213,7 @@ internal sealed class FormationActor : JournaledActor
         var isPeer = !isIgnored && HandleHello(from, heartbeat);
         if (!isIgnored)
             rejoin.Hear(from, heartbeat);
-        if (formation.HelloTo(from.Id, Node.Journal.Current) is not { } hello)
+        if (formation.HelloTo(from.Id, Events) is not { } hello)
             return;
         // A node that has just started accepts no messages before a heartbeat, so it gets one at once.
         if (isPeer && (heartbeat.WantsAnswer || (!heartbeat.IsProbe && heartbeat.Hello.Heard is null && hello.Heard is not null)))
@@ -243,7 +247,7 @@ internal sealed class FormationActor : JournaledActor
         if (formation.Genesis is null && heartbeat.AssumedSettings.Bytes.Length > offeredSettings.Bytes.Length)
             offeredSettings = heartbeat.AssumedSettings;
         var wasRefused = formation.State == FormationState.Refused;
-        if (formation.On(from, heartbeat.Hello, Node.Journal.Current, heartbeat.OpenEpoch) is not { } ignored)
+        if (formation.On(from, heartbeat.Hello, Events, heartbeat.OpenEpoch) is not { } ignored)
         {
             Publish(from, heartbeat);
             whereabouts.HearOf(heartbeat.Addresses);
@@ -266,10 +270,10 @@ internal sealed class FormationActor : JournaledActor
             && ((formation.Current?.Find(from.Id) ?? from) == from || !Peers.HasRecentHeartbeat(from.Id));
         if (isPeer)
             whereabouts.Hear(from.Id, heartbeat);
-        if (formation.RequiredEvents == 0)
+        if (formation.Shortfall is null)
             Save(whereabouts.Save, AddressesUnsaved);
         else if (!wasRefused)
-            OnOlderCopy(from, heartbeat);
+            OnOlderCopy(formation.Shortfall, heartbeat);
         GoOn();
         return isPeer;
     }
@@ -316,13 +320,13 @@ internal sealed class FormationActor : JournaledActor
     // The sender stops when it hears this cluster. It must not take the address of a node of this cluster, nor be offered as a member.
     private void AnswerEarlierCluster(Member from, Heartbeat heartbeat)
     {
-        if (formation.On(from, heartbeat.Hello, Node.Journal.Current) is { } ignored)
+        if (formation.On(from, heartbeat.Hello, Events) is { } ignored)
             Warn(ignored);
         if (formation.State != FormationState.Open || from.Id == Node.Self.Id || !heartbeat.Hello.IsOpen)
             return;
         if (formation.Current!.Find(from.Id) is null && Peers.Stranger(from.Id) is null)
             whereabouts.Hear(from.Id, heartbeat);
-        var hello = formation.HelloTo(from.Id, Node.Journal.Current)!;
+        var hello = formation.HelloTo(from.Id, Events)!;
         if (heartbeat.WantsAnswer && whereabouts.AddressOf(from.Id) != heartbeat.Address)
             SayAt(heartbeat.Address, from.Id, HeartbeatFor(from.Id, hello));
         else
@@ -345,17 +349,19 @@ internal sealed class FormationActor : JournaledActor
     }
 
     // A peer at a new address may belong to a copy of the cluster. Then this process stops voting, but does not save the refusal.
-    private void OnOlderCopy(Member witness, Heartbeat heartbeat)
+    private void OnOlderCopy(Shortfall shortfall, Heartbeat heartbeat)
     {
-        // This journal may have grown since the start. Require more events than it can have, or it would pass the next check.
-        if (!whereabouts.HasMoved(witness.Id, heartbeat.Address) && Node.Journal.Freeze() is { } most)
-            directory.OldCopy.Set(new OldCopyFound(formation.Reason!, Events: Math.Max(formation.RequiredEvents, most + 1)));
+        if (!whereabouts.HasMoved(shortfall.Witness.Id, heartbeat.Address))
+            directory.Losses.Judge(LossOf(shortfall) with { Most = Node.Journal.Events.Freeze() });
     }
+
+    private LostRecords LossOf(Shortfall shortfall) =>
+        new(Evidence.PeerCount, JournalName, shortfall.Heard, shortfall.Has) { Witness = shortfall.Witness.Id };
 
     private void KeepRefusal()
     {
-        formation.Refuse(directory.OldCopy.Reason);
-        Save(directory.OldCopy.Save, "This node cannot note that it is an older copy, so do not start it again with this data");
+        formation.Refuse(directory.Losses.Refusal);
+        Save(directory.Losses.Save, "This node cannot note that it is an older copy, so do not start it again with this data");
     }
 
     private void GoOn()
@@ -456,7 +462,7 @@ internal sealed class FormationActor : JournaledActor
         {
             if (!formation.IsLetGo(peer) || others.Contains(peer))
             {
-                if (formation.HelloTo(peer, Node.Journal.Current) is { } hello)
+                if (formation.HelloTo(peer, Events) is { } hello)
                     Say(peer, hello, wantsAnswer: formation is { Search: not null, State: FormationState.Forming });
             }
         }
@@ -471,7 +477,7 @@ internal sealed class FormationActor : JournaledActor
         new(Node.Settings.Cluster, GroupId.Default, 0, Node.Self, new Member(peer, default), "", heartbeat);
 
     private Heartbeat HeartbeatFor(NodeId peer, Hello hello) => new(
-        hello with { IsCountHidden = Node.Journal.CountInMariaDb is not null },
+        hello with { IsCountHidden = Node.Journal.IsCountHidden },
         Node.Settings.HttpAddress,
         Node.Settings.KeyLayout,
         Node.Settings.Self.Address,

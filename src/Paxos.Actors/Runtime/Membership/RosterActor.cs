@@ -80,7 +80,7 @@ internal sealed class RosterActor(NodeContext node, DataDirectory directory, Log
             case Terminated ended when probes.ContainsKey(ended.ActorRef):
                 Context.Stop(Self);
                 break;
-            case Damaged:
+            case Fatal:
                 Context.Parent.Tell(message);
                 break;
         }

@@ -18,9 +18,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
 {
     private readonly RecordSequence records = new();
     private readonly TagList role;
-
-    // The last record that was confirmed before this actor began to read.
-    private readonly JournalEnd? confirmed;
+    private readonly RoleJournal journal;
 
     // The number of the last record that the journal has confirmed.
     private long durable;
@@ -31,9 +29,8 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         Node = node;
         PersistenceId = persistenceId;
         role = RoleOf(node.Meter, persistenceId);
-        var isOfLog = Roles.PersistenceId.Parse(persistenceId) is { SharesJournalOfLogs: true };
-        (JournalPluginId, JournalName) = (isOfLog ? node.Journal.OfLogs : null) ?? (node.Journal.Plugin, node.Journal.Name);
-        confirmed = Ends?.Of(persistenceId);
+        journal = new RoleJournal(node.Journal, persistenceId, Roles.PersistenceId.Parse(persistenceId) is { SharesJournalOfLogs: true });
+        JournalPluginId = journal.Plugin;
         // Roles that need snapshots have their own files.
         SnapshotPluginId = "akka.persistence.no-snapshot-store";
     }
@@ -45,9 +42,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     protected NodeContext Node { get; }
 
     /// <summary>Names the journal of this actor in messages.</summary>
-    protected string JournalName { get; }
-
-    private JournalEnds? Ends => JournalPluginId == Node.Journal.Plugin ? Node.Journal.Ends : null;
+    protected string JournalName => journal.Name;
 
     /// <summary>False if the actor only adds events.</summary>
     protected virtual bool ReadsBack => true;
@@ -73,21 +68,17 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     protected void Write(Event @event)
     {
         // The node is refused, and is about to stop its roles.
-        if (!Node.Journal.TryBeginWrite())
+        if (!journal.TryBeginWrite())
             return;
         var since = Node.Meter.Time.GetTimestamp();
         writing++;
         // Even a write that fails may reach the journal, and the next actor then deletes these records.
         if (@event is JournalKept kept)
-            Ends?.KeepFrom(PersistenceId, kept.First);
+            journal.KeepFrom(kept.First);
         PersistAsync(EventFormat.Encode(PersistenceId, @event), _ =>
         {
             Node.Meter.Persisted(since, role);
-            Node.Journal.Increment();
-            if (Node.Journal.End is { } end && JournalPluginId == Node.Journal.Plugin)
-                end.Increment();
-            durable++;
-            Ends?.Advance(new JournalEnd(PersistenceId, durable));
+            journal.OnConfirmed(++durable);
             writing--;
             Written(@event);
         });
@@ -109,14 +100,8 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
                     throw gap;
                 Recover(stored);
                 break;
-            case RecoveryCompleted when LastSequenceNr < confirmed?.Number:
-                Context.Parent.Tell(new Damaged(Node.Journal.RefusalFor(confirmed)));
-                Context.Stop(Self);
-                break;
-            case RecoveryCompleted when Node.Journal.HasLost(PersistenceId, durable = LastSequenceNr):
-                Context.Parent.Tell(new Damaged(
-                    $"The journal {JournalName} has lost the last records of {PersistenceId}, although it had confirmed them. The node does not "
-                    + $"know what it promised. {StorageFault.WayBack("the journal")}"));
+            case RecoveryCompleted when journal.FindLoss(durable = LastSequenceNr) is { } lost:
+                Context.Parent.Tell(lost);
                 Context.Stop(Self);
                 break;
             case RecoveryCompleted when !ReadsBack:
@@ -127,7 +112,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
                 break;
             case RecoveryCompleted:
                 Node.Suspected.Clear(PersistenceId);
-                Ends?.OnRecovered(new JournalEnd(PersistenceId, durable));
+                journal.OnRecovered(durable);
                 Recovered();
                 break;
             default:
@@ -164,7 +149,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
 
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
     {
-        Node.Journal.OnWriteFailed(PersistenceId, durable);
+        journal.OnWriteFailed(durable);
         Log.Warning(
             "{0} could not write record {1} to the journal {2}; it starts again from what is there. {3}",
             PersistenceId, sequenceNr, JournalName, Explain(cause));

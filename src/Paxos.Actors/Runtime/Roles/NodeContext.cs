@@ -12,13 +12,13 @@ namespace Paxos.Actors.Roles;
 
 /// <summary>What all actors of one node share.</summary>
 internal sealed class NodeContext(
-    PaxosSettings settings, Member self, ITransport transport, JournalNumber journal, StatusBoard board, PaxosMeter meter, Random random, TimeProvider time)
+    PaxosSettings settings, Member self, ITransport transport, NodeJournal journal, StatusBoard board, PaxosMeter meter, Random random, TimeProvider time)
 {
     public PaxosSettings Settings { get; } = settings;
 
     public Member Self { get; } = self;
 
-    public ulong Process { get; } = (ulong)settings.Platform.Random.NextInt64(1, long.MaxValue) | JournalNumber.ExactProcess;
+    public ulong Process { get; } = (ulong)settings.Platform.Random.NextInt64(1, long.MaxValue) | EventCount.ExactProcess;
 
     /// <summary>Set only while this node forms a cluster that begins with the data of another one.</summary>
     public Succession Succession { get; init; }
@@ -34,7 +34,7 @@ internal sealed class NodeContext(
     /// <summary>Null: the app has a transport of its own.</summary>
     public AkkaTransport? Remote { get; } = transport as AkkaTransport;
 
-    public JournalNumber Journal { get; } = journal;
+    public NodeJournal Journal { get; } = journal;
 
     public SuspectedDamage Suspected { get; } = new();
 

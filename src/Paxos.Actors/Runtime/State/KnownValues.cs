@@ -159,9 +159,8 @@ internal sealed class KnownValues(ChosenStore store, IActorRef supervisor, (int 
         return true;
     }
 
-    public void ReportDamage(string what) => supervisor.Tell(new Damaged(
-        $"The file {store.Path} is damaged: {what.TrimEnd('.')}. Without it, the node does not know what is decided. "
-        + StorageFault.WayBack($"the file, and {DataDirectory.StoreName}-wal if there was one,")));
+    private void ReportDamage(string what) =>
+        supervisor.Tell(new Damaged($"The file {store.Path} is damaged: {what.TrimEnd('.')}. {StorageFault.WithoutStore(store.Path)}"));
 
     private TResult Read<T, TResult>(Func<ChosenStore, T, TResult> read, T argument)
     {

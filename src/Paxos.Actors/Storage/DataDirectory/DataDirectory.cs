@@ -74,7 +74,7 @@ internal sealed class DataDirectory : IDisposable
 
     public AssumedSettingsFile AssumedSettings { get; }
 
-    public OldCopyMark OldCopy { get; private set; } = null!;
+    public LossVerdict Losses { get; private set; } = null!;
 
     public SetAside Aside => new(path, files);
 
@@ -200,6 +200,19 @@ internal sealed class DataDirectory : IDisposable
         IsClosed = true;
     }
 
+    private ulong StoredRows()
+    {
+        try
+        {
+            using var tables = new ChosenTables(SqliteFiles.ConnectReadOnly(StoreFile), Identity.Incarnation);
+            return tables.ReadState().State.Head;
+        }
+        catch (Exception e) when (e is System.Data.Common.DbException or IOException || SqliteFiles.IsDamage(e))
+        {
+            return 0;
+        }
+    }
+
     private bool IsIdentityIntact()
     {
         lock (gate)
@@ -244,7 +257,7 @@ internal sealed class DataDirectory : IDisposable
         else
             throw NoIdentity(node);
         AssumedSettings.Read();
-        OldCopy = new OldCopyMark(path, Identity, files);
+        Losses = new LossVerdict(Identity, new OldCopyMark(path, Identity.Incarnation, files, StoredRows));
         HasSeenCluster = File.Exists(Path.Combine(path, ClusterSeenName));
         held.Own(LinkedPart.In(path));
     }

@@ -266,11 +266,7 @@ internal sealed class PostgresSchema : IDisposable
             $"SELECT sum(last)::bigint FROM (SELECT max({Quote(columns.SequenceNumber)}) AS last FROM {table} "
             + $"WHERE {Quote(columns.PersistenceId)} LIKE 'paxos/%' GROUP BY {Quote(columns.PersistenceId)}) AS actors");
         if (Records < written || (first is null && isFormed))
-        {
-            throw new PaxosConfigurationException(
-                $"The journal {Name} has lost records of this node. It was emptied, or replaced by an older copy. So this node does not know what it "
-                + $"promised, and takes no part. {StorageFault.WayBackToDatabase}");
-        }
+            throw LossVerdict.NoStart(new LostRecords(Evidence.OwnCount, Name, written, Records));
     }
 
     private void Release()

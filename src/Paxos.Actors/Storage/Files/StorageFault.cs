@@ -39,6 +39,12 @@ internal static class StorageFault
         + "keep the old data directory, start the node with a new, empty one and --join, and run 'paxos members replace'. If no quorum "
         + "can come back, 'paxos recover' begins a new cluster from one data directory. Choose the newest with 'paxos doctor'.";
 
+    /// <summary>Returns the consequence of a damaged store of decisions, with the remedy.</summary>
+    public static string WithoutStore(string file) =>
+        $"Without it, the node does not know what is decided. {WayBack($"the file, and {Path.GetFileName(file)}-wal if there was one,")}";
+
+    public static string MoveCommand(string directory, string to) => $"'paxos journal move {directory} --to {to} --config FILE'";
+
     public static bool IsDamage(Exception? exception) => Any(
         exception,
         e => e is DamagedRecordException or SerializationException

@@ -27,7 +27,7 @@ internal static class AppDataOptions
         if (provider.StartsWith(ProviderName.SQLite, StringComparison.Ordinal) && string.IsNullOrEmpty(connection))
         {
             // Our own plugin has the same file and table.
-            return JournalSetup.HasDefaultTable(plugin)
+            return new PluginSection(wanted, plugin).HasDefaultTable
                 ? SqliteJournal.Section
                 : throw new PaxosConfigurationException($"{Redirects} {UseMulti}");
         }

@@ -35,19 +35,16 @@ internal static class JournalCopies
         return JournalTable.Open(SqliteFiles.ConnectionString(file), mayInitialize: true);
     }
 
-    public static string MoveCommand(string directory, string to) => $"'paxos journal move {directory} --to {to} --config FILE'";
-
     /// <summary>Returns why the database is no substitute for a lost journal.db, or null.</summary>
-    public static string? LeftOver(string directory) => File.Exists(Path.Combine(directory, DataDirectory.LeftDatabaseName))
-        ? $"The journal was moved to {Path.Combine(directory, DataDirectory.JournalName)}, which is missing or damaged. "
-            + "The rows in the database are an older copy."
+    public static LostRecords? LeftOver(string directory) => File.Exists(Path.Combine(directory, DataDirectory.LeftDatabaseName))
+        ? new LostRecords(Evidence.LeftDatabase, Path.Combine(directory, DataDirectory.JournalName))
         : null;
 
     /// <exception cref="PaxosConfigurationException">See <see cref="LeftOver"/>.</exception>
     public static void RefuseLeftOver(string directory)
     {
-        if (LeftOver(directory) is { } cause)
-            throw new PaxosConfigurationException($"{cause} {StorageFault.WayBack("that file")}");
+        if (LeftOver(directory) is { } lost)
+            throw LossVerdict.NoStart(lost);
     }
 
     /// <summary>Called before a node uses the database.</summary>
@@ -56,16 +53,9 @@ internal static class JournalCopies
     {
         var directory = Path.GetDirectoryName(file)!;
         if (ReadIfIntact(file, owner) is not { Count: > 0 } own)
-        {
             RefuseLeftOver(directory);
-        }
         else if (IsAhead(own, database.With(() => database.HighestNumbers(owner))))
-        {
-            throw new PaxosConfigurationException(
-                $"The newest records of this node are in {file}, but its settings name the journal {database.Name}. "
-                + $"Run {MoveCommand(directory, "database")} with these settings, and start the node again. After a restore or a "
-                + "recovery, first let the settings name an empty database.");
-        }
+            throw LossVerdict.NoStart(new LostRecords(Evidence.NewerFile, database.Name) { Subject = file });
         CleanUp.Try(() => File.Delete(Path.Combine(directory, DataDirectory.LeftDatabaseName)));
     }
 
@@ -79,11 +69,7 @@ internal static class JournalCopies
             return;
         using var table = File.Exists(file) ? Open(file) : null;
         if (table is null || (!SqliteFiles.HasSegments(table.Connection) && FindLost(table, directory, owner) is not null))
-        {
-            throw new PaxosConfigurationException(
-                $"The newest records of this node are not in {file}, but in the journal that it has used last. Start it with those "
-                + $"settings. To leave a database, run {MoveCommand(directory, "sqlite")} with them.");
-        }
+            throw LossVerdict.NoStart(new LostRecords(Evidence.NewerJournal, file));
         CleanUp.Try(() => File.Delete(ends));
     }
 

@@ -1,6 +1,4 @@
-using System.Globalization;
 using Akka.Actor;
-using Akka.Configuration;
 using Akka.Persistence;
 using LinqToDB;
 using Paxos.Actors.Exceptions;
@@ -8,78 +6,47 @@ using Paxos.Actors.Settings;
 
 namespace Paxos.Actors.Storage;
 
-/// <summary>Checks the journal before the plugin opens it. By default, the plugin gets a file in the data directory.</summary>
+/// <summary>
+/// Chooses the kind of <see cref="NodeJournal"/> for a node's settings. By default, the journal is in the data directory.
+/// </summary>
 internal static class JournalSetup
 {
-    private const string InDataDirectory = "paxos-file-journal";
+    /// <summary>Checks the journal before its plugin opens it.</summary>
+    /// <exception cref="PaxosConfigurationException">The node must not start with this journal.</exception>
+    public static NodeJournal Open(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
+    {
+        var plugin = ReadSection(system, settings, directory);
+        if ((plugin.IsOurs || plugin.Provider.StartsWith(ProviderName.SQLite, StringComparison.Ordinal)) && plugin.ConnectionString is "")
+            return JournalInDirectory.Open(system, settings, directory, plugin);
+        // PostgreSQL gets a section of its own, which no MultiDataOptionsSetup names.
+        var isRedirected = !JournalDatabase.IsPostgresName(plugin.Provider) && AppDataOptions.Override(system, plugin.Config);
+        using var database = isRedirected ? null : JournalDatabase.Of(plugin.Config, plugin.Path);
+        SegmentSetup.RefuseSegments(directory, plugin.Path);
+        if (database is not null)
+            JournalCopies.SwitchToDatabase(directory.JournalFile, database, directory.Identity.Incarnation);
+        if (!File.Exists(directory.JournalFile) && (!directory.IsFormed || plugin.ConnectionString is not ""))
+            directory.NoteJournal(isHere: false);
+        return database is null ? JournalOfOtherPlugin.Open(directory, plugin, isRedirected)
+            : database.IsPostgres ? JournalInPostgres.Open(system, directory, plugin, database)
+            : JournalInMySql.Open(system, directory, plugin, database);
+    }
 
-    public static JournalNumber Prepare(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
+    /// <summary>Returns the text as a string of HOCON.</summary>
+    public static string Quoted(string text) =>
+        $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+
+    private static PluginSection ReadSection(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
     {
         // This loads the defaults of Akka.Persistence, which may contain the plugin's section.
         Persistence.Instance.Apply(system);
         // Segments hold only the logs.
         var wanted = settings.JournalPlugin == SegmentJournal.Section ? SqliteJournal.Section : settings.JournalPlugin;
         var path = AppDataOptions.PluginInPlace(system, wanted, directory);
-        var plugin = system.Settings.Config.GetConfig(path)
-            ?? throw new PaxosConfigurationException($"The setting paxos.journal-plugin is '{path}', but the configuration has no such section.");
-        var isOurPlugin = plugin.GetString("class", "").Split(',')[0].Trim() == typeof(SqliteJournal).FullName;
+        var plugin = new PluginSection(path, system.Settings.Config.GetConfig(path) ?? throw new PaxosConfigurationException(
+            $"The setting paxos.journal-plugin is '{path}', but the configuration has no such section."));
         // A wrong setting must stop the start of the node, and not the journal later.
-        if (isOurPlugin)
-            _ = new SqliteJournalSettings(plugin, path);
-        var isOurFile = (isOurPlugin || plugin.GetString("provider-name", "").StartsWith("SQLite", StringComparison.Ordinal))
-            && string.IsNullOrEmpty(plugin.GetString("connection-string", ""));
-        if (!isOurFile)
-            return new ExternalJournal(system, directory, plugin, path).Prepare(isOurPlugin);
-        var isPooled = !isOurPlugin && plugin.GetString("provider-name", "") == ProviderName.SQLiteMS;
-        var file = directory.JournalFile;
-        if (directory.IsFormed && HasDefaultTable(plugin))
-            JournalCopies.SwitchToFile(file, directory.Identity.Incarnation);
-        SqliteFiles.Prepare(file, mayCreate: !directory.IsFormed);
-        directory.NoteJournal(isHere: true);
-        // Events in a table with another name are not counted.
-        var isDefaultTable = HasDefaultTable(plugin);
-        // The plugin would look for the table at every start, and create indexes that nobody needs.
-        if (isDefaultTable)
-            SqliteFiles.MakeJournal(file);
-        if (isDefaultTable && directory.IsFormed)
-        {
-            AppDataOptions.ThrowIfRecordsWentThere(system, directory);
-            SqliteEnd.Check(file, directory.Identity.Incarnation);
-        }
-        var owner = (ulong)directory.Identity.Incarnation.Number;
-        var section = ConfigurationFactory.ParseString(
-            $"""
-            {path}.connection-string = {Quoted(SqliteFiles.ConnectionString(file))}
-            {path}.auto-initialize = {(isDefaultTable ? "off" : "on")}
-            {path}.{SqliteEnd.OwnerSetting} = "{(isDefaultTable ? owner.ToString(CultureInfo.InvariantCulture) : "")}"
-            """);
-        system.Settings.InjectTopLevelFallback(section);
-        // The app's own settings have the empty connection string, for example from DefaultConfig. SQLite would use a temporary file.
-        if (string.IsNullOrEmpty(system.Settings.Config.GetString($"{path}.connection-string")))
-            path = AddCopy(system, InDataDirectory, section.GetConfig(path).WithFallback(plugin));
-        var inSegments = SegmentSetup.Prepare(system, settings, directory);
-        return new JournalNumber(file, isDefaultTable ? SqliteFiles.HighestOrdering(file) + (inSegments ?? 0) : null)
-        {
-            Plugin = path,
-            IsOurPlugin = isOurPlugin,
-            OfLogs = inSegments is null ? null : (SegmentJournal.Section, directory.SegmentDirectory),
-            Pool = isPooled ? new PooledSqlite(SqliteFiles.ConnectionString(file), file) : null,
-            End = isDefaultTable && !isOurPlugin ? SqliteFiles.With(file, connection => SqliteEnd.Begin(file, owner, connection)) : null,
-            Ends = isDefaultTable ? null : directory.OpenJournalEnds(),
-        };
+        if (plugin.IsOurs)
+            _ = new SqliteJournalSettings(plugin.Config, path);
+        return plugin;
     }
-
-    public static bool HasDefaultTable(Config plugin) => plugin.GetString("table-mapping", "default") is "default"
-        && plugin.GetString("default.journal.table-name", "journal") is "journal";
-
-    /// <summary>Adds a section and returns its path, because no fallback can change a setting of the app.</summary>
-    public static string AddCopy(ActorSystem system, string path, Config plugin)
-    {
-        system.Settings.InjectTopLevelFallback(ConfigurationFactory.ParseString($"{path}.plugin-id = {path}").WithFallback(plugin.Root.AtKey(path)));
-        return path;
-    }
-
-    /// <summary>Returns the text as a string of HOCON.</summary>
-    public static string Quoted(string text) =>
-        $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 }

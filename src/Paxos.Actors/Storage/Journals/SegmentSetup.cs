@@ -76,11 +76,10 @@ internal static class SegmentSetup
     public static void RefuseNewerSegments(string file, string folder, IJournalReader table)
     {
         if (SpareSegments.AreAhead(folder, table))
-            throw new PaxosConfigurationException($"{OlderThanSegments(file, folder)} {StorageFault.WayBack("that file")}");
+            throw LossVerdict.NoStart(OlderThanSegments(file, folder));
     }
 
-    public static string OlderThanSegments(string file, string folder) =>
-        $"The journal {file} does not refer to {folder}, which has newer records or damaged ones. The file may be a copy from before 'paxos journal move'.";
+    public static LostRecords OlderThanSegments(string file, string folder) => new(Evidence.NewerSegments, file) { Subject = folder };
 
     /// <summary>A node with a journal outside its data directory would not see the logs in its segments.</summary>
     public static void RefuseSegments(DataDirectory directory, string plugin)
@@ -102,10 +101,7 @@ internal static class SegmentSetup
         }
         catch (Exception e) when (StorageFault.IsDamage(e))
         {
-            throw new PaxosConfigurationException(
-                $"The journal {folder} is damaged: {e.Message}. Without it, this node does not know what it promised, so it takes no part. "
-                + StorageFault.WayBack("that directory"),
-                e);
+            throw LossVerdict.NoStart(new LostRecords(Evidence.Segments, folder) { Subject = e.Message }, e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

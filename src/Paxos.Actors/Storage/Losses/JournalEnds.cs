@@ -59,10 +59,6 @@ internal sealed class JournalEnds : IDisposable
     /// <summary>The last record that was confirmed to this process, or null.</summary>
     public JournalEnd? Last { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
-    public static string Loss(string journal, JournalEnd end) =>
-        $"The journal {journal} has lost records of this node. It was emptied, exchanged, or replaced by an older copy: it lacks record "
-        + $"{end.Number} of {end.PersistenceId}.";
-
     /// <summary>Returns the actor's last confirmed record, or null if that is unknown.</summary>
     public JournalEnd? Of(string persistenceId)
     {

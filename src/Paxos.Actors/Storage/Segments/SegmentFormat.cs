@@ -47,7 +47,7 @@ internal readonly record struct SegmentHeader(ulong Owner, ulong Salt, long Numb
 }
 
 /// <summary>What each frame says about the whole journal.</summary>
-/// <param name="Records">The number of records that were ever written (<see cref="JournalNumber"/>).</param>
+/// <param name="Records">The number of records that were ever written (<see cref="EventCount"/>).</param>
 /// <param name="Oldest">The oldest segment that is needed.</param>
 /// <param name="SyncedBytes">The durable length of the file before this frame was written. A shorter file was truncated.</param>
 /// <param name="IsSeal">True: this is the last frame of its segment, and the next segment exists.</param>

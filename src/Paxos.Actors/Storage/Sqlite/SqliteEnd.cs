@@ -39,26 +39,21 @@ internal sealed class SqliteEnd(string journal, ulong owner, bool hasSegments, u
         return end;
     }
 
-    /// <summary>Returns a sentence that says which durable rows the journal has lost, or null.</summary>
+    /// <summary>Returns the durable rows that the journal has lost, or null.</summary>
     /// <param name="owner">Null: the owner is not checked.</param>
-    public static string? Loss(string journal, Incarnation? owner, SqliteConnection connection)
-    {
-        return EndRecord.Read(journal + Suffix, Bytes) is { } found
-            && EndRecord.Decode(found, Magic, count: 3) is [var writer, var segments, var durable]
-            && (writer, segments) == ((ulong?)owner?.Number ?? writer, SqliteFiles.HasSegments(connection) ? 1UL : 0)
-            && SqliteFiles.HighestOrdering(connection) is var highest && highest < durable
-            ? $"The journal {journal} is damaged, or is an older copy: it ends with row {highest}, but it was durable up to row {durable}."
+    public static LostRecords? Loss(string journal, Incarnation? owner, SqliteConnection connection) =>
+        EndRecord.Read(journal + Suffix, Bytes) is { } found
+        && EndRecord.Decode(found, Magic, count: 3) is [var writer, var segments, var durable]
+        && (writer, segments) == ((ulong?)owner?.Number ?? writer, SqliteFiles.HasSegments(connection) ? 1UL : 0)
+        && SqliteFiles.HighestOrdering(connection) is var highest && highest < durable
+            ? new LostRecords(Evidence.SqliteEnd, journal, durable, highest)
             : null;
-    }
 
     /// <exception cref="PaxosConfigurationException">The journal has lost durable rows.</exception>
     public static void Check(string journal, Incarnation owner)
     {
         if (SqliteFiles.With(journal, connection => Loss(journal, owner, connection)) is { } loss)
-        {
-            throw new PaxosConfigurationException(
-                $"{loss} This node does not know what it promised, so it takes no part. {StorageFault.WayBack("the journal")}");
-        }
+            throw LossVerdict.NoStart(loss);
     }
 
     /// <summary>Called after the commit of this row, before anybody hears of it.</summary>

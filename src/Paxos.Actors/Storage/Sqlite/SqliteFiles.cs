@@ -147,7 +147,9 @@ internal static class SqliteFiles
             throw new SqliteException("The write-ahead log cannot be copied into the file, because another program uses it.", Busy);
     }
 
-    /// <summary>Syncs the name of the write-ahead log, which exists while a connection is open. SQLite ignores a failure of this sync.</summary>
+    /// <summary>
+    /// Syncs the name of the write-ahead log, which exists while a connection is open. SQLite ignores a failure of this sync.
+    /// </summary>
     public static void SyncName(SqliteConnection connection)
     {
         if (Path.IsPathRooted(connection.DataSource))
@@ -288,7 +290,9 @@ internal static class SqliteFiles
         }
     }
 
-    /// <summary>Unlike <see cref="StorageFault.IsDamage"/>, this includes errors that our statements cause only in a damaged file.</summary>
+    /// <summary>
+    /// Unlike <see cref="StorageFault.IsDamage"/>, this includes errors that our statements cause only in a damaged file.
+    /// </summary>
     public static bool IsDamage(Exception failure) =>
         StorageFault.IsDamage(failure) || failure is SqliteException { SqliteErrorCode: WrongSchema or TooBig or Constraint };
 

@@ -110,7 +110,7 @@ internal static class BackupCommands
         catch (PaxosConfigurationException e)
         {
             throw new PaxosConfigurationException(
-                $"{e.Message} The restore of {data} is complete. After the correction, run {JournalCopies.MoveCommand(data, "database")}.");
+                $"{e.Message} The restore of {data} is complete. After the correction, run {StorageFault.MoveCommand(data, "database")}.");
         }
     }
 

@@ -49,7 +49,7 @@ internal static class RecoverCommand
                 {
                     lines = lines.Append(
                         $"The new journal is in {to}. To keep it in a database, name an empty one in the node's settings, and first run "
-                        + $"{JournalCopies.MoveCommand(to, "database")}.");
+                        + $"{StorageFault.MoveCommand(to, "database")}.");
                 }
                 foreach (var line in lines.Append(NextStep(node ?? old.Identity.Node)))
                     await console.Output.WriteLineAsync(line);

@@ -33,8 +33,8 @@ internal sealed class NamesActor(GroupContext group) : JournaledActor(group.Node
             case ReadNames read:
                 Context.ActorOf(NamesReader.Props(Node, PersistenceId, read, Sender));
                 break;
-            case Damaged damaged:
-                Context.Parent.Forward(damaged);
+            case Fatal:
+                Context.Parent.Forward(message);
                 break;
         }
     }

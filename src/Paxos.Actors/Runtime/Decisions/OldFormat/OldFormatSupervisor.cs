@@ -122,7 +122,7 @@ internal sealed class OldFormatSupervisor(GroupContext group, KnownValues known)
             case Sweep:
                 UnloadIdle();
                 break;
-            case Damaged or TakeInstances or OldFormatProgress or ChangeCall:
+            case Fatal or TakeInstances or OldFormatProgress or ChangeCall:
                 Context.Parent.Forward(message);
                 break;
         }

@@ -1,0 +1,79 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Paxos.Actors.Monitoring;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>The result of one look at a journal.</summary>
+/// <param name="Fault">Why the node must stop, or null.</param>
+internal sealed record JournalReport(IReadOnlyList<Notice> Notices, Fatal? Fault = null) : INoSerializationVerificationNeeded;
+
+/// <summary>
+/// The journal of a running node, wherever it is. The actors know only this class, and <see cref="JournalSetup"/> chooses the subclass.
+/// Any thread may use it.
+/// </summary>
+/// <remarks>
+/// Invariant: if the journal lacks a record that it has confirmed, a check reports <see cref="LostRecords"/>. Each subclass owns the file
+/// or the count that shows such a loss.
+/// </remarks>
+/// <param name="plugin">The path of the plugin's section.</param>
+/// <param name="events">The number of events in the journal. Null: they are not counted.</param>
+internal abstract class NodeJournal(string name, string plugin, ulong? events) : IDisposable
+{
+    // The last durable record of each actor that has stopped after a failed write.
+    private readonly ConcurrentDictionary<string, long> failed = new(StringComparer.Ordinal);
+
+    /// <summary>Names the journal in messages.</summary>
+    public string Name => name;
+
+    /// <summary>The path of the plugin's section.</summary>
+    public string Plugin => plugin;
+
+    public EventCount Events { get; } = new(events);
+
+    /// <summary>The plugin and the name of the journal of the logs. Null: their records are in the same journal as all others.</summary>
+    public (string Plugin, string Name)? OfLogs { get; protected init; }
+
+    /// <summary>The plugins that hold files of the data directory open, and answer <see cref="FindLostFiles"/>.</summary>
+    public IReadOnlyList<string> PluginsWithFiles { get; protected init; } = [];
+
+    /// <summary>The last confirmed record of each role. Null: the journal has a guard of its own, or is in memory.</summary>
+    public JournalEnds? Ends { get; protected init; }
+
+    /// <summary>Why the journal may lose or refuse records, as found at the start.</summary>
+    public IReadOnlyList<Notice> Notices { get; protected init; } = [];
+
+    /// <summary>True if the journal can change without the node, so that <see cref="LookAsync"/> must be called regularly.</summary>
+    public virtual bool IsWatched => false;
+
+    /// <inheritdoc cref="Protocol.Hello.IsCountHidden"/>
+    public virtual bool IsCountHidden => false;
+
+    /// <summary>Returns the number of events at the start, as an earlier process of this node would count it.</summary>
+    public virtual ulong BeganAsCountedBy(ulong process) => Events.Began;
+
+    /// <summary>Counts the events if the journal did not answer at the start, and then returns true. Call it before any write.</summary>
+    public virtual bool CountLate() => false;
+
+    /// <summary>Looks at the journal again. Only one call may be in progress.</summary>
+    public virtual Task<JournalReport> LookAsync() => Task.FromResult(new JournalReport(Notices));
+
+    /// <summary>Called after <see cref="Plugin"/> has confirmed the record, before anybody hears of it.</summary>
+    public virtual void OnConfirmed(JournalEnd record) => Ends?.Advance(record);
+
+    /// <param name="durable">The number of the actor's last record that the journal has confirmed.</param>
+    public virtual void OnWriteFailed(string persistenceId, long durable) => failed[persistenceId] = durable;
+
+    /// <summary>
+    /// Returns true if the actor has read fewer records than it had written, because the database has lost them in a crash.
+    /// </summary>
+    public bool HasLost(string persistenceId, long last)
+    {
+        if (failed.TryGetValue(persistenceId, out var durable) && last < durable)
+            return true;
+        failed.TryRemove(persistenceId, out _);
+        return false;
+    }
+
+    public virtual void Dispose() => Ends?.Dispose();
+}
