@@ -140,6 +140,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
 
     internal DamageBoard Damage => node.Board.Reported.Damage;
 
+    internal NodeJournal Journal => node.Journal;
+
     internal LogGroups Logs => node.Board.Logs;
 
     /// <summary>The machines in the <see cref="PaxosSetup"/>.</summary>

@@ -22,12 +22,10 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
     /// <exception cref="PaxosConfigurationException">The directory or the database is in use, is damaged, or is unfit.</exception>
     public long? ToDatabase()
     {
-        using var schema = TakeSchema();
-        var stored = database.With(() =>
-        {
-            new DatabaseLayout(database).PrepareForNewNode();
-            return database.HighestNumbers(Owner);
-        });
+        using var check = NewCheck();
+        CheckedJournal.Admit(check);
+        database.Plugin = check.Database.Plugin;
+        var stored = database.FindRecords(Owner);
         if (!File.Exists(file))
         {
             JournalCopies.RefuseLeftOver(directory);
@@ -83,8 +81,10 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
         }
     }
 
-    // The schema may belong to another node, or may not sync its writes.
-    private PostgresSchema? TakeSchema() => database.IsPostgres ? PostgresSchema.Take(database.Settings, identity, isFormed: false) : null;
+    // The table may be missing or unfit, may belong to another node, or may not sync its writes.
+    private DatabaseCheck NewCheck() => database.IsPostgres
+        ? new PostgresCheck(database.Another(), identity) { IsManaged = true, MayCreateTable = true }
+        : new MySqlCheck(database.Another(), identity) { IsManaged = true, MayCreateTable = true };
 
     private DirectoryLock TakeDirectory()
     {
@@ -96,7 +96,7 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
     private bool IsFileBehind()
     {
         using var table = JournalCopies.Open(file);
-        var (own, stored) = (JournalCopies.HighestNumbers(table, Owner), database.With(() => database.HighestNumbers(Owner)));
+        var (own, stored) = (JournalCopies.HighestNumbers(table, Owner), database.FindRecords(Owner));
         return !SqliteFiles.HasSegments(table.Connection) && JournalCopies.IsAhead(stored, own) && !JournalCopies.IsAhead(own, stored);
     }
 

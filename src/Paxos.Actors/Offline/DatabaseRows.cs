@@ -36,7 +36,7 @@ internal sealed class DatabaseRows(JournalDatabase database, Identity owner)
 
     private long CopyTo(string file)
     {
-        var (highest, copied) = (database.HighestNumbers(owner.Incarnation), 0L);
+        var (highest, copied) = (database.FindRecords(owner.Incarnation), 0L);
         if (highest.Count == 0)
         {
             throw new PaxosConfigurationException(

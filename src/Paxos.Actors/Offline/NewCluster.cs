@@ -66,11 +66,11 @@ internal static class NewCluster
             """));
         settings = ConfigurationFactory.ParseString(
             $"""
-            paxos.cluster = {JournalSetup.Quoted(cluster)}
-            paxos.node = {JournalSetup.Quoted(node.ToString())}
-            paxos.members.{JournalSetup.Quoted(node.ToString())}.address = "127.0.0.1:1"
-            paxos.data-dir = {JournalSetup.Quoted(Path.GetFullPath(directory))}
-            paxos.protocol = {JournalSetup.Quoted(protocol)}
+            paxos.cluster = {PluginSection.Quoted(cluster)}
+            paxos.node = {PluginSection.Quoted(node.ToString())}
+            paxos.members.{PluginSection.Quoted(node.ToString())}.address = "127.0.0.1:1"
+            paxos.data-dir = {PluginSection.Quoted(Path.GetFullPath(directory))}
+            paxos.protocol = {PluginSection.Quoted(protocol)}
             """).WithFallback(settings);
         var setup = new PaxosSetup(new Loopback()) { Succession = succession, InheritedId = start.ClusterId };
         var system = platform.CreateSystem("paxos-restore", settings, setup);

@@ -31,7 +31,7 @@ public sealed class RoleHarness : IAsyncDisposable
         // No retry gets between the messages that a spec expects.
         var config = ConfigurationFactory.ParseString($$"""
             akka { loglevel = WARNING, log-dead-letters = off, coordinated-shutdown.run-by-clr-shutdown-hook = off }
-            paxos { node = a, members.a.address = "a:1", data-dir = {{JournalSetup.Quoted(folder.FullName)}} }
+            paxos { node = a, members.a.address = "a:1", data-dir = {{PluginSection.Quoted(folder.FullName)}} }
             paxos.decisions { retry-base = 1h, retry-max = 1h }
             """);
         system = (ExtendedActorSystem)ActorSystem.Create("role", config);

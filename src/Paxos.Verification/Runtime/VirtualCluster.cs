@@ -69,10 +69,10 @@ internal sealed class VirtualCluster : IRunPart
             machine.Disk.SyncAll();
         }
         var own = ConfigurationFactory.ParseString($"""
-            paxos.node = {JournalSetup.Quoted(machine.Name)}
-            paxos.data-dir = {JournalSetup.Quoted(machine.Disk!.DataDirectory)}
+            paxos.node = {PluginSection.Quoted(machine.Name)}
+            paxos.data-dir = {PluginSection.Quoted(machine.Disk!.DataDirectory)}
             paxos.journal-plugin = "paxos.sqlite-journal"
-            akka.persistence.snapshot-store.local.dir = {JournalSetup.Quoted(PathOf($"snapshots-{machine.Name}"))}
+            akka.persistence.snapshot-store.local.dir = {PluginSection.Quoted(PathOf($"snapshots-{machine.Name}"))}
             """).WithFallback(VirtualSystem.FixedMemory);
         machine.Node = Start(machine, "paxos", settings.WithFallback(own), setup, PaxosExtension.For);
         if (UsesAddresses)

@@ -16,6 +16,8 @@ public sealed class MariaDbServer : IAsyncLifetime, IDisposable
     private readonly int port = FreePorts.Take(1)[0];
     private RunningProgram? server;
 
+    public static string Provider => "MariaDB.10.MySqlConnector";
+
     /// <summary>Starts the server, and waits until it answers.</summary>
     public async Task InitializeAsync()
     {
@@ -41,8 +43,11 @@ public sealed class MariaDbServer : IAsyncLifetime, IDisposable
     public void Dispose() => directory.Dispose();
 
     /// <summary>Returns the settings of a journal in this database, changed from those of PostgreSQL as the manual says.</summary>
-    public string Settings(string database, string provider = "MariaDB.10.MySqlConnector") =>
-        PostgresJournal.Settings(ConnectionString(database)).Replace("\"PostgreSQL.15\"", $"\"{provider}\"", StringComparison.Ordinal);
+    public string Settings(string database, string? provider = null) =>
+        PostgresJournal.Settings(ConnectionString(database))
+            .Replace("\"PostgreSQL.15\"", $"\"{provider ?? Provider}\"", StringComparison.Ordinal);
+
+    public string ConnectionString(string database) => $"Host=127.0.0.1;Port={port};Database={database};Username=root";
 
     public async Task RunAsync(string sql, string database = "")
     {
@@ -66,6 +71,4 @@ public sealed class MariaDbServer : IAsyncLifetime, IDisposable
             await timer.WaitForNextTickAsync();
         }
     }
-
-    private string ConnectionString(string database) => $"Host=127.0.0.1;Port={port};Database={database};Username=root";
 }

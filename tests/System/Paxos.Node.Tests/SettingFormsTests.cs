@@ -50,7 +50,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
     private static readonly Kind Number = new("3", [Q("3"), "'3'", "03", "\"3 \\r\""], ["-1", "1.5", "3k", Q("1,000"), "2147483648", Q(""), "null", "[3]", "{ a = 1 }"]);
     private static readonly Kind On = new("on", ["True", "ON", "yes", "1", "'on'", "\"true\\r\""], ["maybe", "2", Q(""), "null", "[on]", "{ a = 1 }"]);
     private static readonly Kind Off = On with { Clean = "off", Same = ["False", "OFF", "No", "0", "'off'"] };
-    private static readonly Kind FilePath = new(JournalSetup.Quoted($"{Home}/x"), [Q("~/x"), Q("'~/x'"), "\"\\\"~/x\\\"\"", "“~/x”"], [Q(@"C:\temp\new"), "[x]", "{ a = 1 }"]);
+    private static readonly Kind FilePath = new(PluginSection.Quoted($"{Home}/x"), [Q("~/x"), Q("'~/x'"), "\"\\\"~/x\\\"\"", "“~/x”"], [Q(@"C:\temp\new"), "[x]", "{ a = 1 }"]);
 
     // Akka.NET reads these settings, in its own forms.
     private static readonly Kind OfAkka = new("", [], []);

@@ -123,7 +123,7 @@ public sealed class TypedSettingsTests : IDisposable
         var data = Path.Combine(root.Path, OperatingSystem.IsWindows() ? "a;Mode='b" : "a;Mode='b\"c");
 
         await using var cluster = await PaxosCluster.StartAsync(
-            nodes: 1, settings: $"paxos.data-dir = {JournalSetup.Quoted(data)}\npaxos.journal-plugin = \"{journal}\"\npaxos.silent-after = 2sec");
+            nodes: 1, settings: $"paxos.data-dir = {PluginSection.Quoted(data)}\npaxos.journal-plugin = \"{journal}\"\npaxos.silent-after = 2sec");
 
         Assert.Equal("x", await cluster["a"].DecideAsync("name", "x"));
     }
@@ -162,7 +162,7 @@ public sealed class TypedSettingsTests : IDisposable
 
     private NodeConfiguration Compose(string line, params (string Name, string Value)[] variables)
     {
-        File.WriteAllText(NodeFile, $"paxos.node = a\n{Members}\npaxos.data-dir = {JournalSetup.Quoted(root["data"])}\n{line}");
+        File.WriteAllText(NodeFile, $"paxos.node = a\n{Members}\npaxos.data-dir = {PluginSection.Quoted(root["data"])}\n{line}");
         return NodeConfiguration.Compose(new NodeOptions { ConfigFile = NodeFile, Environment = EnvironmentSettings.Read(variables.ToDictionary()) });
     }
 }

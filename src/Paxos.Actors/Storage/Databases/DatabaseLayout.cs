@@ -1,9 +1,9 @@
 using Akka.Persistence.Sql.Config;
-using Paxos.Actors.Exceptions;
+using Paxos.Protocol;
 
 namespace Paxos.Actors.Storage;
 
-/// <summary>Creates the journal's table in a database, and checks that the table and the server can keep a node's records.</summary>
+/// <summary>Creates the journal's table in a database, and checks that the table can keep a node's records.</summary>
 internal sealed class DatabaseLayout(JournalDatabase database)
 {
     // The default of MariaDB.
@@ -16,15 +16,29 @@ internal sealed class DatabaseLayout(JournalDatabase database)
         && (settings.PluginConfig.TagMode == TagMode.Csv || Exists(settings.TableConfig.TagTable.Name))
         && (!settings.DaoConfig.SqlCommonCompatibilityMode || Exists(settings.TableConfig.MetadataTable.Name));
 
+    public bool Exists(string table) => database.ColumnsOf(table).Count > 0;
+
     /// <summary>Creates the table if auto-initialize asks for that. In MariaDB, the plugin's own table cannot hold a long record.</summary>
-    /// <exception cref="PaxosConfigurationException">The table is missing or unfit.</exception>
-    public void PrepareForNewNode()
+    public void CreateIfMissing()
     {
         if (database.Settings.AutoInitialize && !Exists(database.TableName))
             Create();
-        if (Unfitness() is { } unfit)
-            throw new PaxosConfigurationException(unfit);
     }
+
+    /// <summary>Returns the persistence id of a record that is not this node's, or null. The app's own records come first.</summary>
+    /// <remarks>It reads only both ends of the index. The ids of one node are adjacent, except for those of other nodes.</remarks>
+    public string? FindForeignId(Incarnation owner)
+    {
+        if (!database.ColumnsOf(database.TableName).ContainsKey(Columns.PersistenceId))
+            return null;
+        var id = database.Quote(Columns.PersistenceId);
+        return database.Query($"SELECT (SELECT MIN({id}) FROM {database.Table}), (SELECT MAX({id}) FROM {database.Table})").Single()
+            .OfType<string>()
+            .Where(found => !found.Contains($"/{owner}/", StringComparison.Ordinal))
+            .MinBy(IsOfPaxos);
+    }
+
+    public static bool IsOfPaxos(string persistenceId) => persistenceId.StartsWith("paxos/", StringComparison.Ordinal);
 
     /// <summary>Returns why the table cannot hold a node's records, with the remedy, or null.</summary>
     public string? Unfitness()
@@ -32,6 +46,9 @@ internal sealed class DatabaseLayout(JournalDatabase database)
         var (found, start) = (database.ColumnsOf(database.TableName), $"The table {database.Table} of the journal {database.Name}");
         if (found.Count == 0)
             return $"{start} does not exist. Turn on auto-initialize, or create the table as in docs/operations/journal.md.";
+        // SQLite stores any value in any column.
+        if (database.Dialect == Dialect.Sqlite)
+            return null;
         if (!database.IsPostgres && JournalDatabase.Number(database.Query("SELECT @@max_allowed_packet").Single()[0]) < MinPacketBytes)
         {
             return $"The journal {database.Name} refuses large records. Raise max_allowed_packet, also in the server's settings. "
@@ -55,30 +72,9 @@ internal sealed class DatabaseLayout(JournalDatabase database)
                 + $"Run: ALTER TABLE {database.Table} {string.Join(", ", faults.Select(each => each.Remedy))};";
     }
 
-    /// <summary>Returns why a crash of MariaDB may lose records, or null. <see cref="PostgresSchema"/> checks PostgreSQL.</summary>
-    public string? Volatility()
-    {
-        if (database.IsPostgres)
-            return null;
-        var server = database.Query(
-            "SELECT @@innodb_flush_log_at_trx_commit, @@log_bin AND @@sync_binlog <> 1, "
-            + "(SELECT engine FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = @p0)",
-            database.TableName).Single();
-        var remedy = (JournalDatabase.Number(server[0]), JournalDatabase.Number(server[1]), server[2]) switch
-        {
-            (_, _, string and not "InnoDB") => $"Run: ALTER TABLE {database.Table} ENGINE = InnoDB;",
-            (0 or 2, _, _) => "Set innodb_flush_log_at_trx_commit = 1.",
-            (1, 1, _) => "Set sync_binlog = 1.",
-            _ => null,
-        };
-        return remedy is null ? null : $"The journal {database.Name} is not durable, so a crash can lose acknowledged writes. {remedy}";
-    }
-
     // The plugin gives its key the same name, and so adds no second one.
     private string UniqueKey => $"CONSTRAINT {database.Quote($"{database.TableName}_uq")} "
         + $"UNIQUE ({database.Quote(Columns.PersistenceId)}, {database.Quote(Columns.SequenceNumber)})";
-
-    private bool Exists(string table) => database.ColumnsOf(table).Count > 0;
 
     private IEnumerable<(string Name, string Type, Func<string, long, bool> Fits)> Needed()
     {

@@ -58,9 +58,20 @@ internal static class AppDataOptions
     }
 
     /// <summary>Returns true if the plugin takes its connection from the app's setup, and not from its section.</summary>
-    public static bool Override(ActorSystem system, Config plugin) => IsSetUp(system)
-        || (system.Settings.Setup.Get<MultiDataOptionsSetup>() is { HasValue: true } setup
-            && setup.Value.TryGetDataOptionsFor(plugin.GetString("plugin-id", SqlPersistence.JournalConfigPath), out _));
+    public static bool Override(ActorSystem system, Config plugin) => IsSetUp(system) || Named(system, plugin) is not null;
+
+    /// <summary>Returns the app's options for the plugin, if the node can open a connection of its own with them. Otherwise null.</summary>
+    public static DataOptions? WithConnectionString(ActorSystem system, Config plugin) => Named(system, plugin) is
+    { ConnectionOptions: { ConnectionString.Length: > 0, DbConnection: null, DbTransaction: null, ConnectionFactory: null } } options
+        ? options
+        : null;
+
+    // Unlike a MultiDataOptionsSetup, a DataOptionsSetup does not reveal its options.
+    private static DataOptions? Named(ActorSystem system, Config plugin) =>
+        system.Settings.Setup.Get<MultiDataOptionsSetup>() is { HasValue: true } setup
+        && setup.Value.TryGetDataOptionsFor(plugin.GetString("plugin-id", SqlPersistence.JournalConfigPath), out var options)
+            ? options
+            : null;
 
     private static bool IsSetUp(ActorSystem system) => system.Settings.Setup.Get<DataOptionsSetup>().HasValue;
 }

@@ -29,6 +29,9 @@ internal static class JournalCopies
         return ends.All.FirstOrDefault(end => journal.HighestSequenceNumber(end.PersistenceId) < end.Number);
     }
 
+    /// <summary>Returns true if the file is intact, and has records of the node.</summary>
+    public static bool HasRecords(string file, Incarnation owner) => ReadIfIntact(file, owner) is { Count: > 0 };
+
     public static JournalTable Open(string file)
     {
         SqliteFiles.Prepare(file, mayCreate: false);
@@ -54,7 +57,7 @@ internal static class JournalCopies
         var directory = Path.GetDirectoryName(file)!;
         if (ReadIfIntact(file, owner) is not { Count: > 0 } own)
             RefuseLeftOver(directory);
-        else if (IsAhead(own, database.With(() => database.HighestNumbers(owner))))
+        else if (IsAhead(own, database.FindRecords(owner)))
             throw LossVerdict.NoStart(new LostRecords(Evidence.NewerFile, database.Name) { Subject = file });
         CleanUp.Try(() => File.Delete(Path.Combine(directory, DataDirectory.LeftDatabaseName)));
     }

@@ -41,6 +41,8 @@ internal sealed class JournalInDirectory(string file, string plugin, ulong? even
         List<string> withFiles = plugin.IsOurs ? [path] : [];
         return new JournalInDirectory(file, path, isDefaultTable ? SqliteFiles.HighestOrdering(file) + (inSegments ?? 0) : null)
         {
+            // The node does not start without the directory's lock, or if SQLite opens its file in another mode.
+            Findings = Finding.AllYesBut(),
             PluginsWithFiles = inSegments is null ? withFiles : [.. withFiles, SegmentJournal.Section],
             OfLogs = inSegments is null ? null : (SegmentJournal.Section, directory.SegmentDirectory),
             Pool = !plugin.IsOurs && plugin.Provider == ProviderName.SQLiteMS
@@ -70,7 +72,7 @@ internal sealed class JournalInDirectory(string file, string plugin, ulong? even
         var path = plugin.Path;
         var section = ConfigurationFactory.ParseString(
             $"""
-            {path}.connection-string = {JournalSetup.Quoted(SqliteFiles.ConnectionString(file))}
+            {path}.connection-string = {PluginSection.Quoted(SqliteFiles.ConnectionString(file))}
             {path}.auto-initialize = {(plugin.HasDefaultTable ? "off" : "on")}
             {path}.{SqliteEnd.OwnerSetting} = "{(plugin.HasDefaultTable ? owner.ToString(CultureInfo.InvariantCulture) : "")}"
             """);

@@ -1,12 +1,12 @@
 using System.Data.Common;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Monitoring;
 
 namespace Paxos.Actors.Storage;
 
-/// <summary>A table in MariaDB or MySQL. An existing node also starts while the database is down.</summary>
-internal sealed class JournalInMySql(string name, string plugin, ulong? events, Func<ulong> count) : JournalInDatabase(name, plugin, events)
+/// <summary>A table in MariaDB or MySQL that the node manages. An existing node also starts while the database is down.</summary>
+internal sealed class JournalInMySql(MySqlCheck check, string plugin, ulong? events, Func<ulong> count)
+    : CheckedJournal(check.Name, plugin, events, check)
 {
     private const string Section = "paxos-mariadb-journal";
 
@@ -15,28 +15,38 @@ internal sealed class JournalInMySql(string name, string plugin, ulong? events, 
 
     public override bool IsCountHidden => true;
 
-    public static JournalInMySql Open(ActorSystem system, DataDirectory directory, PluginSection plugin, JournalDatabase database)
+    /// <exception cref="PaxosConfigurationException">
+    /// The node must not use the table, or is new and the database does not answer.
+    /// </exception>
+    public static JournalInMySql Open(ActorSystem system, DataDirectory directory, JournalDatabase database)
     {
-        (IReadOnlyList<Notice> Notices, bool Initializes, ulong? Records) found;
+        var check = new MySqlCheck(database.Another(), directory.Identity) { IsManaged = true, MayCreateTable = !directory.IsFormed };
         try
         {
-            var (notices, initializes) = Check(directory, database);
-            found = (notices, initializes, Count());
+            var (findings, events) = Examine();
+            if (directory.IsFormed && events == 0)
+                throw LossVerdict.NoStart(new LostRecords(Evidence.NoRecords, check.Name));
+            var plugin = Managed(check, hasAnswered: events is not null).WithId(Section);
+            var path = (plugin with { Config = plugin.Config.WithFallback(Defaults) }).AddAs(system, Section);
+            return new JournalInMySql(check, path, events, Count) { Findings = findings, Ends = directory.OpenJournalEnds() };
         }
-        catch (PaxosConfigurationException e) when (directory.IsFormed && e.InnerException is DbException)
+        catch
         {
-            var cause = $"It was unavailable when the node started: {e.InnerException.Message}";
-            found = ([JournalOfOtherPlugin.Unchecked(plugin.Path, cause)], false, null);
+            check.Dispose();
+            throw;
         }
-        if (directory.IsFormed && found.Records == 0)
-            throw LossVerdict.NoStart(new LostRecords(Evidence.NoRecords, database.Name));
-        var withDefaults = plugin with { Config = plugin.Config.WithFallback(Defaults) };
-        var path = AddCopy(system, Section, withDefaults, plugin.ConnectionString, found.Initializes);
-        return new JournalInMySql(database.Name, path, found.Records, Count)
+
+        (IReadOnlyList<Finding> Findings, ulong? Events) Examine()
         {
-            Ends = directory.OpenJournalEnds(),
-            Notices = found.Notices,
-        };
+            try
+            {
+                return (Admit(check), Count());
+            }
+            catch (PaxosConfigurationException e) when (directory.IsFormed && e.InnerException is DbException cause)
+            {
+                return (DatabaseCheck.Unavailable(cause), null);
+            }
+        }
 
         ulong Count() => (ulong)database.With(() => database.HighestNumbers(directory.Identity.Incarnation).Values.Sum());
     }

@@ -1,77 +1,38 @@
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Monitoring;
 
 namespace Paxos.Actors.Storage;
 
-/// <summary>A table in PostgreSQL, which the node locks and watches.</summary>
-internal sealed class JournalInPostgres(PostgresSchema schema, string plugin) : JournalInDatabase(schema.Name, plugin, schema.Records)
+/// <summary>A table in PostgreSQL that the node manages: it creates, locks and counts the table.</summary>
+internal sealed class JournalInPostgres(PostgresCheck check, string plugin, ulong events)
+    : CheckedJournal(check.Name, plugin, events, check)
 {
     private const string Section = "paxos-postgres-journal";
 
-    public override bool IsWatched => true;
+    private readonly PostgresCheck postgres = check;
 
-    public static JournalInPostgres Open(ActorSystem system, DataDirectory directory, PluginSection plugin, JournalDatabase database)
+    /// <exception cref="PaxosConfigurationException">The database does not answer, or the node must not use the table.</exception>
+    public static JournalInPostgres Open(ActorSystem system, DataDirectory directory, JournalDatabase database)
     {
-        var schema = PostgresSchema.Take(database.Settings, directory.Identity, directory.IsFormed);
+        var check = new PostgresCheck(database.Another(), directory.Identity) { IsManaged = true, MayCreateTable = !directory.IsFormed };
         try
         {
-            var (notices, initializes) = Check(directory, database);
-            return new JournalInPostgres(schema, AddCopy(system, Section, plugin, schema.DurableConnectionString, initializes))
-            {
-                Ends = directory.OpenJournalEnds(),
-                Notices = notices,
-            };
+            var (findings, events) = (Admit(check), check.TakeCount()!.Value);
+            if (directory.IsFormed && events == 0)
+                throw LossVerdict.NoStart(new LostRecords(Evidence.OwnCount, check.Name));
+            var plugin = Managed(check, hasAnswered: true).WithId(Section).AddAs(system, Section);
+            return new JournalInPostgres(check, plugin, events) { Findings = findings, Ends = directory.OpenJournalEnds() };
         }
         catch
         {
-            schema.Dispose();
+            check.Dispose();
             throw;
         }
     }
 
     public override ulong BeganAsCountedBy(ulong process) =>
-        (process & EventCount.ExactProcess) != 0 ? Events.Began : Math.Max(Events.Began, schema.HighestOrdering);
+        (process & EventCount.ExactProcess) != 0 ? Events.Began : Math.Max(Events.Began, postgres.HighestOrdering);
 
-    public override Task<JournalReport> LookAsync()
-    {
-        var written = Events.Current;
-        // Another thread waits for the database.
-        return Task.Run(() => Look(written));
-    }
-
-    public override void Dispose()
-    {
-        schema.Dispose();
-        base.Dispose();
-    }
-
-    private JournalReport Look(ulong written)
-    {
-        List<Notice> notices = [.. Notices];
-        try
-        {
-            schema.Keep(written);
-        }
-        catch (PaxosConfigurationException e)
-        {
-            return new JournalReport(notices, new Damaged(e.Message));
-        }
-        catch (Exception e)
-        {
-            var text = $"The journal {Name} does not answer ({e.Message.TrimEnd('.')}). This node does not vote until it does. "
-                + "Check PostgreSQL.";
-            notices.Add(new Notice("down", text) { IsInStatus = false, WhenCleared = $"The journal {Name} answers again." });
-        }
-        if (schema.SynchronousCommit is "off")
-        {
-            var setting = $"The server of the journal {Name} has the setting synchronous_commit";
-            notices.Add(new Notice($"{setting} = off. This node keeps it on for its own writes.")
-            {
-                IsInStatus = false,
-                WhenCleared = $"{setting} = on.",
-            });
-        }
-        return new JournalReport(notices);
-    }
+    protected override LostRecords? FindLoss(ulong written) =>
+        postgres.TakeCount() is { } found && found < written ? new LostRecords(Evidence.OwnCount, Name, written, found) : null;
 }

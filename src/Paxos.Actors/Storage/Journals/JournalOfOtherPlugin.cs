@@ -1,40 +1,21 @@
-using System.Data.Common;
+using Akka.Actor;
 using Akka.Persistence.Journal;
-using LinqToDB;
-using Paxos.Actors.Monitoring;
+using Akka.Persistence.Sql.Journal;
 
 namespace Paxos.Actors.Storage;
 
-/// <summary>A journal that the node neither creates nor counts. Only its <see cref="NodeJournal.Ends"/> show a loss.</summary>
-internal sealed class JournalOfOtherPlugin(string path) : NodeJournal(path, path, events: null)
+/// <summary>A journal to which the node has no connection of its own. Only its <see cref="NodeJournal.Ends"/> show a loss.</summary>
+internal sealed class JournalOfOtherPlugin(string name, string plugin) : NodeJournal(name, plugin, events: null)
 {
-    private PooledSqlite? Pool { get; init; }
-
-    public static JournalOfOtherPlugin Open(DataDirectory directory, PluginSection plugin, bool isRedirected)
+    public static JournalOfOtherPlugin Open(ActorSystem system, DataDirectory directory, PluginSection plugin)
     {
-        var isSqlite = plugin.IsOurs || (plugin.Provider.StartsWith(ProviderName.SQLite, StringComparison.Ordinal) && !isRedirected);
-        var isInMemory = plugin.Is<MemoryJournal>()
-            || (isSqlite && new DbConnectionStringBuilder { ConnectionString = plugin.ConnectionString }.Values.Cast<string>()
-                .Any(value => value.Trim(':').Equals("memory", StringComparison.OrdinalIgnoreCase)));
-        const string Cause = "Paxos checks only SQLite, PostgreSQL and MariaDB, and only with a connection-string, not DataOptions.";
-        return new JournalOfOtherPlugin(plugin.Path)
+        if (plugin.Is<MemoryJournal>())
+            return new JournalOfOtherPlugin(plugin.Path, plugin.Path) { Findings = Finding.AllYesBut(SqliteCheck.InMemory(plugin.Path)) };
+        var isSql = plugin.Is<SqlWriteJournal>();
+        return new JournalOfOtherPlugin(plugin.Path, (isSql ? plugin.WithCommittedReads() : plugin).AddIfChanged(system))
         {
-            Pool = !plugin.IsOurs && plugin.Provider == ProviderName.SQLiteMS
-                ? new PooledSqlite(plugin.ConnectionString, file: null)
-                : null,
-            Ends = isInMemory ? null : directory.OpenJournalEnds(),
-            Notices = isInMemory
-                ? [new($"The journal {plugin.Path} is in memory, so a restart loses acknowledged writes. Use it only in tests.")]
-                : isSqlite ? [] : [Unchecked(plugin.Path, Cause)],
+            Findings = isSql ? UnknownDatabaseCheck.Answers : Finding.AllUncheckedBut(UnknownDatabaseCheck.Cause),
+            Ends = directory.OpenJournalEnds(),
         };
-    }
-
-    public static Notice Unchecked(string path, string cause) =>
-        new($"The journal {path} is not checked. Make sure that it syncs each write, and holds records of 16 MiB. {cause}");
-
-    public override void Dispose()
-    {
-        Pool?.Dispose();
-        base.Dispose();
     }
 }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Persistence;
+using Akka.Persistence.Sql.Journal;
 using LinqToDB;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
@@ -16,24 +17,43 @@ internal static class JournalSetup
     public static NodeJournal Open(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
     {
         var plugin = ReadSection(system, settings, directory);
-        if ((plugin.IsOurs || plugin.Provider.StartsWith(ProviderName.SQLite, StringComparison.Ordinal)) && plugin.ConnectionString is "")
+        if (IsInDirectory(system, plugin, directory))
             return JournalInDirectory.Open(system, settings, directory, plugin);
-        // PostgreSQL gets a section of its own, which no MultiDataOptionsSetup names.
-        var isRedirected = !JournalDatabase.IsPostgresName(plugin.Provider) && AppDataOptions.Override(system, plugin.Config);
-        using var database = isRedirected ? null : JournalDatabase.Of(plugin.Config, plugin.Path);
+        // PostgreSQL with a connection string gets a section of its own, which no MultiDataOptionsSetup names.
+        var isRedirected = AppDataOptions.Override(system, plugin.Config)
+            && (Drivers.DialectOf(plugin.Provider) != Dialect.Postgres || plugin.ConnectionString is "");
+        using var database = isRedirected ? null : JournalDatabase.Of(plugin);
         SegmentSetup.RefuseSegments(directory, plugin.Path);
         if (database is not null)
             JournalCopies.SwitchToDatabase(directory.JournalFile, database, directory.Identity.Incarnation);
         if (!File.Exists(directory.JournalFile) && (!directory.IsFormed || plugin.ConnectionString is not ""))
             directory.NoteJournal(isHere: false);
-        return database is null ? JournalOfOtherPlugin.Open(directory, plugin, isRedirected)
-            : database.IsPostgres ? JournalInPostgres.Open(system, directory, plugin, database)
-            : JournalInMySql.Open(system, directory, plugin, database);
+        if (database is { IsPostgres: true })
+            return JournalInPostgres.Open(system, directory, database);
+        if (database is not null)
+            return JournalInMySql.Open(system, directory, database);
+        return ConnectionOf(system, plugin, isRedirected) is { } options
+            ? JournalInOtherDatabase.Open(system, directory, plugin, options)
+            : JournalOfOtherPlugin.Open(system, directory, plugin);
     }
 
-    /// <summary>Returns the text as a string of HOCON.</summary>
-    public static string Quoted(string text) =>
-        $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+    private static bool IsInDirectory(ActorSystem system, PluginSection plugin, DataDirectory directory)
+    {
+        if (plugin.ConnectionString is not "" || plugin.IsOurs)
+            return plugin.ConnectionString is "";
+        // The app's DataOptions take the records elsewhere, unless they lead to this very file.
+        return Drivers.DialectOf(plugin.Provider) == Dialect.Sqlite
+            && (!AppDataOptions.Override(system, plugin.Config)
+                || JournalCopies.HasRecords(directory.JournalFile, directory.Identity.Incarnation));
+    }
+
+    // Null: the node cannot open a connection like the plugin's.
+    private static DataOptions? ConnectionOf(ActorSystem system, PluginSection plugin, bool isRedirected) =>
+        plugin.IsOurs ? new DataOptions().UseConnectionString(ProviderName.SQLiteMS, plugin.ConnectionString)
+        : !plugin.Is<SqlWriteJournal>() ? null
+        : isRedirected ? AppDataOptions.WithConnectionString(system, plugin.Config)
+        : plugin.Provider is "" || plugin.ConnectionString is "" ? null
+        : new DataOptions().UseConnectionString(plugin.Provider, plugin.ConnectionString);
 
     private static PluginSection ReadSection(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
     {

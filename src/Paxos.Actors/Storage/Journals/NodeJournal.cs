@@ -40,8 +40,11 @@ internal abstract class NodeJournal(string name, string plugin, ulong? events) :
     /// <summary>The last confirmed record of each role. Null: the journal has a guard of its own, or is in memory.</summary>
     public JournalEnds? Ends { get; protected init; }
 
-    /// <summary>Why the journal may lose or refuse records, as found at the start.</summary>
-    public IReadOnlyList<Notice> Notices { get; protected init; } = [];
+    /// <summary>The answers to the five questions, from the last look.</summary>
+    public required IReadOnlyList<Finding> Findings { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>What the operator should know about the <see cref="Findings"/>.</summary>
+    public IReadOnlyList<Notice> Notices => JournalPolicy.NoticesOf(Name, Findings);
 
     /// <summary>True if the journal can change without the node, so that <see cref="LookAsync"/> must be called regularly.</summary>
     public virtual bool IsWatched => false;

@@ -52,7 +52,7 @@ internal static class SegmentSetup
         if (!hasSegments)
             return null;
         system.Settings.InjectTopLevelFallback(
-            ConfigurationFactory.ParseString($"{SegmentJournal.Section}.{SegmentJournal.DirectorySetting} = {JournalSetup.Quoted(folder)}"));
+            ConfigurationFactory.ParseString($"{SegmentJournal.Section}.{SegmentJournal.DirectorySetting} = {PluginSection.Quoted(folder)}"));
         var records = 0UL;
         Explained(folder, () =>
         {

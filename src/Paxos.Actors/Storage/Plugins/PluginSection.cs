@@ -8,6 +8,9 @@ namespace Paxos.Actors.Storage;
 internal sealed record PluginSection(string Path, Config Config)
 {
     private const string OurPlugin = "Paxos.Actors.Storage.SqliteJournal";
+    private const string ReadIsolation = "read-isolation-level";
+
+    public bool IsChanged { get; private init; }
 
     public string Provider => Config.GetString("provider-name") ?? "";
 
@@ -19,13 +22,31 @@ internal sealed record PluginSection(string Path, Config Config)
     public bool HasDefaultTable => Config.GetString("table-mapping", "default") is "default"
         && Config.GetString("default.journal.table-name", "journal") is "journal";
 
+    /// <summary>Returns the text as a string of HOCON.</summary>
+    public static string Quoted(string text) =>
+        $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+
     /// <summary>Returns true if the class of the plugin is <typeparamref name="T"/>, or a subclass.</summary>
     public bool Is<T>() => typeof(T).IsAssignableFrom(Type.GetType(Config.GetString("class", "")));
 
-    public PluginSection With(Config changes) => this with { Config = changes.WithFallback(Config) };
+    public PluginSection With(Config changes) => this with { Config = changes.WithFallback(Config), IsChanged = true };
+
+    public PluginSection With(string setting, string value) => With($"{setting} = {Quoted(value)}");
+
+    public PluginSection WithSchema(string schema) => With(
+        $"{Config.GetString("table-compatibility-mode") ?? Config.GetString("table-mapping", "default")}.schema-name", schema);
+
+    /// <summary>
+    /// Returns settings whose reads see only committed records. The section paxos.journal permits dirty reads, for SQLite. In another
+    /// database, a role would then recover a vote that is rolled back later.
+    /// </summary>
+    public PluginSection WithCommittedReads() =>
+        Config.GetString(ReadIsolation) is "read-committed" or "repeatable-read" or "serializable" or "snapshot"
+            ? this
+            : With(ReadIsolation, "read-committed");
 
     /// <summary>The id decides which connection a MultiDataOptionsSetup gives to the plugin.</summary>
-    public PluginSection WithId(string id) => With($"plugin-id = {id}");
+    public PluginSection WithId(string id) => With("plugin-id", id);
 
     /// <summary>Adds the settings as another section and returns its path, because no fallback can change a setting of the app.</summary>
     public string AddAs(ActorSystem system, string path)
@@ -33,4 +54,9 @@ internal sealed record PluginSection(string Path, Config Config)
         system.Settings.InjectTopLevelFallback(Config.Root.AtKey(path));
         return path;
     }
+
+    /// <summary>
+    /// Returns the path of a section with these settings. A copy keeps the plugin's id, and with it the app's DataOptions.
+    /// </summary>
+    public string AddIfChanged(ActorSystem system) => IsChanged ? AddAs(system, "paxos-changed-journal") : Path;
 }

@@ -16,6 +16,9 @@ internal static class SqliteFiles
     /// </summary>
     public const int PageBytes = 16 * 1024;
 
+    /// <summary>PRAGMA synchronous = FULL: the log is synced at each commit.</summary>
+    public const long Full = 2;
+
     // "Paxo", which marks the files of this program.
     private const long ApplicationId = 0x5061786F;
 
@@ -32,9 +35,6 @@ internal static class SqliteFiles
 
     // SQLite error: a key is taken.
     private const int Constraint = 19;
-
-    // PRAGMA synchronous = FULL: the log is synced at each commit.
-    private const long Full = 2;
 
     private static ReadOnlySpan<byte> Header => "SQLite format 3\0"u8;
 

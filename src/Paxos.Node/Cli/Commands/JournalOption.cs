@@ -23,7 +23,7 @@ internal sealed class JournalOption(string description)
         try
         {
             var plugin = config.GetConfig(section);
-            if (plugin is not null && JournalDatabase.Of(plugin, section) is { } database)
+            if (plugin is not null && JournalDatabase.Of(new PluginSection(section, plugin)) is { } database)
                 return database;
             return plugin is not null && string.IsNullOrEmpty(plugin.GetString("connection-string"))
                 ? null

@@ -408,7 +408,7 @@ internal sealed class NodeConfiguration
     public static void Set(StringBuilder hocon, string setting, string value) =>
         hocon.Append(setting).Append(" = ").AppendLine(Quoted(value));
 
-    public static string Quoted(string value) => JournalSetup.Quoted(value);
+    public static string Quoted(string value) => PluginSection.Quoted(value);
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -74,7 +74,7 @@ public sealed class StrangersSpec : IAsyncLifetime, IDisposable
             paxos { node = {{id}}, auto-join = on, found-after = 1ms, silent-after = 60s, founders = [a] }
             paxos.discovery { method = config, service-name = nodes }
             paxos.journal-plugin = "paxos.sqlite-journal"
-            paxos.data-dir = {{Paxos.Actors.Storage.JournalSetup.Quoted(directory[$"{parties.Count}"])}}
+            paxos.data-dir = {{Paxos.Actors.Storage.PluginSection.Quoted(directory[$"{parties.Count}"])}}
             {{more}}
             """));
         return PaxosExtension.For(parties[^1].System);

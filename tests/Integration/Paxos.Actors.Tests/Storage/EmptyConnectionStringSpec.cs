@@ -23,7 +23,7 @@ public sealed class EmptyConnectionStringSpec : IDisposable
             await using var party = new Party($$"""
                 akka.remote.dot-netty.tcp.port = {{port}}
                 paxos { node = a, bootstrap = on, members.a.address = "127.0.0.1:{{port}}", operation-timeout = 60s }
-                paxos { journal-plugin = "{{plugin}}", data-dir = {{JournalSetup.Quoted(directory.Path)}} }
+                paxos { journal-plugin = "{{plugin}}", data-dir = {{PluginSection.Quoted(directory.Path)}} }
                 """);
             var paxos = PaxosExtension.For(party.System);
             await paxos.ReadyAsync().WaitAsync(Eventually.Bound);

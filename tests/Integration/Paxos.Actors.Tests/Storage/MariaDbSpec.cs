@@ -13,6 +13,9 @@ public sealed class MariaDbSpec(MariaDbServer server) : IClassFixture<MariaDbSer
     private readonly string database = $"d{Guid.NewGuid():N}";
     private readonly PaxosCluster cluster = PaxosCluster.Create(nodes: 1, "paxos.leases = off\npaxos.operation-timeout = 60s");
 
+    public static string TableOfManual =>
+        File.ReadAllText(Path.Combine(Repository.Root, "docs", "operations", "journal.md")).Split("```sql\n")[^1].Split("```")[0];
+
     private IRegister<string> Lamp => cluster["a"].Register<string>("lamp");
 
     public Task InitializeAsync() => server.RunAsync($"CREATE DATABASE {database}");
@@ -20,9 +23,9 @@ public sealed class MariaDbSpec(MariaDbServer server) : IClassFixture<MariaDbSer
     public async Task DisposeAsync() => await cluster.DisposeAsync();
 
     [Theory]
-    [InlineData("MariaDB.10.MySqlConnector")]
+    [InlineData(null)]
     [InlineData("MySqlConnector")]
-    public async Task A_new_node_creates_a_table_that_takes_many_of_the_largest_values_at_once(string provider)
+    public async Task A_new_node_creates_a_table_that_takes_many_of_the_largest_values_at_once(string? provider)
     {
         await StartAsync(provider);
         // The driver escapes these bytes, which doubles them.
@@ -52,6 +55,7 @@ public sealed class MariaDbSpec(MariaDbServer server) : IClassFixture<MariaDbSer
 
         await cluster.CrashAsync("a");
         Directory.Delete(cluster.DirectoryOf("a"), recursive: true);
+        await RunAsync("DELETE FROM journal");
         var refused = await Assert.ThrowsAsync<PaxosConfigurationException>(() => StartAsync());
         Assert.Contains(fault, refused.Message);
         await cluster.CrashAsync("a");
@@ -64,22 +68,26 @@ public sealed class MariaDbSpec(MariaDbServer server) : IClassFixture<MariaDbSer
     [Theory]
     [InlineData("SET GLOBAL innodb_flush_log_at_trx_commit = 0", "Set innodb_flush_log_at_trx_commit = 1")]
     [InlineData("SET GLOBAL innodb_flush_log_at_trx_commit = 2", "Set innodb_flush_log_at_trx_commit = 1")]
-    [InlineData("ALTER TABLE journal ENGINE = Aria", "ENGINE = InnoDB")]
-    public async Task A_journal_that_is_not_durable_is_in_the_status(string change, string remedy)
+    [InlineData("ALTER TABLE journal ENGINE = MyISAM", "ENGINE = InnoDB")]
+    [InlineData("SET GLOBAL read_only = 1", "is read-only")]
+    public async Task A_flaw_of_the_server_is_in_the_status_until_it_is_mended(string change, string remedy)
     {
         await StartAsync();
         await cluster.CrashAsync("a");
-        await RunAsync(change);
+        // The key would be too long for MyISAM.
+        await RunAsync($"ALTER TABLE journal MODIFY persistence_id varchar(255) COLLATE ascii_bin; {change}");
         await StartAsync();
-        await RunAsync("SET GLOBAL innodb_flush_log_at_trx_commit = 1");
-        Assert.Contains(remedy, Assert.Single(cluster["a"].Status.Notices));
+        var notices = cluster["a"].Status.Notices;
+        await RunAsync("SET GLOBAL innodb_flush_log_at_trx_commit = 1, read_only = 0; ALTER TABLE journal ENGINE = InnoDB");
+
+        Assert.Contains(remedy, Assert.Single(notices));
+        await cluster.UntilAsync(() => cluster["a"].Status.Notices.Count == 0, "the notice is gone");
     }
 
     [Fact]
     public async Task The_table_of_the_manual_is_fit()
     {
-        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "operations", "journal.md"));
-        await RunAsync(page.Split("```sql\n")[^1].Split("```")[0]);
+        await RunAsync(TableOfManual);
         await StartAsync();
         Assert.Empty(cluster["a"].Status.Notices);
     }
@@ -93,10 +101,12 @@ public sealed class MariaDbSpec(MariaDbServer server) : IClassFixture<MariaDbSer
         await server.DisposeAsync();
 
         var node = cluster.Start("a", server.Settings(database));
+        var notices = node.Status.Notices;
         await server.InitializeAsync();
 
-        Assert.Contains("was unavailable when the node started", Assert.Single(node.Status.Notices));
+        Assert.Contains("was unavailable when the node started", Assert.Single(notices));
         await cluster.ReadyAsync();
+        await cluster.UntilAsync(() => node.Status.Notices.Count == 0, "the database is checked");
         Assert.Equal("on", (await Lamp.ReadAsync())?.Value);
     }
 
@@ -112,12 +122,12 @@ public sealed class MariaDbSpec(MariaDbServer server) : IClassFixture<MariaDbSer
         Assert.Contains("older copy", cluster["a"].Status.Reason);
         await cluster.CrashAsync("a");
         cluster.Start("a", server.Settings(database));
-        await cluster.UntilAsync(() => cluster["a"].Status.State is NodeState.Refused or NodeState.Failed, "a is refused");
+        await cluster.UntilAsync(() => cluster["a"].Status.State is NodeState.Refused, "a is refused");
     }
 
     private Task RunAsync(string sql) => server.RunAsync(sql, database);
 
-    private Task StartAsync(string provider = "MariaDB.10.MySqlConnector")
+    private Task StartAsync(string? provider = null)
     {
         cluster.Start("a", server.Settings(database, provider));
         return cluster.ReadyAsync();

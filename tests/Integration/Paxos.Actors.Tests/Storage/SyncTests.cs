@@ -66,7 +66,7 @@ public sealed class SyncTests : IDisposable
     [Fact]
     public void An_actor_that_reads_fewer_records_than_were_confirmed_has_lost_them()
     {
-        using var journal = new JournalInDirectory("journal", "plugin", events: 0);
+        using var journal = new JournalInDirectory("journal", "plugin", events: 0) { Findings = [] };
         journal.OnWriteFailed("acceptor", durable: 7);
         Assert.Equal((true, false, false), (journal.HasLost("acceptor", 6), journal.HasLost("acceptor", 7), journal.HasLost("other", 0)));
     }

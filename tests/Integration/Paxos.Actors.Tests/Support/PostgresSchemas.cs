@@ -11,6 +11,8 @@ internal static class PostgresSchemas
 
     private static readonly Lazy<PostgresServer> Started = new(() => Task.Run(PostgresServer.StartedAsync).GetAwaiter().GetResult());
 
+    public static int Port => Started.Value.Port;
+
     /// <summary>All nodes are down. The high patience keeps a busy machine from replacing a leader.</summary>
     public static PaxosCluster CreateCluster(int nodes = 3, string settings = "") =>
         PaxosCluster.Create(nodes, $"paxos.leases = off\npaxos.hearing.patience = 15\n{settings}");
@@ -34,10 +36,13 @@ internal static class PostgresSchemas
         $"{Directory.GetParent(cluster.DirectoryOf("a"))!.Name.Replace('-', '_').ToLowerInvariant()}_{node}";
 
     /// <summary>Returns the settings of a journal in this schema, which is created if it is missing.</summary>
-    public static string Settings(string schema)
+    public static string Settings(string schema) => PostgresJournal.Settings(ConnectionString(schema));
+
+    /// <summary>Returns the connection string for this schema, which is created if it is missing.</summary>
+    public static string ConnectionString(string schema)
     {
         Run($"CREATE SCHEMA IF NOT EXISTS {schema}");
-        return PostgresJournal.Settings(Started.Value.ConnectionString(Database, schema));
+        return Started.Value.ConnectionString(Database, schema);
     }
 
     public static NpgsqlConnection Connect(string schema) => new($"{Started.Value.ConnectionString(Database, schema)};Pooling=false");

@@ -1,0 +1,100 @@
+using static Paxos.Actors.Storage.JournalQuestion;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>
+/// Gets the answers to the five questions from a database, again and again, and renews the plugin's pool if that may be stale. Any thread
+/// may use it.
+/// </summary>
+/// <remarks>The node gives each plugin an isolation level without dirty reads, so <see cref="ReadsCommitted"/> needs no query.</remarks>
+/// <param name="database">The check owns this connection.</param>
+internal abstract class DatabaseCheck(JournalDatabase database) : IDisposable
+{
+    private readonly Lock gate = new();
+    private bool isPoolSuspect;
+    private volatile bool isDisposed;
+
+    // Null until the database has answered.
+    private IReadOnlyList<Finding>? last;
+
+    public JournalDatabase Database => database;
+
+    /// <summary>Names the journal in messages.</summary>
+    public virtual string Name => database.Name;
+
+    /// <summary>The connection string that the plugin must use.</summary>
+    public virtual string PluginConnectionString => database.ConnectionString;
+
+    /// <summary>True if the first look may create the table, because the node has no records in the database yet.</summary>
+    public bool MayCreateTable { get; init; }
+
+    /// <summary>True if the node has to create the table, and not the plugin.</summary>
+    public bool IsManaged { get; init; }
+
+    protected bool IsDisposed => isDisposed;
+
+    protected bool IsFirstLook => last is null;
+
+    protected virtual int TimeoutSeconds => 5;
+
+    /// <summary>Returns the answers of a database that has never answered this process.</summary>
+    public static IReadOnlyList<Finding> Unavailable(Exception cause) =>
+        Finding.AllUncheckedBut($"It was unavailable when the node started: {cause.Message}", Finding.Yes(ReadsCommitted));
+
+    /// <summary>Asks the database. If the connection is broken, opens another one.</summary>
+    /// <exception cref="Exception">The database does not answer. Each driver has its own exceptions.</exception>
+    public IReadOnlyList<Finding> Examine()
+    {
+        lock (gate)
+        {
+            ObjectDisposedException.ThrowIf(isDisposed, this);
+            database.TimeoutSeconds = TimeoutSeconds;
+            try
+            {
+                return last = Ask();
+            }
+            catch
+            {
+                database.Dispose();
+                throw;
+            }
+        }
+    }
+
+    /// <summary>Like <see cref="Examine"/>, but a database that does not answer is a finding. It also renews a stale pool.</summary>
+    public IReadOnlyList<Finding> Look()
+    {
+        try
+        {
+            if (Interlocked.Exchange(ref isPoolSuspect, false))
+                database.ClearPool(PluginConnectionString);
+            var findings = Examine();
+            if (findings.Any(finding => finding.Flaw == Flaw.ReadOnly))
+                SuspectPool();
+            return findings;
+        }
+        catch (Exception e)
+        {
+            return last is null ? Unavailable(e) : LastWith(Finding.No(TakesWrites, Flaw.NoAnswer,
+                $"The journal {Name} does not answer ({e.Message.ReplaceLineEndings(" ").TrimEnd('.')}). This node does not vote until it "
+                + "does. Check the database."));
+        }
+    }
+
+    /// <summary>
+    /// The next look drops the plugin's pooled connections, because after a failover they may lead to a read-only server.
+    /// </summary>
+    public void SuspectPool() => Volatile.Write(ref isPoolSuspect, true);
+
+    public virtual void Dispose()
+    {
+        isDisposed = true;
+        lock (gate)
+            database.Dispose();
+    }
+
+    protected abstract IReadOnlyList<Finding> Ask();
+
+    /// <summary>Returns the last answers, with another one about writes.</summary>
+    protected List<Finding> LastWith(Finding writes) => [.. last!.Where(finding => finding.Question != TakesWrites), writes];
+}

@@ -1,0 +1,45 @@
+using System.IO.Hashing;
+using System.Text;
+using Paxos.Protocol;
+using static Paxos.Actors.Storage.JournalQuestion;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>Checks MariaDB or MySQL, and holds a named lock that reveals a copy of the node.</summary>
+internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : LiveCheck(database, owner)
+{
+    // If the machine of the last process has failed, the server frees its lock after this time. By default, it would take hours.
+    private const int IdleSeconds = 30;
+
+    // Newer versions of MariaDB have names instead of numbers for these values.
+    protected override bool IsReadOnly() =>
+        Database.Query("SELECT @@read_only, @@innodb_read_only").Single().Any(value => $"{value}" is not ("0" or "OFF"));
+
+    protected override Finding? Prepare() => null;
+
+    protected override Finding AskDurable()
+    {
+        var server = Database.Query(
+            "SELECT @@innodb_flush_log_at_trx_commit, @@log_bin AND @@sync_binlog <> 1, "
+            + "(SELECT engine FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = @p0)",
+            Database.TableName).Single();
+        return (JournalDatabase.Number(server[0]), JournalDatabase.Number(server[1]), server[2]) switch
+        {
+            (_, _, string and not "InnoDB") => NotDurable($"Run: ALTER TABLE {Database.Table} ENGINE = InnoDB;"),
+            (0 or 2, _, _) => NotDurable("Set innodb_flush_log_at_trx_commit = 1."),
+            (1, 1, _) => NotDurable("Set sync_binlog = 1."),
+            _ => Finding.Yes(IsDurable),
+        };
+    }
+
+    protected override Finding AskOnlyWriter()
+    {
+        // All databases of a server share the names of locks.
+        var table = XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{Database.Connection.Database}/{Database.TableName}"));
+        var name = $"paxos-{Owner.Incarnation}-{table:x16}";
+        if (Database.Ask("SELECT IS_USED_LOCK(@p0) = CONNECTION_ID()", name) is 1 or 1L)
+            return Finding.Yes(IsOnlyWriter);
+        Database.Run($"SET SESSION wait_timeout = {IdleSeconds}");
+        return Database.Ask("SELECT GET_LOCK(@p0, 0)", name) is 1 or 1L ? Finding.Yes(IsOnlyWriter) : SecondProcess();
+    }
+}

@@ -1,0 +1,233 @@
+using System.Data.Common;
+using System.Diagnostics;
+using System.IO.Hashing;
+using System.Text;
+using LinqToDB.Data;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
+using Paxos.Protocol;
+using static Paxos.Actors.Storage.JournalQuestion;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>Checks PostgreSQL, and holds an advisory lock that keeps other processes out. The server releases it after a crash.</summary>
+/// <remarks>
+/// <para>
+/// The oldest record of Paxos in a table names the node that owns the table. The lock is needed because two new nodes could find the table
+/// empty at the same time, and because somebody could copy a data directory and start both copies.
+/// </para>
+/// <para>
+/// If the connection breaks, the lock is free until the next look takes it again. A copy of the node that starts in that second still
+/// cannot replace records, because the table refuses two records with the same number.
+/// </para>
+/// </remarks>
+internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : LiveCheck(database, owner)
+{
+    // "Paxo", so that the lock differs from the advisory locks of other programs. The lower half identifies the table.
+    private const long LockClass = 0x5061786FL << 32;
+
+    // If the machine of the last owner has failed, the server notices it after 5 s. By default, it would take hours.
+    private const string NoticeFailedMachines =
+        "SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives_count = 3";
+
+    private const string CommitSetting = "synchronous_commit";
+    private const string Session = "SELECT pg_backend_pid()";
+    private const string OwnLocks = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()";
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(200);
+
+    // Tells the connections of this process from those of a copy.
+    private readonly string application = $"paxos-{Platform.Real.UniqueName()}";
+    private string? pluginConnectionString;
+    private bool isCommitPinned;
+    private long key;
+    private bool isLocked;
+    private bool sharesSessions;
+    private ulong? counted;
+
+    /// <summary>Names the server, the database and the schema.</summary>
+    public override string Name => Database.Schema is { } schema ? $"{Database.Name}/{schema}" : Database.Name;
+
+    /// <summary>For a managed database, it fixes synchronous_commit, so that a reload of the server cannot turn that off.</summary>
+    public override string PluginConnectionString => pluginConnectionString ?? Database.ConnectionString;
+
+    /// <summary>The highest ordering in the table when the node started. Orderings have gaps.</summary>
+    public ulong HighestOrdering { get; private set; }
+
+    // An app may have records of its own actors in the same table.
+    private string OfPaxos => $"FROM {Database.Table} WHERE {Database.Quote(Database.Columns.PersistenceId)} LIKE 'paxos/%'";
+
+    private bool HasTable => Database.Ask("SELECT to_regclass(@p0) IS NOT NULL", Database.Table) is true;
+
+    /// <summary>
+    /// Returns the number of records that this node has ever written, once for each new connection to a managed database. It is exact,
+    /// because each actor numbers its records without gaps, and its last record is never deleted.
+    /// </summary>
+    public ulong? TakeCount()
+    {
+        (var count, counted) = (counted, null);
+        return count;
+    }
+
+    protected override bool IsReadOnly() => Database.Ask("SHOW transaction_read_only") is "on";
+
+    protected override Finding? Prepare()
+    {
+        // These statements also make a proxy such as RDS Proxy reserve the session.
+        Database.Run($"{NoticeFailedMachines}; SET application_name = '{application}-lock'");
+        (isLocked, sharesSessions) = (false, SharesSessions());
+        Database.FixSchema(IsManaged ? Owner.Incarnation : null, MayCreateTable && Database.Settings.AutoInitialize);
+        key = LockKey();
+        if (!IsManaged)
+            return null;
+        if (pluginConnectionString is null)
+            ConfigurePlugin();
+        var obstacle = WaitForLock();
+        counted = Count();
+        return obstacle;
+    }
+
+    // A reload changes both settings in open connections too.
+    protected override Finding AskDurable()
+    {
+        var isCommitOff = Database.Ask($"SHOW {CommitSetting}") is "off";
+        if ((Database.Ask("SHOW fsync") is "off" ? "fsync" : isCommitOff && !isCommitPinned ? CommitSetting : null) is { } setting)
+        {
+            return Finding.No(IsDurable, Flaw.NotDurable,
+                $"The PostgreSQL database {Database.Name} has the setting {setting} = off, so a power failure would lose what this node "
+                + "promised. Turn it on, run 'sync' on the database's machine, and start this node again.");
+        }
+        return !isCommitOff ? Finding.Yes(IsDurable) : new Finding(IsDurable, JournalAnswer.Yes, Flaw.CommitForced,
+            $"The server of the journal {Name} has the setting {CommitSetting} = off. This node keeps it on for its own writes.");
+    }
+
+    protected override Finding AskOnlyWriter()
+    {
+        // A stalled write would block the next write of its role forever.
+        if (IsManaged)
+            EndOwnConnections(application, "state = 'idle in transaction' AND state_change < now() - interval '15 s'");
+        // Only a pooler can take the lock from a connection that has stayed open.
+        sharesSessions |= isLocked && Database.Ask(OwnLocks) is 0L;
+        if (!sharesSessions)
+            return TryLock() ? Finding.Yes(IsOnlyWriter) : SecondProcess();
+        return new Finding(IsOnlyWriter, JournalAnswer.Unknown, Flaw.SharedSessions,
+            $"The journal {Name} is behind a pooler that shares sessions, so this node cannot hold its lock, and a copy of this node could "
+            + "start. Connect directly to the server, or set pool_mode = session in PgBouncer, and restart the node.");
+    }
+
+    // With sessions of their own, two connections never meet the same server process, and each always meets the same one.
+    private bool SharesSessions()
+    {
+        var own = Database.Ask(Session);
+        if (!Equals(own, Database.Ask(Session)))
+            return true;
+        using var other = Database.Connect(Database.ConnectionString);
+        return Equals(own, other.Execute<int>(Session));
+    }
+
+    private long LockKey()
+    {
+        if (Database.Ask("SELECT oid FROM pg_namespace WHERE nspname = @p0", Database.Schema ?? "") is not uint schema)
+        {
+            throw new PaxosConfigurationException(
+                $"The PostgreSQL database {Database.Name} does not have the schema of the journal. Create it, or correct "
+                + $"{Database.Plugin.Path}.connection-string.");
+        }
+        // For the default table, the key is that of release 0.2.0 and earlier.
+        var table = Database.TableName is "journal" ? 0 : XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(Database.TableName));
+        return LockClass | (schema ^ table);
+    }
+
+    private bool TryLock() => isLocked = isLocked || Database.Ask($"SELECT pg_try_advisory_lock({key})") is true;
+
+    // Returns why the table is not this process's, or null.
+    private Finding? WaitForLock()
+    {
+#pragma warning disable RS0030 // The database runs in real time.
+        for (var since = Stopwatch.GetTimestamp(); ; Thread.Sleep(RetryAfter))
+        {
+            ObjectDisposedException.ThrowIf(IsDisposed, this);
+            // Behind a proxy, the server may still have a connection that this process has given up.
+            var hadOwn = !sharesSessions && EndOwnConnections($"{application}-lock", "pid <> pg_backend_pid()");
+            // A lock in a shared session would outlive this process, and keep the next one out.
+            var mayWrite = sharesSessions || TryLock();
+            // Checked even without the lock, because the records show at once whether the table belongs to another node.
+            if (OtherOwner() is var other && (other is not null || mayWrite))
+                return other;
+            if (Stopwatch.GetElapsedTime(since) > MaxWait)
+                return hadOwn ? throw new TimeoutException("an earlier connection of this node still has the lock") : SecondProcess();
+        }
+#pragma warning restore RS0030
+    }
+
+    // Returns true if there were any. Without them, the role needs no right to end a connection.
+    private bool EndOwnConnections(string name, string condition)
+    {
+        var connections = $"FROM pg_stat_activity WHERE application_name = '{name}' AND {condition}";
+        if (Database.Ask($"SELECT count(*) {connections}") is 0L)
+            return false;
+        Database.Run($"SELECT pg_terminate_backend(pid) {connections}");
+        return true;
+    }
+
+    // Any other value than off stays, because it says how to wait for replicas.
+    private void ConfigurePlugin()
+    {
+        var named = new DbConnectionStringBuilder { ConnectionString = Database.ConnectionString };
+        if (!named.ContainsKey("Application Name") && !named.ContainsKey("ApplicationName"))
+            named["Application Name"] = application;
+        var value = Database.Ask($"SHOW {CommitSetting}") is string and not "off" and var own ? own : "on";
+        var options = named.TryGetValue("Options", out var given) ? given : Environment.GetEnvironmentVariable("PGOPTIONS");
+        var pinned = new DbConnectionStringBuilder
+        {
+            ConnectionString = named.ConnectionString,
+            ["Options"] = $"{options} -c {CommitSetting}={value}".Trim(),
+        };
+        isCommitPinned = TakesOption(pinned.ConnectionString);
+        pluginConnectionString = (isCommitPinned ? pinned : named).ConnectionString;
+    }
+
+    // A proxy may ignore the option, or refuse the connection with an error of its own choice. A connection without it has just worked.
+    private bool TakesOption(string connectionString)
+    {
+        try
+        {
+            using var trial = Database.Connect(connectionString);
+            return trial.Execute<string>($"SELECT source FROM pg_settings WHERE name = '{CommitSetting}'") is "client";
+        }
+        catch (DbException)
+        {
+            return false;
+        }
+    }
+
+    private Finding? OtherOwner()
+    {
+        var (id, ordering) = (Database.Quote(Database.Columns.PersistenceId), Database.Quote(Database.Columns.Ordering));
+        var first = HasTable ? Database.Ask($"SELECT {id} {OfPaxos} ORDER BY {ordering} LIMIT 1") as string : null;
+        return first?.Split('/') is ["paxos", var cluster, _, var node, var incarnation, ..] && incarnation != Owner.Incarnation.ToString()
+            ? Finding.No(OwnsTable, Flaw.OtherOwner,
+                $"The journal {Name} belongs to node {node} of cluster '{cluster}' (incarnation {incarnation}), and not to this node, "
+                + $"{Owner.Node} of cluster '{Owner.Cluster}' (incarnation {Owner.Incarnation}). Give this node a database or a schema of "
+                + $"its own ({Database.Plugin.Path}.connection-string). Keep the table {Database.Table}, because it may hold the only copy "
+                + "of acknowledged writes.")
+            : null;
+    }
+
+    private ulong Count()
+    {
+        if (!HasTable)
+            return 0;
+        var columns = Database.Columns;
+        Database.TimeoutSeconds = JournalDatabase.LongSeconds;
+        var records = Number(
+            $"SELECT sum(last)::bigint FROM (SELECT max({Database.Quote(columns.SequenceNumber)}) AS last {OfPaxos} "
+            + $"GROUP BY {Database.Quote(columns.PersistenceId)}) AS actors");
+        if (IsFirstLook && records > 0)
+            HighestOrdering = Number($"SELECT max({Database.Quote(columns.Ordering)}) FROM {Database.Table}");
+        Database.TimeoutSeconds = TimeoutSeconds;
+        return records;
+
+        ulong Number(string sql) => Database.Ask(sql) is not DBNull and { } value ? (ulong)JournalDatabase.Number(value) : 0;
+    }
+}

@@ -1,0 +1,101 @@
+using System.Data.Common;
+using System.Reflection;
+using System.Text.RegularExpressions;
+using LinqToDB;
+using LinqToDB.Data;
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>The SQL that a database understands. The node writes none for <see cref="Other"/>.</summary>
+internal enum Dialect
+{
+    Other,
+    Sqlite,
+    Postgres,
+
+    /// <summary>MariaDB and MySQL.</summary>
+    MySql,
+}
+
+/// <summary>Finds the driver and the dialect for a provider name of linq2db.</summary>
+internal static class Drivers
+{
+    /// <summary>Returns the dialect as far as the spelling of the name shows it.</summary>
+    public static Dialect DialectOf(string provider) =>
+        provider.StartsWith(ProviderName.SQLite, StringComparison.Ordinal) ? Dialect.Sqlite
+        : provider.StartsWith(ProviderName.PostgreSQL, StringComparison.Ordinal) ? Dialect.Postgres
+        : provider.StartsWith("MariaDB", StringComparison.Ordinal) || provider.StartsWith("MySql", StringComparison.Ordinal) ? Dialect.MySql
+        : Dialect.Other;
+
+    /// <summary>Returns the dialect of the driver that linq2db chooses. It also accepts names such as Npgsql.</summary>
+    public static Dialect DialectOf(DataOptions options)
+    {
+        if (DialectOf(options.ConnectionOptions.ProviderName ?? "") is not Dialect.Other and var spelled)
+            return spelled;
+        try
+        {
+            using var data = new DataConnection(options);
+            return DialectOf(data.DataProvider.Name);
+        }
+        catch (Exception)
+        {
+            // linq2db may have asked a server that is down. The plugin reports that, and tries again.
+            return Dialect.Other;
+        }
+    }
+
+    /// <summary>Checks the provider and the connection string of a server. Returns its dialect, if the settings name both.</summary>
+    /// <exception cref="PaxosConfigurationException">The connection string is malformed, or the driver is missing.</exception>
+    public static Dialect? Check(PluginSection plugin)
+    {
+        var dialect = DialectOf(plugin.Provider);
+        if (plugin.Provider is "" || plugin.ConnectionString is "" || dialect == Dialect.Sqlite)
+            return null;
+        if (dialect != Dialect.Other)
+            CheckSyntax(plugin);
+        CheckDriver(plugin, dialect);
+        return dialect;
+    }
+
+    // The message never quotes the text, because that has a password.
+    private static void CheckSyntax(PluginSection plugin)
+    {
+        var isUrl = Regex.IsMatch(plugin.ConnectionString, @"^\s*[\w:+]+://");
+        try
+        {
+            if (!isUrl && new DbConnectionStringBuilder { ConnectionString = plugin.ConnectionString }.Count > 0)
+                return;
+        }
+        catch (ArgumentException)
+        {
+            // Reported below.
+        }
+        throw new PaxosConfigurationException(
+            $"The setting {plugin.Path}.connection-string is {(isUrl ? "a URL" : "malformed")}. "
+            + "Write it as \"Host=HOST;Port=PORT;Database=NAME;Username=USER;Password=PASSWORD\".");
+    }
+
+    private static void CheckDriver(PluginSection plugin, Dialect dialect)
+    {
+        var setting = $"The setting {plugin.Path}.provider-name is '{plugin.Provider}'";
+        try
+        {
+            _ = DataConnection.GetDataProvider(plugin.Provider, plugin.ConnectionString)
+                ?? throw new PaxosConfigurationException($"{setting}, which is unknown. Use PostgreSQL.15 or MariaDB.10.MySqlConnector.");
+        }
+        catch (Exception e) when (e is not PaxosConfigurationException)
+        {
+            // linq2db loads a driver by reflection. For a name without a version, it also asks the server, which may be down.
+            if (e is not TargetInvocationException && !e.Message.StartsWith("Cannot load assembly", StringComparison.Ordinal))
+                return;
+            var package = dialect == Dialect.Postgres ? "the package Npgsql"
+                : dialect == Dialect.MySql ? "the package MySqlConnector"
+                : plugin.Provider.StartsWith(ProviderName.SqlServer, StringComparison.Ordinal) ? "the package Microsoft.Data.SqlClient"
+                : "the package of its ADO.NET driver";
+            throw new PaxosConfigurationException(
+                $"{setting}, but its driver is missing. Run the node in an app that has {package}. The CLI has drivers only for "
+                + "PostgreSQL and MariaDB.");
+        }
+    }
+}

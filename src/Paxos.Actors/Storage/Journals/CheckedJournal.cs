@@ -1,0 +1,67 @@
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>A table of Akka.Persistence.Sql outside the data directory. A <see cref="DatabaseCheck"/> looks at it every second.</summary>
+internal abstract class CheckedJournal(string name, string plugin, ulong? events, DatabaseCheck check) : NodeJournal(name, plugin, events)
+{
+    public override bool IsWatched => true;
+
+    /// <summary>Returns the first answers of a managed database.</summary>
+    /// <exception cref="PaxosConfigurationException">The policy refuses them, or the database does not answer.</exception>
+    public static IReadOnlyList<Finding> Admit(DatabaseCheck check)
+    {
+        IReadOnlyList<Finding> findings;
+        try
+        {
+            findings = check.Examine();
+        }
+        catch (Exception e) when (e is not PaxosConfigurationException)
+        {
+            throw check.Database.Unusable(e);
+        }
+        return JournalPolicy.WhyStop(findings, check.Database.Dialect, isNew: check.MayCreateTable) is { } why
+            ? throw new PaxosConfigurationException(why)
+            : findings;
+    }
+
+    // Another thread waits for a server.
+    public override Task<JournalReport> LookAsync() => check.Database.Dialect == Dialect.Sqlite ? Task.FromResult(Look()) : Task.Run(Look);
+
+    public override void OnWriteFailed(string persistenceId, long durable)
+    {
+        check.SuspectPool();
+        base.OnWriteFailed(persistenceId, durable);
+    }
+
+    public override void Dispose()
+    {
+        check.Dispose();
+        base.Dispose();
+    }
+
+    /// <summary>Returns the settings with which the plugin uses a managed database.</summary>
+    /// <param name="hasAnswered">False if the database is down.</param>
+    protected static PluginSection Managed(DatabaseCheck check, bool hasAnswered)
+    {
+        // The plugin's auto-initialize needs an exclusive lock and the right to change the table at each start, so it stays off if it can.
+        var database = check.Database;
+        var initializes = hasAnswered && database.Settings.AutoInitialize
+            && !database.Explained(() => new DatabaseLayout(database).HasOtherTables);
+        return database.Plugin.WithCommittedReads()
+            .With("connection-string", check.PluginConnectionString)
+            .With("auto-initialize", initializes ? "on" : "off");
+    }
+
+    /// <summary>Returns the loss that the last look has found, or null.</summary>
+    /// <param name="written">The number of events that were confirmed before that look.</param>
+    protected virtual LostRecords? FindLoss(ulong written) => null;
+
+    private JournalReport Look()
+    {
+        var written = Events.Current;
+        Findings = check.Look();
+        var why = JournalPolicy.WhyStop(Findings, check.IsManaged ? check.Database.Dialect : null, isNew: false);
+        return new JournalReport(Notices, why is null ? FindLoss(written) : new Damaged(why));
+    }
+}

@@ -1,0 +1,49 @@
+using Akka.Actor;
+using LinqToDB;
+using Microsoft.Data.Sqlite;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>
+/// A table that the node checks, but neither creates nor counts: in a SQLite file that the app has chosen, behind the app's DataOptions,
+/// or in an unknown database. No answer keeps such a node from starting.
+/// </summary>
+internal sealed class JournalInOtherDatabase(string name, string plugin, DatabaseCheck check)
+    : CheckedJournal(name, plugin, events: null, check)
+{
+    private PooledSqlite? Pool { get; init; }
+
+    /// <param name="options">The plugin's connection. It has a connection string.</param>
+    public static JournalInOtherDatabase Open(ActorSystem system, DataDirectory directory, PluginSection plugin, DataOptions options)
+    {
+        var database = new JournalDatabase(plugin, options, Drivers.DialectOf(options));
+        var sqlite = plugin.IsOurs ? null : SettingsOfMicrosoftDriver(database);
+        var pool = sqlite is null ? null : new PooledSqlite(database.ConnectionString, file: null);
+        DatabaseCheck check = database.Dialect switch
+        {
+            Dialect.Sqlite => new SqliteCheck(database, directory.Identity),
+            Dialect.Postgres => new PostgresCheck(database, directory.Identity),
+            Dialect.MySql => new MySqlCheck(database, directory.Identity),
+            _ => new UnknownDatabaseCheck(database),
+        };
+        var findings = check.Look();
+        // SQLite reads uncommitted rows only from a shared cache. Without one, any other level would only make reads wait for writes.
+        var isClean = plugin.IsOurs || sqlite is { Cache: not SqliteCacheMode.Shared };
+        var path = (isClean ? database.Plugin : database.Plugin.WithCommittedReads()).AddIfChanged(system);
+        return new JournalInOtherDatabase(plugin.Path, path, check)
+        {
+            Findings = findings,
+            Pool = pool,
+            Ends = check is SqliteCheck { IsInMemory: true } ? null : directory.OpenJournalEnds(),
+        };
+    }
+
+    public override void Dispose()
+    {
+        Pool?.Dispose();
+        base.Dispose();
+    }
+
+    private static SqliteConnectionStringBuilder? SettingsOfMicrosoftDriver(JournalDatabase database) =>
+        database.Dialect == Dialect.Sqlite && database.Provider == ProviderName.SQLiteMS ? new(database.ConnectionString) : null;
+}

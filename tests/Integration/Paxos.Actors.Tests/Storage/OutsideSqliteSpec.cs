@@ -1,0 +1,91 @@
+using LinqToDB;
+using Microsoft.Data.Sqlite;
+using Paxos.Actors.Storage;
+
+namespace Paxos.Actors.Tests;
+
+/// <summary>
+/// A journal in a SQLite file that the app has chosen. These specs run in real time, because SQLite waits for locks in it.
+/// </summary>
+public sealed class OutsideSqliteSpec : IDisposable
+{
+    private readonly TemporaryDirectory directory = new();
+
+    private string Connection => $"Data Source={directory["app.db"]}";
+
+    private string Settings => AppNode.Sql(ProviderName.SQLiteMS, Connection);
+
+    public void Dispose() => directory.Dispose();
+
+    [Fact]
+    public Task Our_own_plugin_creates_its_table_and_gives_the_file_a_write_ahead_log() => The_file_gets_a_write_ahead_log("ours");
+
+    [Theory]
+    [InlineData("SQLite.MS")]
+    [InlineData("Microsoft.Data.Sqlite")]
+    [InlineData("options")]
+    [Trait("Tier", "ci")]
+    public async Task The_file_gets_a_write_ahead_log(string setup)
+    {
+        Ask("CREATE TABLE orders (id)");
+        Assert.Equal("delete", Ask("PRAGMA journal_mode"));
+        var options = setup is "options" ? new DataOptions().UseConnectionString(ProviderName.SQLiteMS, Connection) : null;
+        var settings = setup switch
+        {
+            "ours" => $"{SpecJournal.Sqlite}\npaxos.sqlite-journal.connection-string = {PluginSection.Quoted(Connection)}",
+            "options" => "",
+            _ => AppNode.Sql(setup, Connection),
+        };
+
+        foreach (var color in (string[])["blue", "red"])
+        {
+            await using var node = await AppNode.StartAsync(directory["a"], settings, options);
+            Assert.Equal("blue", await node.Paxos.DecideAsync("color", color));
+            Assert.Equal("wal", Ask("PRAGMA journal_mode"));
+            Assert.Empty(node.Notices);
+        }
+    }
+
+    [Theory]
+    [InlineData("", "read-uncommitted")]
+    [InlineData(";Cache=Shared", "read-committed")]
+    [Trait("Tier", "ci")]
+    public async Task Only_a_shared_cache_needs_another_isolation_level(string cache, string level)
+    {
+        await using var node = await AppNode.StartAsync(directory["a"], AppNode.Sql(ProviderName.SQLiteMS, Connection + cache));
+
+        Assert.Equal(level, node.Paxos.System.Settings.Config.GetString($"{node.Paxos.Journal.Plugin}.read-isolation-level"));
+        Assert.Equal("blue", await node.Paxos.DecideAsync("color", "blue"));
+    }
+
+    [UnixFact]
+    [Trait("Tier", "ci")]
+    public async Task A_file_that_cannot_have_a_write_ahead_log_gets_a_warning()
+    {
+        // Like a network file system, this driver has no shared memory.
+        var settings = AppNode.Sql(ProviderName.SQLiteMS, $"{Connection};Vfs=unix-dotfile");
+
+        await using var node = await AppNode.StartAsync(directory["a"], settings);
+
+        Assert.Contains("cannot give the file a write-ahead log", Assert.Single(node.Notices));
+    }
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public async Task Events_of_the_app_in_the_same_table_get_a_warning_until_they_are_gone()
+    {
+        await using var node = await AppNode.StartAsync(directory["a"], Settings);
+
+        Ask("INSERT INTO journal (created, deleted, persistence_id, sequence_number, message) VALUES (0, 0, 'order-1', 1, x'00')");
+        await node.HasNoticeAsync("such as those of order-1");
+        Ask("DELETE FROM journal WHERE persistence_id = 'order-1'");
+        await node.HasNoNoticeAsync();
+    }
+
+    private object? Ask(string sql)
+    {
+        using var connection = new SqliteConnection($"{Connection};Pooling=False");
+        connection.Open();
+        return SqliteFiles.Ask(connection, sql);
+    }
+}
