@@ -124,7 +124,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case FindNames find when Admission.Decisions is null:
                 find.Done.TrySetException(NotStarted());
                 break;
-            case CollectNames or FindNames or StoreAnnounced:
+            case CollectNames or FindNames or StoreAnnounced or StoreIsOlder:
                 roles.Tell(message);
                 break;
             case Formed { Genesis: not null } formed when groups.Roster is null || !isAudited:

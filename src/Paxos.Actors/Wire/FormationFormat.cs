@@ -50,6 +50,8 @@ internal static class FormationFormat
             proto.StoredThrough = position;
         if (heartbeat.RoomBytes is { } room)
             proto.RoomBytes = room;
+        if (heartbeat.Announced is var (source, process, last, earlier))
+            proto.Announced = new() { Source = BasicFormat.ToProto(source), Process = process, Position = last, Earlier = earlier };
         if (hello.IsCountHidden)
             (proto.HiddenJournal, proto.HiddenBegan, proto.Journal, proto.Began) = (hello.Journal, hello.Began, 0, 0);
         if (hello.Heard is { IsCountHidden: true } hidden)
@@ -92,7 +94,10 @@ internal static class FormationFormat
         proto.IsPreferred,
         proto.CursorSource is { } source ? new(BasicFormat.FromProto(source), proto.CursorPosition) : null,
         proto.IsUnready,
-        proto.BypassesQuarantines);
+        proto.BypassesQuarantines,
+        proto.Announced is { Source: not null } known
+            ? new(BasicFormat.FromProto(known.Source), known.Process, known.Position, known.Earlier)
+            : null);
 
     public static Proto.Configuration ToProto(Configuration configuration) => new()
     {

@@ -22,6 +22,7 @@ namespace Paxos.Actors.Wire;
 /// <param name="Cursor">How far the sender has replicated the receiver's store. Null: it has no open store.</param>
 /// <param name="IsUnready">True if the sender must not be handed a leadership. Elections ignore it.</param>
 /// <param name="BypassesQuarantines">True if the sender can reach the receiver in spite of a quarantine.</param>
+/// <param name="Announced">What the sender knows of the receiver's store from the receiver's heartbeats, also from earlier ones.</param>
 internal sealed record Heartbeat(
     Hello Hello,
     string? Http,
@@ -45,4 +46,5 @@ internal sealed record Heartbeat(
     bool IsPreferred = false,
     Protocol.SingleDecree.Cursor? Cursor = null,
     bool IsUnready = false,
-    bool BypassesQuarantines = false) : Message;
+    bool BypassesQuarantines = false,
+    Protocol.SingleDecree.Announcement? Announced = null) : Message;

@@ -1,6 +1,6 @@
 namespace Paxos.Protocol;
 
-/// <summary>A peer remembers more events of this node than its journal has.</summary>
+/// <summary>A peer knows of more events or rows of this node than its data has.</summary>
 internal sealed record Shortfall(Member Witness, ulong Heard, ulong Has);
 
 /// <summary>

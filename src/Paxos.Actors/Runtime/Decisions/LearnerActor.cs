@@ -61,6 +61,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         directory.MarkStore();
         store.Open(mayCreate: LastSequenceNr == 0);
         isOpen = true;
+        Board.Witness.OnOpened(store.State.Head);
         learner.Start(Effects);
         if (!Effects.OfType<RowsLost>().Any())
             RefuseOldCopy();
@@ -77,7 +78,10 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
 
     protected override void On(object message)
     {
-        if (isOpen && message is StoreAnnounced)
+        // A peer's page may arrive before its first heartbeat with a cursor.
+        if (message is Delivery { Message: Rows page } && page.State.CursorOf(Node.Self) is > 0 and var cursor)
+            Board.Witness.HearCursor(page.Source, cursor);
+        if (isOpen)
             RefuseOldCopy();
         if (isOpen)
             Run(() => Dispatch(message));
@@ -137,6 +141,7 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
                 break;
             case StoreAnnounced { Head: var (voter, position) } when group.Configuration.Voters.Contains(voter):
                 learner.Hear(voter, position, Effects);
+                directory.PeerStores.Save();
                 break;
             case Delivery { Message: Rows page } delivery:
                 TakePage(delivery.From, page);
@@ -154,16 +159,14 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
         }
     }
 
-    // A peer gets only durable rows, so its cursor is never beyond the end of an intact store, however late its heartbeat is.
     private void RefuseOldCopy()
     {
-        var head = store.State.Head;
-        if (Node.Board.Peers.LastOfAll.MaxBy(peer => (peer.CopiedThrough, peer.Member.Id)) is not { CopiedThrough: { } copied } peer
-            || copied <= head)
+        if (Board.Witness.Shortfall is not var (peer, position, began))
             return;
         isOpen = false;
         Effects.Clear();
-        Context.Parent.Tell(new LostRecords(Evidence.PeerCursor, store.Path, copied, head) { Witness = peer.Member.Id, Most = head });
+        var lost = new LostRecords(Evidence.PeerCursor, store.Path, position, began) { Witness = peer.Id, Most = store.State.Head };
+        Context.Parent.Tell(lost);
     }
 
     private void TakePage(NodeId from, Rows page)
@@ -284,7 +287,12 @@ internal sealed class LearnerActor(GroupContext group, DataDirectory directory, 
 
     void IHost.Persist(Event @event) => Write(@event);
 
-    void IHost.Send(NodeId to, Message message) => group.Send(to, "", message);
+    void IHost.Send(NodeId to, Message message)
+    {
+        if (message is Rows page)
+            Board.Witness.OnSending(page.State.Head);
+        group.Send(to, "", message);
+    }
 
     void IHost.Tell(Effect.Told told)
     {

@@ -133,7 +133,8 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
             case Relayed relayed:
                 OnRelayed(relayed);
                 break;
-            case ValuesWait or StoreAnnounced or TakeInstances { By: Role.Learner } or RenewRecords { Of.Role: RoleNames.Learner }:
+            case ValuesWait or StoreAnnounced or StoreIsOlder:
+            case TakeInstances { By: Role.Learner } or RenewRecords { Of.Role: RoleNames.Learner }:
                 learner?.Child?.Forward(message);
                 break;
             case TakeInstances or RenewRecords:

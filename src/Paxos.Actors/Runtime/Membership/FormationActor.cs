@@ -73,6 +73,8 @@ internal sealed class FormationActor : JournaledActor
 
     private Notices Notices => Node.Board.Reported.Notices;
 
+    private StoreWitness Witness => Node.Board.Decisions.Witness;
+
     private ulong Events => Node.Journal.Events.Current;
 
     protected override void Recover(Event @event)
@@ -249,6 +251,7 @@ internal sealed class FormationActor : JournaledActor
         var wasRefused = formation.State == FormationState.Refused;
         if (formation.On(from, heartbeat.Hello, Events, heartbeat.OpenEpoch) is not { } ignored)
         {
+            CompareStores(from, heartbeat);
             Publish(from, heartbeat);
             whereabouts.HearOf(heartbeat.Addresses);
             if (directory.AssumedSettings.WarningAbout(from.Id, heartbeat.AssumedSettings) is { } warning)
@@ -292,14 +295,22 @@ internal sealed class FormationActor : JournaledActor
             Groups = heartbeat.Protocols?.Keys ?? [],
             Obstacle = heartbeat.Obstacle,
             Stored = heartbeat.StoredThrough is { } position ? new(from, position) : Peers.LastOf(from.Id)?.Stored,
-            CopiedThrough = Peers.LastOf(from.Id)?.CopiedThrough ?? CopiedBy(from.Id, heartbeat),
         });
     }
 
-    // A peer at a new address may belong to a copy of the cluster, so its cursor says nothing about this store.
-    private ulong? CopiedBy(NodeId peer, Heartbeat heartbeat) =>
-        whereabouts.HasMoved(peer, heartbeat.Address) ? 0
-        : heartbeat.Cursor?.Source == Node.Self ? heartbeat.Cursor.Value.Position : null;
+    private void CompareStores(Member from, Heartbeat heartbeat)
+    {
+        if (heartbeat.StoredThrough is { } position && formation.Newest?.Voters.Contains(from) == true)
+            directory.PeerStores.Hear(from, heartbeat.Hello.Process, position);
+        // A peer at a new address may belong to a copy of the cluster, so it says nothing about this store.
+        var hasMoved = whereabouts.HasMoved(from.Id, heartbeat.Address);
+        if (hasMoved || heartbeat.Announced?.Source == Node.Self)
+            Witness.HearAnnouncement(from, hasMoved ? 0 : heartbeat.Announced!.Value.Before(Node.Process));
+        if (hasMoved || heartbeat.Cursor?.Source == Node.Self)
+            Witness.HearCursor(from, hasMoved ? 0 : heartbeat.Cursor!.Value.Position);
+        if (Witness.Shortfall is not null)
+            Context.Parent.Tell(new StoreIsOlder());
+    }
 
     // A former member may keep asking, and must not stand in the way of an empty node with its id.
     private bool YieldsToEmptyTwin(Member from, Heartbeat heartbeat) =>
@@ -410,7 +421,9 @@ internal sealed class FormationActor : JournaledActor
         Node.Board.Quota.OfVoters.Follow(current, Node.Self);
         Peers.MemoryOfVoters.Follow(current, Node.Self);
         var listened = formation.Listened.ToList();
-        var now = new Membership(current, formation.Newest!, [.. listened], [.. listened.Where(formation.TakesPartWith)]);
+        // The learner is about to refuse an older store. Until then, the peer that has revealed it must get no vote.
+        var admitted = listened.Where(peer => formation.TakesPartWith(peer) && Witness.Shortfall is null);
+        var now = new Membership(current, formation.Newest!, [.. listened], [.. admitted]);
         if (membership is { } old
             && ReferenceEquals(old.Current, now.Current)
             && ReferenceEquals(old.Newest, now.Newest)
@@ -501,7 +514,8 @@ internal sealed class FormationActor : JournaledActor
         IsPreferred: Peers.Preferred.Includes(Node.Self.Id),
         Cursor: formation.Newest?.FindOrEvicted(peer) is { } member && Node.Board.Decisions.Known is { } known
             ? new(member, known.State.CursorOf(member))
-            : null);
+            : null,
+        Announced: directory.PeerStores.Of(peer));
 
     private sealed record Beat : INoSerializationVerificationNeeded
     {

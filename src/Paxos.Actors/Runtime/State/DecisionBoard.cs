@@ -17,6 +17,8 @@ internal sealed class DecisionBoard
 
     public ReportedDecisionState Reported { get; }
 
+    public StoreWitness Witness { get; } = new();
+
     /// <summary>RoleSupervisor writes it.</summary>
     /// <remarks>
     /// Each part changes only once. A reader with a stale value asks the voters instead of the store, or waits for its next timer.

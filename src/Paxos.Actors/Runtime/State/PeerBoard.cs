@@ -27,12 +27,6 @@ internal sealed record PeerHeartbeat(Member Member, string Address, string? Http
 
     /// <summary>The marked position of its store, from the last heartbeat that had one.</summary>
     public Cursor? Stored { get; init; }
-
-    /// <summary>
-    /// Its cursor for this node's store, from the first heartbeat that had one. Cursors are durable, so later ones add no evidence about
-    /// the time before this process, and they might come from a copy of the cluster.
-    /// </summary>
-    public ulong? CopiedThrough { get; init; }
 }
 
 /// <summary>The facts from the heartbeats of the other nodes. FormationActor writes all of them, and any thread may read them.</summary>

@@ -76,6 +76,8 @@ internal sealed class DataDirectory : IDisposable
 
     public LossVerdict Losses { get; private set; } = null!;
 
+    public PeerStoresFile PeerStores { get; private set; } = null!;
+
     public SetAside Aside => new(path, files);
 
     /// <summary>The protocol of each group that this node hosts.</summary>
@@ -260,6 +262,7 @@ internal sealed class DataDirectory : IDisposable
         Losses = new LossVerdict(Identity, new OldCopyMark(path, Identity.Incarnation, files, StoredRows));
         HasSeenCluster = File.Exists(Path.Combine(path, ClusterSeenName));
         held.Own(LinkedPart.In(path));
+        PeerStores = new PeerStoresFile(path);
     }
 
     private void Read(string cluster, NodeId node, KeyLayout registerGroups)

@@ -29,11 +29,12 @@ internal static class SharedFiles
             Separate(files.PathOf(number));
     }
 
-    /// <summary>Separates the files that say how far the journals are durable.</summary>
+    /// <summary>Separates the files that say how far the journals and the stores of the peers are durable.</summary>
     public static void SeparateEnds(string directory)
     {
         Separate(Path.Combine(directory, DurableEndFile.Name));
         Separate(Path.Combine(directory, DataDirectory.JournalName + SqliteEnd.Suffix));
+        Separate(Path.Combine(directory, PeerStoresFile.Name));
     }
 
     private static void Separate(string file)

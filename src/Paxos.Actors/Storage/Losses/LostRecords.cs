@@ -41,7 +41,7 @@ internal enum Evidence
     /// <summary>A peer remembers more events of this node than the journal has.</summary>
     PeerCount,
 
-    /// <summary>A peer's disk knows of more rows of decisions than this node's store has.</summary>
+    /// <summary>A peer's disk knows of more rows of decisions than this node's store had at the start.</summary>
     PeerCursor,
 
     /// <summary>The file old-copy records an earlier refusal, and the data is still older.</summary>
