@@ -7,22 +7,33 @@ using Paxos.Programs;
 
 namespace Paxos.MariaDb;
 
-/// <summary>A MariaDB server from Debian's package mariadb-server-core, with its data in a temporary directory.</summary>
+/// <summary>
+/// A MariaDB server from Debian's package mariadb-server-core, with its data in a temporary directory. If the variable PAXOS_MYSQLD names
+/// the program of MySQL, it is that server instead.
+/// </summary>
 public sealed class MariaDbServer : IAsyncLifetime, IDisposable
 {
-    private const string Program = "/usr/sbin/mariadbd";
+    private static readonly string? MySql = Environment.GetEnvironmentVariable("PAXOS_MYSQLD");
+    private static readonly string Program = MySql ?? "/usr/sbin/mariadbd";
 
     private readonly TemporaryDirectory directory = new();
     private readonly int port = FreePorts.Take(1)[0];
     private RunningProgram? server;
 
-    public static string Provider => "MariaDB.10.MySqlConnector";
+    public static string Provider => MySql is null ? "MariaDB.10.MySqlConnector" : "MySql.8.0.MySqlConnector";
+
+    private string[] Command => [Program, "--no-defaults", $"--user={Environment.UserName}", $"--datadir={directory.Path}"];
 
     /// <summary>Starts the server, and waits until it answers.</summary>
     public async Task InitializeAsync()
     {
         Assert.True(File.Exists(Program), "MariaDB is missing. Run .ci/install.");
-        if (!File.Exists(directory["ibdata1"]))
+        if (!File.Exists(directory["ibdata1"]) && MySql is not null)
+        {
+            await using var initialize = new RunningProgram([.. Command, "--initialize-insecure"]);
+            await initialize.SucceedAsync();
+        }
+        else if (!File.Exists(directory["ibdata1"]))
         {
             // InnoDB can recover its new files from a kill only after one orderly shutdown.
             await StartAsync();
@@ -61,8 +72,8 @@ public sealed class MariaDbServer : IAsyncLifetime, IDisposable
     {
         server = new RunningProgram(
         [
-            Program, "--no-defaults", $"--user={Environment.UserName}", $"--datadir={directory.Path}", $"--socket={directory["socket"]}",
-            $"--port={port}", "--bind-address=127.0.0.1", "--skip-grant-tables", "--skip-name-resolve", "--innodb-log-file-size=16M",
+            .. Command, $"--socket={directory["socket"]}", $"--port={port}", "--bind-address=127.0.0.1",
+            .. MySql is null ? ["--skip-grant-tables", "--skip-name-resolve", "--innodb-log-file-size=16M"] : (string[])["--mysqlx=OFF"],
         ]);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         for (var since = Stopwatch.StartNew(); await Record.ExceptionAsync(() => RunAsync("SELECT 1")) is not null;)
