@@ -29,6 +29,8 @@ public static class PaxosHostingExtensions
     public static AkkaConfigurationBuilder WithPaxos(this AkkaConfigurationBuilder builder, PaxosOptions options)
     {
         builder.AddHocon(options.ToHocon(), HoconAddMode.Prepend);
+        if (options.Database is { } database)
+            builder.AddHocon(database.ToHocon(), HoconAddMode.Prepend).AddHocon(database.DefaultsToHocon(), HoconAddMode.Append);
         if (OwnAddress(builder.Configuration.Value) is { } own)
             builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("hostname", own.Host), ("port", own.Port)), HoconAddMode.Append);
         // Our own transport does this by itself, also after WithRemoting.

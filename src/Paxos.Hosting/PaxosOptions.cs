@@ -59,6 +59,11 @@ public sealed class PaxosOptions
     public PaxosJournal? Journal { get; set; }
 
     /// <summary>
+    /// Keeps the journal in a database instead of the data directory. <see cref="Journal"/> must then not be <c>Segments</c>.
+    /// </summary>
+    public PaxosDatabaseOptions? Database { get; set; }
+
+    /// <summary>
     /// The file with the certificate and the private key of this node, such as <c>a.pem</c> from <c>paxos certificates</c>. It turns
     /// TLS on for Akka.Remote, whose addresses then begin with <c>akka.ssl.tcp</c>. A renewed file needs no restart.
     /// </summary>
@@ -129,7 +134,7 @@ public sealed class PaxosOptions
         ("temporary-data", TemporaryData),
         ("address", Address),
         ("data-dir", DataDirectory),
-        ("journal-plugin", JournalPlugin()),
+        ("journal-plugin", Database?.Plugin(Journal) ?? JournalPlugin()),
         ("operation-timeout", Hocon.Duration(OperationTimeout)));
 
     private string? JournalPlugin() => Journal switch

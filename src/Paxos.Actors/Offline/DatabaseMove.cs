@@ -22,6 +22,7 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
     /// <exception cref="PaxosConfigurationException">The directory or the database is in use, is damaged, or is unfit.</exception>
     public long? ToDatabase()
     {
+        ChooseTable(isEmpty: File.Exists(file) && !File.Exists(Path.Combine(directory, JournalEnds.Name)));
         using var check = NewCheck();
         CheckedJournal.Admit(check);
         database.Plugin = check.Database.Plugin;
@@ -47,6 +48,7 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
     public long? ToFile()
     {
         using var held = TakeDirectory();
+        ChooseTable(isEmpty: false);
         if (!File.Exists(file))
             JournalCopies.RefuseLeftOver(directory);
         long? moved = File.Exists(file) && !IsFileBehind() ? null : Export();
@@ -80,6 +82,8 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
             CleanUp.Try(() => Delete(copy));
         }
     }
+
+    private void ChooseTable(bool isEmpty) => database.Plugin = OwnTable.Choose(database.Plugin, directory, identity.Node, isEmpty);
 
     // The table may be missing or unfit, may belong to another node, or may not sync its writes.
     private DatabaseCheck NewCheck() => database.IsPostgres

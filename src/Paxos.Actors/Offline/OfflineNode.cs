@@ -193,7 +193,9 @@ internal sealed class OfflineNode : IDisposable
     private OfflineJournal OpenDatabase(JournalDatabase database)
     {
         var copy = Path.Combine(scratch, DataDirectory.JournalName);
-        new DatabaseRows(database, JournalMove.OwnerOf(directory)).Export(copy);
+        var owner = JournalMove.OwnerOf(directory);
+        database.Plugin = OwnTable.Choose(database.Plugin, directory, owner.Node, isEmpty: false);
+        new DatabaseRows(database, owner).Export(copy);
         if (!File.Exists(Path.Combine(directory, DataDirectory.JournalName)) && JournalCopies.LeftOver(directory) is { } lost)
             Add(LossVerdict.Describe(lost), StorageFault.WayBack("that file"), "the writes and decisions since that move");
         (Database, JournalBytes) = (database.Name, new FileInfo(copy).Length);

@@ -21,6 +21,35 @@ public sealed class ConfigurationTests
     }
 
     [Theory]
+    [InlineData("", true, null)]
+    [InlineData("votes", false, "votes")]
+    public void A_database_needs_only_its_provider_and_its_connection(string table, bool hasOwnTable, string? named)
+    {
+        const string Connection = """Host=db;Password='a\b"${c}#ü'""";
+        var section = Section(
+            "Paxos:Database:Provider=PostgreSQL.15", $"Paxos:Database:ConnectionString={Connection}", $"Paxos:Database:Table={table}");
+
+        var config = akka.WithPaxos(section).Configuration.Value;
+
+        var plugin = config.GetConfig(config.GetString("paxos.journal-plugin"));
+        Assert.Equal(("PostgreSQL.15", Connection), (plugin.GetString("provider-name"), plugin.GetString("connection-string")));
+        Assert.Equal((hasOwnTable, named), (plugin.GetBoolean("own-table"), plugin.GetString("default.journal.table-name")));
+    }
+
+    [Theory]
+    [InlineData("Paxos:Database:Provider=", "has no Provider")]
+    [InlineData("Paxos:Database:ConnectionString= ", "has no ConnectionString")]
+    [InlineData("Paxos:Database:Table=app.votes", "Database.Table is 'app.votes'")]
+    [InlineData("Paxos:Database:Connection=x", "'Paxos:Database:Connection' is unknown")]
+    [InlineData("Paxos:Journal=Segments", "Remove one of them")]
+    public void A_mistake_in_the_database_is_reported_with_its_option(string entry, string says)
+    {
+        var section = Section("Paxos:Database:Provider=PostgreSQL.15", "Paxos:Database:ConnectionString=Host=db", entry);
+
+        Assert.Contains(says, Assert.Throws<PaxosConfigurationException>(() => akka.WithPaxos(section)).Message);
+    }
+
+    [Theory]
     [InlineData("Paxso:Node=a", "no section 'Paxos'")]
     [InlineData("Paxos:Boostrap=true", "'Paxos:Boostrap' is unknown. Did you mean 'Bootstrap'?")]
     [InlineData("Paxos:Healing:Voter=3", "'Paxos:Healing:Voter' is unknown. Did you mean 'Voters'?")]

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Xml.Linq;
 using Paxos.Postgres;
 
@@ -114,7 +115,7 @@ public sealed class PackageTests(Packages packages)
     }
 
     [PostgresFact]
-    public async Task The_example_with_PostgreSQL_keeps_a_register_there()
+    public async Task Three_apps_with_the_example_for_PostgreSQL_keep_a_register_and_a_decision_in_one_database()
     {
         var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, "postgres")).FullName;
         var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "operations", "journal.md"));
@@ -123,21 +124,38 @@ public sealed class PackageTests(Packages packages)
         await packages.RunAsync(folder, "add", "package", "Npgsql", "--version", ClusterPackageTests.VersionOf("Npgsql"));
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), page.Split("```csharp\n")[1].Split("```")[0]);
         await packages.RunAsync(folder, "build", "-o", "out");
-        var (server, url) = (await PostgresServer.StartedAsync(), $"http://127.0.0.1:{FreePorts.Take(1)[0]}");
-        string[] arguments =
-        [
-            Path.Combine("out", "postgres.dll"), "--urls", url, "--Paxos:SingleNode=true", "--Paxos:DataDirectory=data",
-            $"--ConnectionStrings:Journal={server.ConnectionString("postgres")};Password=a+b\\c",
-        ];
+        var (server, ports, ids) = (await PostgresServer.StartedAsync(), FreePorts.Take(6), (string[])["a", "b", "c"]);
+        foreach (var id in ids)
+        {
+            var settings = JsonNode.Parse(page.Split("```json\n")[1].Split("```")[0])!;
+            var paxos = settings["Paxos"]!;
+            (paxos["Node"], paxos["DataDirectory"], settings["Urls"]) = (id, "data", Url(id));
+            paxos["Database"]!["ConnectionString"] = $"{server.ConnectionString("postgres")};Password='a+b\\c\"${{ü}}'";
+            foreach (var (index, member) in ids.Index())
+                paxos["Members"]![member] = $"127.0.0.1:{ports[3 + index]}";
+            Directory.CreateDirectory(Path.Combine(folder, id));
+            await File.WriteAllTextAsync(Path.Combine(folder, id, "appsettings.json"), $"{settings}");
+        }
         using var http = new HttpClient();
 
-        await using var first = packages.Start("dotnet", folder, arguments);
-        var written = await AnswerAsync(() => http.PostAsync($"{url}/lamp/on", null), first);
-        await first.KillAsync();
+        string written;
+        await using (RunningProgram a = Start("a"), b = Start("b"), c = Start("c"))
+        {
+            written = await AnswerAsync(() => http.PostAsync($"{Url("a")}/lamp/on", null), a);
+            Assert.Equal("blue", await AnswerAsync(() => http.PostAsync($"{Url("b")}/color/blue", null), b));
+            await Task.WhenAll(a.KillAsync(), b.KillAsync(), c.KillAsync());
+        }
 
-        await using var second = packages.Start("dotnet", folder, arguments);
-        Assert.Equal(written, await AnswerAsync(() => http.GetAsync($"{url}/lamp"), second));
-        Assert.False(File.Exists(Path.Combine(folder, "data", "journal.db")));
+        await using RunningProgram second = Start("b"), third = Start("c");
+        Assert.Equal(written, await AnswerAsync(() => http.GetAsync($"{Url("c")}/lamp"), third));
+        Assert.Equal("blue", await AnswerAsync(() => http.PostAsync($"{Url("c")}/color/red", null), third));
+        Assert.False(File.Exists(Path.Combine(folder, "a", "data", "journal.db")));
+        // This fails unless each node has its table, and the name of the app's table is free.
+        await server.RunAsync("postgres", "SELECT FROM paxos_journal_a, paxos_journal_b, paxos_journal_c LIMIT 1; CREATE TABLE journal ()");
+
+        string Url(string id) => $"http://127.0.0.1:{ports[Array.IndexOf(ids, id)]}";
+
+        RunningProgram Start(string id) => packages.Start("dotnet", Path.Combine(folder, id), Path.Combine(folder, "out", "postgres.dll"));
     }
 
     [Fact]

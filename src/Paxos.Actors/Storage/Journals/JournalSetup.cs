@@ -19,6 +19,7 @@ internal static class JournalSetup
         var plugin = ReadSection(system, settings, directory);
         if (IsInDirectory(system, plugin, directory))
             return JournalInDirectory.Open(system, settings, directory, plugin);
+        plugin = OwnTable.Choose(plugin, settings.DataDirectory, directory.Identity.Node, isEmpty: !directory.IsFormed);
         // PostgreSQL with a connection string gets a section of its own, which no MultiDataOptionsSetup names.
         var isRedirected = AppDataOptions.Override(system, plugin.Config)
             && (Drivers.DialectOf(plugin.Provider) != Dialect.Postgres || plugin.ConnectionString is "");

@@ -1,0 +1,59 @@
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Hosting;
+
+/// <summary>
+/// Keeps a node's journal in a database, with Akka.Persistence.Sql. The app needs the package of the driver, and the node still needs its
+/// data directory.
+/// </summary>
+public sealed class PaxosDatabaseOptions
+{
+    private const string Section = "paxos.journal";
+
+    // Each role has only one write in progress, so a few writers are enough.
+    private const int Writers = 3;
+
+    /// <summary>
+    /// The name of the provider in linq2db: <c>PostgreSQL.15</c>, <c>MariaDB.10.MySqlConnector</c> or <c>MySql.8.0.MySqlConnector</c>.
+    /// Each is also right for later versions. It must be set.
+    /// </summary>
+    public string? Provider { get; set; }
+
+    /// <summary>The connection string, such as <c>Host=db;Database=shop;Username=paxos;Password=secret</c>. It must be set.</summary>
+    public string? ConnectionString { get; set; }
+
+    /// <summary>
+    /// The name of this node's table. By default, a new node creates <c>paxos_journal_NODE</c>, and an existing node keeps the table
+    /// that it has. Each node needs its own.
+    /// </summary>
+    public string? Table { get; set; }
+
+    /// <summary>Returns the section of the plugin.</summary>
+    internal string Plugin(PaxosJournal? journal) => journal is null or PaxosJournal.Sql
+        ? Section
+        : throw new PaxosConfigurationException(
+            $"The option Journal is {journal}, but the option Database is set too. Remove one of them.");
+
+    internal string ToHocon() => Hocon.Section(
+        Section,
+        ("provider-name", Required(Provider, nameof(Provider), "PostgreSQL.15")),
+        ("connection-string", Required(ConnectionString, nameof(ConnectionString), "Host=HOST;Database=NAME;Username=USER")),
+        ("own-table", string.IsNullOrEmpty(Table)),
+        ("default", string.IsNullOrEmpty(Table) ? null : Hocon.Settings(("journal", Hocon.Settings(("table-name", CheckedTable(Table)))))));
+
+    /// <summary>Returns the settings that the app's own HOCON may override. SQLite allows only one writer.</summary>
+    internal string DefaultsToHocon() =>
+        Hocon.Section(Section, ("parallelism", Provider!.Contains("sqlite", StringComparison.OrdinalIgnoreCase) ? null : Writers));
+
+    private static string Required(string? value, string option, string example) => string.IsNullOrWhiteSpace(value)
+        ? throw new PaxosConfigurationException($"The option Database has no {option}. Set it, for example to '{example}'.")
+        : value.Trim();
+
+    // The name also begins that of the unique key, for which PostgreSQL allows 63 characters.
+    private static string CheckedTable(string table) =>
+        table.Length <= 60 && !char.IsAsciiDigit(table[0]) && table.All(each => char.IsAsciiLetterOrDigit(each) || each == '_')
+            ? table
+            : throw new PaxosConfigurationException(
+                $"The option Database.Table is '{table}'. Use up to 60 letters, digits and underscores, and no digit at the start. To "
+                + "choose a schema, use the connection string.");
+}
