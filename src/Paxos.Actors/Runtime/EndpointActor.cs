@@ -317,6 +317,9 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             Fail(reason);
         else
             StopTakingPart(state, reason);
+        // Each restart of the formation would meet the same loss.
+        if (lost.Subject == node.PersistenceId("_", RoleNames.Formation))
+            Context.Stop(formation);
     }
 
     private void Fail(string reason)

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Event;
 using Paxos.Actors.Lookups;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
