@@ -22,7 +22,7 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
     /// <exception cref="PaxosConfigurationException">The directory or the database is in use, is damaged, or is unfit.</exception>
     public long? ToDatabase()
     {
-        ChooseTable(isEmpty: File.Exists(file) && !File.Exists(Path.Combine(directory, JournalEnds.Name)));
+        var table = ChooseTable(isEmpty: File.Exists(file) && !File.Exists(Path.Combine(directory, JournalEnds.Name)));
         using var check = NewCheck();
         CheckedJournal.Admit(check);
         database.Plugin = check.Database.Plugin;
@@ -36,6 +36,7 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
         }
         JournalMove.Run(directory, toSegments: false, Platform.Real);
         using var held = TakeDirectory();
+        table.Remember();
         var moved = Import(stored);
         File.Delete(Path.Combine(directory, DataDirectory.LeftDatabaseName));
         files.Replace(Path.Combine(directory, DataDirectory.JournalElsewhereName), DataDirectory.JournalElsewhereText);
@@ -83,7 +84,12 @@ internal sealed class DatabaseMove(string directory, JournalDatabase database)
         }
     }
 
-    private void ChooseTable(bool isEmpty) => database.Plugin = OwnTable.Choose(database.Plugin, directory, identity.Node, isEmpty);
+    private OwnTable ChooseTable(bool isEmpty)
+    {
+        var table = new OwnTable(database.Plugin, directory, identity.Node, isEmpty);
+        database.Plugin = table.Plugin;
+        return table;
+    }
 
     // The table may be missing or unfit, may belong to another node, or may not sync its writes.
     private DatabaseCheck NewCheck() => database.IsPostgres

@@ -40,8 +40,8 @@ internal sealed class DatabaseRows(JournalDatabase database, Identity owner)
         if (highest.Count == 0)
         {
             throw new PaxosConfigurationException(
-                $"The journal {database.Name} has no record of node {RefusalText.Name(owner.Member)}. Use the settings of that node. "
-                + "If its records are lost, 'paxos recover --partial' without --config keeps what its data directory has.");
+                $"The journal {database.Name}{database.TableNote} has no record of node {RefusalText.Name(owner.Member)}. Use the settings "
+                + "of that node. If its records are lost, 'paxos recover --partial' without --config keeps what its data directory has.");
         }
         SqliteFiles.Prepare(file, mayCreate: true);
         using var table = JournalTable.Open(SqliteFiles.ConnectionString(file), mayInitialize: true);

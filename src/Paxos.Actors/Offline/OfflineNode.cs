@@ -194,7 +194,7 @@ internal sealed class OfflineNode : IDisposable
     {
         var copy = Path.Combine(scratch, DataDirectory.JournalName);
         var owner = JournalMove.OwnerOf(directory);
-        database.Plugin = OwnTable.Choose(database.Plugin, directory, owner.Node, isEmpty: false);
+        database.Plugin = new OwnTable(database.Plugin, directory, owner.Node, isEmpty: false).Plugin;
         new DatabaseRows(database, owner).Export(copy);
         if (!File.Exists(Path.Combine(directory, DataDirectory.JournalName)) && JournalCopies.LeftOver(directory) is { } lost)
             Add(LossVerdict.Describe(lost), StorageFault.WayBack("that file"), "the writes and decisions since that move");

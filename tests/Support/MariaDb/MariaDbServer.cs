@@ -22,7 +22,10 @@ public sealed class MariaDbServer : IAsyncLifetime, IDisposable
 
     public static string Provider => MySql is null ? "MariaDB.10.MySqlConnector" : "MySql.8.0.MySqlConnector";
 
-    private string[] Command => [Program, "--no-defaults", $"--user={Environment.UserName}", $"--datadir={directory.Path}"];
+    /// <summary>Further options for the server's command line.</summary>
+    public IReadOnlyList<string> Options { get; init; } = [];
+
+    private string[] Command => [Program, "--no-defaults", $"--user={Environment.UserName}", $"--datadir={directory.Path}", .. Options];
 
     /// <summary>Starts the server, and waits until it answers.</summary>
     public async Task InitializeAsync()

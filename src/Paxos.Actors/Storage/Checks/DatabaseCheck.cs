@@ -20,7 +20,7 @@ internal abstract class DatabaseCheck(JournalDatabase database) : IDisposable
     public JournalDatabase Database => database;
 
     /// <summary>Names the journal in messages.</summary>
-    public virtual string Name => database.Name;
+    public virtual string Name => database.Name + database.TableNote;
 
     /// <summary>The connection string that the plugin must use.</summary>
     public virtual string PluginConnectionString => database.ConnectionString;

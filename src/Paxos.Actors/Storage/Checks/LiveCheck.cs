@@ -13,9 +13,29 @@ internal abstract class LiveCheck(JournalDatabase database, Identity owner) : Da
     private IReadOnlyList<Finding> ofTable = [];
     private long looks;
 
+    // Set once the check has left its connection to the plugin.
+    private IReadOnlyList<Finding>? final;
+
     protected Identity Owner => owner;
 
-    protected sealed override IReadOnlyList<Finding> Ask() => AskIfConnected() ?? AskAll(isNewConnection: true);
+    protected string UseAnother =>
+        $"Give this node a database or a schema of its own ({Database.Plugin.Path}.connection-string), or another table (the option "
+        + $"Database:Table, or {Database.Plugin.Path}.default.journal.table-name).";
+
+    protected sealed override IReadOnlyList<Finding> Ask()
+    {
+        if ((final ?? AskIfConnected()) is { } known)
+            return known;
+        var findings = AskAll(isNewConnection: true);
+        if (!Database.IsOpen || WhyNoRoom() is not { } cause)
+            return findings;
+        Database.Dispose();
+        return final = Finding.AllUncheckedBut(
+            cause, [.. findings.Where(finding => finding.Answer != JournalAnswer.Yes || finding.Question == ReadsCommitted)]);
+    }
+
+    /// <summary>Returns why the plugin needs the connection of this check, or null.</summary>
+    protected virtual string? WhyNoRoom() => null;
 
     protected abstract bool IsReadOnly();
 
@@ -74,16 +94,23 @@ internal abstract class LiveCheck(JournalDatabase database, Identity owner) : Da
     private List<Finding> AskTable()
     {
         var layout = new DatabaseLayout(Database);
-        if (MayCreateTable && IsFirstLook)
+        // A new node gets time to create its table, and must know that the table is fit.
+        var isNew = MayCreateTable && IsFirstLook;
+        if (isNew)
+        {
+            Database.TimeoutSeconds = JournalDatabase.LongSeconds;
             layout.CreateIfMissing();
+        }
         var own = Try(OwnsTable, () => AskOwnRecords(layout));
-        var fit = Try(OwnsTable, () =>
-            (IsManaged || !Database.Settings.AutoInitialize || layout.Exists(Database.TableName)) && layout.Unfitness() is { } unfit
-                ? Finding.No(OwnsTable, Flaw.UnfitTable, unfit)
-                : Finding.Yes(OwnsTable));
+        var fit = isNew ? AskFit(layout) : Try(OwnsTable, () => AskFit(layout));
         // The remedy for an unfit table alters it, which could break its other users.
         return own.Answer == JournalAnswer.No && fit.Answer == JournalAnswer.No ? [own with { Flaw = Flaw.UnfitTable }] : [own, fit];
     }
+
+    private Finding AskFit(DatabaseLayout layout) =>
+        (IsManaged || !Database.Settings.AutoInitialize || layout.Exists(Database.TableName)) && layout.Unfitness() is { } unfit
+            ? Finding.No(OwnsTable, Flaw.UnfitTable, unfit)
+            : Finding.Yes(OwnsTable);
 
     private Finding AskOwnRecords(DatabaseLayout layout) => layout.FindForeignId(owner.Incarnation) is not { } id
         ? Finding.Yes(OwnsTable)

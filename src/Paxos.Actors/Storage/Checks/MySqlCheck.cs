@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.IO.Hashing;
 using System.Text;
 using Paxos.Protocol;
@@ -11,11 +12,31 @@ internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : Liv
     // If the machine of the last process has failed, the server frees its lock after this time. By default, it would take hours.
     private const int IdleSeconds = 30;
 
+    private const string DefaultPoolSize = "100";
+
     // Newer versions of MariaDB have names instead of numbers for these values.
     protected override bool IsReadOnly() =>
         Database.Query("SELECT @@read_only, @@innodb_read_only").Single().Any(value => $"{value}" is not ("0" or "OFF"));
 
-    protected override Finding? Prepare() => null;
+    // In one long transaction, the check would see old rows, and would block each change of the table.
+    protected override Finding? Prepare()
+    {
+        Database.Run("SET autocommit = 1");
+        return null;
+    }
+
+    // If the pool is larger than the limit, one connection less changes nothing.
+    protected override string? WhyNoRoom()
+    {
+        var text = new DbConnectionStringBuilder { ConnectionString = Database.ConnectionString };
+        var pool = text.Keys.Cast<string>()
+            .FirstOrDefault(key => key.Replace(" ", "", StringComparison.Ordinal) is "maximumpoolsize" or "maxpoolsize");
+        var limit = $"{Database.Ask("SELECT @@max_user_connections")}";
+        return limit is "1" || limit == (pool is null ? DefaultPoolSize : $"{text[pool]}")
+            ? $"The checks need one connection more than the plugin's pool, but the user may have only {limit}. Raise "
+                + "max_user_connections, and restart the node."
+            : null;
+    }
 
     protected override Finding AskDurable()
     {

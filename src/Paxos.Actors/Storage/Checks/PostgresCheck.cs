@@ -45,8 +45,8 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     private bool sharesSessions;
     private ulong? counted;
 
-    /// <summary>Names the server, the database and the schema.</summary>
-    public override string Name => Database.Schema is { } schema ? $"{Database.Name}/{schema}" : Database.Name;
+    /// <summary>Also names the schema.</summary>
+    public override string Name => (Database.Schema is { } schema ? $"{Database.Name}/{schema}" : Database.Name) + Database.TableNote;
 
     /// <summary>For a managed database, it fixes synchronous_commit, so that a reload of the server cannot turn that off.</summary>
     public override string PluginConnectionString => pluginConnectionString ?? Database.ConnectionString;
@@ -121,8 +121,19 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         var own = Database.Ask(Session);
         if (!Equals(own, Database.Ask(Session)))
             return true;
-        using var other = Database.Connect(Database.ConnectionString);
-        return Equals(own, other.Execute<int>(Session));
+        // Later, the plugin's pool may have all the connections that the server allows.
+        if (!IsFirstLook)
+            return sharesSessions;
+        try
+        {
+            using var other = Database.Connect(Database.ConnectionString);
+            return Equals(own, other.Execute<int>(Session));
+        }
+        catch (DbException)
+        {
+            // A shared session also shows when the lock disappears.
+            return false;
+        }
     }
 
     private long LockKey()
@@ -133,7 +144,7 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
                 $"The PostgreSQL database {Database.Name} does not have the schema of the journal. Create it, or correct "
                 + $"{Database.Plugin.Path}.connection-string.");
         }
-        // For the default table, the key is that of release 0.2.0 and earlier.
+        // For the default table, the key is that of release 0.2.0 and earlier. Only there does it keep out a process of such a release.
         var table = Database.TableName is "journal" ? 0 : XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(Database.TableName));
         return LockClass | (schema ^ table);
     }
@@ -195,7 +206,8 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
             using var trial = Database.Connect(connectionString);
             return trial.Execute<string>($"SELECT source FROM pg_settings WHERE name = '{CommitSetting}'") is "client";
         }
-        catch (DbException)
+        // The classes 53 and 57 mean that the server is full or is stopping, which says nothing about the option.
+        catch (DbException e) when (e.SqlState is not ['5', '3' or '7', ..])
         {
             return false;
         }
@@ -208,9 +220,8 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         return first?.Split('/') is ["paxos", var cluster, _, var node, var incarnation, ..] && incarnation != Owner.Incarnation.ToString()
             ? Finding.No(OwnsTable, Flaw.OtherOwner,
                 $"The journal {Name} belongs to node {node} of cluster '{cluster}' (incarnation {incarnation}), and not to this node, "
-                + $"{Owner.Node} of cluster '{Owner.Cluster}' (incarnation {Owner.Incarnation}). Give this node a database or a schema of "
-                + $"its own ({Database.Plugin.Path}.connection-string). Keep the table {Database.Table}, because it may hold the only copy "
-                + "of acknowledged writes.")
+                + $"{Owner.Node} of cluster '{Owner.Cluster}' (incarnation {Owner.Incarnation}). {UseAnother} Keep the table "
+                + $"{Database.Table}, because it may hold the only copy of acknowledged writes.")
             : null;
     }
 

@@ -52,6 +52,11 @@ internal sealed class JournalDatabase(PluginSection plugin, DataOptions options,
     /// <summary>Names the server and the database, once the connection string is parsed.</summary>
     public string Name { get => field ?? Plugin.Path; private set; }
 
+    /// <summary>Follows the <see cref="Name"/> in messages, if the reader may expect another table.</summary>
+    public string TableNote => TableName is not "journal" ? $" (table {TableName})"
+        : OwnTable.IsOn(Plugin) ? $" (table journal, because the data directory has no file {OwnTable.Name})"
+        : "";
+
     /// <summary>The timeout of each statement.</summary>
     public int TimeoutSeconds { get; set; } = LongSeconds;
 
@@ -198,7 +203,7 @@ internal sealed class JournalDatabase(PluginSection plugin, DataOptions options,
     }
 
     public PaxosConfigurationException Unusable(Exception cause) => new(
-        $"The journal {Name} cannot be used ({cause.Message.ReplaceLineEndings(" ").TrimEnd('.')}). Check that "
+        $"The journal {Name}{TableNote} cannot be used ({cause.Message.ReplaceLineEndings(" ").TrimEnd('.')}). Check that "
         + $"{(IsPostgres ? "PostgreSQL" : "the database")} runs, that {Plugin.Path}.connection-string is right, and that its user has the "
         + "rights in docs/operations/journal.md.",
         cause);

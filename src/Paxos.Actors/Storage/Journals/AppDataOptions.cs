@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -65,6 +66,14 @@ internal static class AppDataOptions
     { ConnectionOptions: { ConnectionString.Length: > 0, DbConnection: null, DbTransaction: null, ConnectionFactory: null } } options
         ? options
         : null;
+
+    /// <summary>Returns true if the app's options for the plugin name this SQLite file.</summary>
+    public static bool LeadTo(ActorSystem system, Config plugin, string file) =>
+        WithConnectionString(system, plugin) is { } options && Drivers.DialectOf(options) == Dialect.Sqlite
+        && new DbConnectionStringBuilder { ConnectionString = options.ConnectionOptions.ConnectionString } is var text
+        && (text.TryGetValue("Data Source", out var source) || text.TryGetValue("DataSource", out source)
+            || text.TryGetValue("Filename", out source))
+        && source is string { Length: > 0 } path && Path.GetFullPath(path) == Path.GetFullPath(file);
 
     // Unlike a MultiDataOptionsSetup, a DataOptionsSetup does not reveal its options.
     private static DataOptions? Named(ActorSystem system, Config plugin) =>

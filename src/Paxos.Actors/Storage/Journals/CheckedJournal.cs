@@ -45,10 +45,10 @@ internal abstract class CheckedJournal(string name, string plugin, ulong? events
     protected static PluginSection Managed(DatabaseCheck check, bool hasAnswered)
     {
         // The plugin's auto-initialize needs an exclusive lock and the right to change the table at each start, so it stays off if it can.
-        var database = check.Database;
+        using var database = check.Database.Another();
         var initializes = hasAnswered && database.Settings.AutoInitialize
-            && !database.Explained(() => new DatabaseLayout(database).HasOtherTables);
-        return database.Plugin.WithCommittedReads()
+            && !database.With(() => new DatabaseLayout(database).HasOtherTables);
+        return database.Plugin.With("read-isolation-level", "read-committed")
             .With("connection-string", check.PluginConnectionString)
             .With("auto-initialize", initializes ? "on" : "off");
     }

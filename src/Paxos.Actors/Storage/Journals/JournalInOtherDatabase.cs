@@ -26,16 +26,25 @@ internal sealed class JournalInOtherDatabase(string name, string plugin, Databas
             Dialect.MySql => new MySqlCheck(database, directory.Identity),
             _ => new UnknownDatabaseCheck(database),
         };
-        var findings = check.Look();
-        // SQLite reads uncommitted rows only from a shared cache. Without one, any other level would only make reads wait for writes.
-        var isClean = plugin.IsOurs || sqlite is { Cache: not SqliteCacheMode.Shared };
-        var path = (isClean ? database.Plugin : database.Plugin.WithCommittedReads()).AddIfChanged(system);
-        return new JournalInOtherDatabase(plugin.Path, path, check)
+        try
         {
-            Findings = findings,
-            Pool = pool,
-            Ends = check is SqliteCheck { IsInMemory: true } ? null : directory.OpenJournalEnds(),
-        };
+            var findings = check.Look();
+            // SQLite reads uncommitted rows only from a shared cache. Without one, any other level would only make reads wait for writes.
+            var isClean = plugin.IsOurs || sqlite is { Cache: not SqliteCacheMode.Shared };
+            var path = (isClean ? database.Plugin : database.Plugin.WithCommittedReads()).AddIfChanged(system);
+            return new JournalInOtherDatabase(plugin.Path, path, check)
+            {
+                Findings = findings,
+                Pool = pool,
+                Ends = check is SqliteCheck { IsInMemory: true } ? null : directory.OpenJournalEnds(),
+            };
+        }
+        catch
+        {
+            pool?.Dispose();
+            check.Dispose();
+            throw;
+        }
     }
 
     public override void Dispose()

@@ -19,7 +19,22 @@ internal static class JournalSetup
         var plugin = ReadSection(system, settings, directory);
         if (IsInDirectory(system, plugin, directory))
             return JournalInDirectory.Open(system, settings, directory, plugin);
-        plugin = OwnTable.Choose(plugin, settings.DataDirectory, directory.Identity.Node, isEmpty: !directory.IsFormed);
+        var table = new OwnTable(plugin, settings.DataDirectory, directory.Identity.Node, isEmpty: !directory.IsFormed);
+        var journal = OpenOutside(system, table.Plugin, directory);
+        try
+        {
+            table.Remember();
+            return journal;
+        }
+        catch
+        {
+            journal.Dispose();
+            throw;
+        }
+    }
+
+    private static NodeJournal OpenOutside(ExtendedActorSystem system, PluginSection plugin, DataDirectory directory)
+    {
         // PostgreSQL with a connection string gets a section of its own, which no MultiDataOptionsSetup names.
         var isRedirected = AppDataOptions.Override(system, plugin.Config)
             && (Drivers.DialectOf(plugin.Provider) != Dialect.Postgres || plugin.ConnectionString is "");
@@ -42,9 +57,10 @@ internal static class JournalSetup
     {
         if (plugin.ConnectionString is not "" || plugin.IsOurs)
             return plugin.ConnectionString is "";
-        // The app's DataOptions take the records elsewhere, unless they lead to this very file.
+        // The app's DataOptions take the records elsewhere, unless they lead to this very file. Its records show that for a factory.
         return Drivers.DialectOf(plugin.Provider) == Dialect.Sqlite
             && (!AppDataOptions.Override(system, plugin.Config)
+                || AppDataOptions.LeadTo(system, plugin.Config, directory.JournalFile)
                 || JournalCopies.HasRecords(directory.JournalFile, directory.Identity.Incarnation));
     }
 

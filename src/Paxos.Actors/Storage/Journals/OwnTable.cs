@@ -11,7 +11,8 @@ namespace Paxos.Actors.Storage;
 /// Invariant: a node never changes its table because of the setting own-table. The setting applies only before the first record, and a file
 /// in the data directory remembers the choice.
 /// </remarks>
-internal static class OwnTable
+/// <param name="isEmpty">True if the node has no records in the database that it needs.</param>
+internal sealed class OwnTable(PluginSection plugin, string directory, NodeId node, bool isEmpty)
 {
     /// <summary>The name of the setting, and of the file.</summary>
     public const string Name = "own-table";
@@ -19,26 +20,26 @@ internal static class OwnTable
     // PostgreSQL allows 63 characters, also for the name of the unique key. The ids of pods differ at their end.
     private const int MaxNodeCharacters = 45;
 
-    /// <summary>Returns the plugin's settings with the table of the node. A table that the settings name stays.</summary>
-    /// <param name="isEmpty">True if the node has no records in the database that it needs.</param>
-    /// <exception cref="PaxosConfigurationException">The choice cannot be saved.</exception>
-    public static PluginSection Choose(PluginSection plugin, string directory, NodeId node, bool isEmpty)
-    {
-        if (!plugin.HasDefaultTable || !plugin.Is<SqlWriteJournal>())
-            return plugin;
-        var file = Path.Combine(directory, Name);
-        var letters = node.ToString().TakeLast(MaxNodeCharacters).Select(each => char.IsAsciiLetterOrDigit(each) ? each : '_');
-        var table = $"paxos_journal_{string.Concat(letters).ToLowerInvariant()}";
-        if (isEmpty && !File.Exists(file) && new SettingReader(plugin.Config.WithFallback($"{Name} = off"), plugin.Path).Flag(Name))
-            Save(file, table);
-        return File.Exists(file) ? plugin.With("default.journal.table-name", table) : plugin;
-    }
+    private readonly string file = Path.Combine(directory, Name);
 
-    private static void Save(string file, string table)
+    /// <summary>The plugin's settings with the table of the node. If they name another table than "journal", that table stays.</summary>
+    public PluginSection Plugin => IsChosen ? plugin.With("default.journal.table-name", Table) : plugin;
+
+    private bool IsChosen => plugin.HasDefaultTable && plugin.Is<SqlWriteJournal>() && (File.Exists(file) || (isEmpty && IsOn(plugin)));
+
+    private string Table => "paxos_journal_" + string.Concat(
+        node.ToString().TakeLast(MaxNodeCharacters).Select(each => char.IsAsciiLetterOrDigit(each) ? char.ToLowerInvariant(each) : '_'));
+
+    public static bool IsOn(PluginSection plugin) => new SettingReader(plugin.Config.WithFallback($"{Name} = off"), plugin.Path).Flag(Name);
+
+    /// <summary>Makes the choice final. Call it when the database has admitted the node, before the first record is written.</summary>
+    /// <exception cref="PaxosConfigurationException">The choice cannot be saved.</exception>
+    public void Remember()
     {
         try
         {
-            new DurableFile().Replace(file, Encoding.UTF8.GetBytes($"This node's journal is in the table {table}.\n"));
+            if (IsChosen && !File.Exists(file))
+                new DurableFile().Replace(file, Encoding.UTF8.GetBytes($"This node's journal is in the table {Table}.\n"));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -106,6 +106,46 @@ public sealed class JournalAnswersSpec(MariaDbServer mariaDb) : IClassFixture<Ma
         await copy.HasNoNoticeAsync();
     }
 
+    [Fact]
+    public async Task A_server_without_autocommit_does_not_hide_new_rows_from_the_checks()
+    {
+        var (settings, _) = await SettingsAsync("mariadb");
+        await mariaDb.RunAsync("SET GLOBAL autocommit = 0");
+        try
+        {
+            await using var node = await AppNode.StartAsync(directory["a"], settings);
+            await mariaDb.RunAsync("INSERT INTO journal (persistence_id, sequence_number) VALUES ('order-1', 1); COMMIT", name);
+            await node.HasNoticeAsync("such as those of order-1");
+        }
+        finally
+        {
+            await mariaDb.RunAsync("SET GLOBAL autocommit = 1");
+        }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task The_checks_leave_the_last_connection_of_a_user_to_the_plugin(int limit)
+    {
+        using var server = new MariaDbServer { Options = [$"--max-user-connections={limit}"] };
+        await server.InitializeAsync();
+        try
+        {
+            await server.RunAsync($"CREATE DATABASE {name}");
+            var connection = $"{server.ConnectionString(name)};Maximum Pool Size={limit}";
+
+            await using var node = await AppNode.StartAsync(directory["a"], AppNode.Sql(MariaDbServer.Provider, connection));
+
+            Assert.Equal("blue", await node.Paxos.DecideAsync("color", "blue"));
+            Assert.Contains($"may have only {limit}", Assert.Single(node.Notices));
+        }
+        finally
+        {
+            await server.DisposeAsync();
+        }
+    }
+
     private async Task<(string Settings, DataOptions? Options)> SettingsAsync(string setup, int? bouncer = null)
     {
         var file = $"Data Source={directory["app.db"]}";

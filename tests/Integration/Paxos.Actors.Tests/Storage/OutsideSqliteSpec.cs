@@ -1,5 +1,6 @@
 using LinqToDB;
 using Microsoft.Data.Sqlite;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Storage;
 
 namespace Paxos.Actors.Tests;
@@ -80,6 +81,21 @@ public sealed class OutsideSqliteSpec : IDisposable
         await node.HasNoticeAsync("such as those of order-1");
         Ask("DELETE FROM journal WHERE persistence_id = 'order-1'");
         await node.HasNoNoticeAsync();
+    }
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public async Task Options_that_lead_into_the_data_directory_keep_the_checks_of_its_file()
+    {
+        var file = Path.Combine(directory["a"], DataDirectory.JournalName);
+        var options = new DataOptions().UseConnectionString(ProviderName.SQLiteMS, $"Data Source={file};Pooling=False");
+        await using (var node = await AppNode.StartAsync(directory["a"], "", options))
+            await node.Paxos.DecideAsync("color", "blue");
+        await File.WriteAllTextAsync(file, new string('x', 8192));
+
+        var refusal = await Assert.ThrowsAsync<PaxosConfigurationException>(() => AppNode.StartAsync(directory["a"], "", options));
+
+        Assert.Contains(file, refusal.Message);
     }
 
     private object? Ask(string sql)

@@ -50,6 +50,33 @@ public sealed class PostgresSetupsSpec : IDisposable
     }
 
     [PostgresFact]
+    public async Task A_node_takes_its_lock_again_with_one_connection_beside_its_pool()
+    {
+        var connection = Connection;
+        PostgresSchemas.Run($"CREATE ROLE {schema} LOGIN; GRANT ALL ON SCHEMA {schema} TO {schema}");
+        await using var node = await StartAsync($"{connection};Username={schema};Maximum Pool Size=1");
+        await node.Paxos.DecideAsync("color", "blue");
+        var holder = "SELECT max(pid) FROM pg_locks JOIN pg_stat_activity USING (pid) "
+            + $"WHERE locktype = 'advisory' AND usename = '{schema}'";
+        var first = Assert.IsType<int>(Ask(holder));
+
+        PostgresSchemas.Run($"ALTER ROLE {schema} CONNECTION LIMIT 2; SELECT pg_terminate_backend({first})");
+
+        await Eventually.HoldsAsync(() => Ask(holder) is int next && next != first, () => string.Join(' ', node.Notices));
+    }
+
+    [PostgresFact]
+    public async Task A_refused_start_does_not_choose_the_table()
+    {
+        var settings = $"{AppNode.Sql(ProviderName.PostgreSQL15, Connection)}\npaxos.journal {{ own-table = on, auto-initialize = off }}";
+
+        var refusal = await Assert.ThrowsAsync<PaxosConfigurationException>(() => AppNode.StartAsync(directory["a"], settings));
+
+        Assert.Contains("paxos_journal_a", refusal.Message);
+        Assert.False(File.Exists(Path.Combine(directory["a"], "own-table")));
+    }
+
+    [PostgresFact]
     public async Task A_node_keeps_its_table_when_a_schema_earlier_in_the_search_path_gets_one_too()
     {
         var connection = $"{Connection};Search Path={schema}_first,{schema}";

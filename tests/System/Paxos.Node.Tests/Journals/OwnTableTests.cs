@@ -44,8 +44,13 @@ public sealed class OwnTableTests : IAsyncLifetime
         await cluster["c"].WaitForLineAsync("recovered:");
         Assert.Contains("such as those of order-1", cluster["c"].Printed);
         await cluster.KillAsync("c");
-        foreach (var target in (string[])["sqlite", "database"])
-            Assert.StartsWith("Moved", await PaxosAsync("journal", "move", cluster.DataOf("c"), "--to", target));
+        Assert.StartsWith("Moved", await PaxosAsync("journal", "move", cluster.DataOf("c"), "--to", "sqlite"));
+        var absent = cluster.DataOf("absent.conf");
+        await File.WriteAllTextAsync(absent, settings.Replace("Database=postgres", "Database=absent", StringComparison.Ordinal));
+        var refused = await CommandLineRun.Of("journal", "move", cluster.DataOf("c"), "--to", "database", "--config", absent);
+        Assert.Contains("cannot be used", refused.Error);
+        Assert.False(File.Exists(Path.Combine(cluster.DataOf("c"), "own-table")));
+        Assert.StartsWith("Moved", await PaxosAsync("journal", "move", cluster.DataOf("c"), "--to", "database"));
         cluster.Start("b", "c");
         await cluster.ReadyAsync("b", "c");
         var incarnation = JournalMove.OwnerOf(cluster.DataOf("c")).Incarnation;
