@@ -18,8 +18,8 @@ internal sealed class StoreWitness
 {
     private readonly Lock gate = new();
 
-    // Only the first word of each peer counts. Later ones say no more about the time before this process, and they might come from a copy
-    // of the cluster.
+    // Only the first report of each peer counts. Later ones say no more about the time before this process, and they might come from a
+    // copy of the cluster.
     private readonly HashSet<NodeId> haveAnnounced = [];
     private readonly HashSet<NodeId> haveCursors = [];
     private ulong? began;

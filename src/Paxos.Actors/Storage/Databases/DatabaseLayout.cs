@@ -26,7 +26,7 @@ internal sealed class DatabaseLayout(JournalDatabase database)
     }
 
     /// <summary>Returns the persistence id of a record that is not this node's, or null. The app's own records come first.</summary>
-    /// <remarks>It reads only both ends of the index. The ids of one node are adjacent, except for those of other nodes.</remarks>
+    /// <remarks>It reads only the lowest and the highest id, so it can miss a node whose ids lie between those of this one.</remarks>
     public string? FindForeignId(Incarnation owner)
     {
         if (!database.ColumnsOf(database.TableName).ContainsKey(Columns.PersistenceId))

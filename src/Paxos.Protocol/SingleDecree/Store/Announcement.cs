@@ -1,8 +1,8 @@
 namespace Paxos.Protocol.SingleDecree;
 
 /// <summary>
-/// The highest position that a peer has announced for its store, and the process that announced it. A cursor does not say which process
-/// of the peer it comes from, so a peer could not tell it from a position that it has reused after going back to an older copy.
+/// The highest position that a peer has announced for its store, and the process that announced it. A cursor is weaker evidence,
+/// because it names no process, and a store that has gone back to an older copy uses the same positions again.
 /// </summary>
 /// <param name="Earlier">The highest position that the processes before <paramref name="Process"/> have announced.</param>
 internal readonly record struct Announcement(Member Source, ulong Process, ulong Position, ulong Earlier)

@@ -121,7 +121,8 @@ public sealed class OvertakingCopySpec
 
     private static async Task DecideAsync(SimulatedCluster cluster, string node, int count)
     {
-        await Task.WhenAll(Enumerable.Range(0, count).Select(_ => cluster[node].DecideAsync($"name/{VirtualTime.Random.NextInt64()}", "value")));
+        await Task.WhenAll(Enumerable.Range(0, count)
+            .Select(_ => cluster[node].DecideAsync($"name/{VirtualTime.Random.NextInt64()}", "value")));
         await VirtualTime.DelayAsync(Settling);
     }
 
