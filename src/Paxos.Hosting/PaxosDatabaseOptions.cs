@@ -29,7 +29,7 @@ public sealed class PaxosDatabaseOptions
     public string? Table { get; set; }
 
     /// <summary>Returns the section of the plugin.</summary>
-    internal string Plugin(PaxosJournal? journal) => journal is null or PaxosJournal.Sql
+    internal static string Plugin(PaxosJournal? journal) => journal is null or PaxosJournal.Sql
         ? Section
         : throw new PaxosConfigurationException(
             $"The option Journal is {journal}, but the option Database is set too. Remove one of them.");

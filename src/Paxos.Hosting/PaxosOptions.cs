@@ -134,7 +134,7 @@ public sealed class PaxosOptions
         ("temporary-data", TemporaryData),
         ("address", Address),
         ("data-dir", DataDirectory),
-        ("journal-plugin", Database?.Plugin(Journal) ?? JournalPlugin()),
+        ("journal-plugin", Database is null ? JournalPlugin() : PaxosDatabaseOptions.Plugin(Journal)),
         ("operation-timeout", Hocon.Duration(OperationTimeout)));
 
     private string? JournalPlugin() => Journal switch

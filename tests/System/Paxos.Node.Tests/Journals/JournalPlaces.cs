@@ -76,7 +76,7 @@ internal sealed class InOutsideFile(ProcessCluster cluster) : IJournalPlace
 
     private string FileOf(string name) => cluster.DataOf($"{name}.db");
 
-    private Task RunAsync(string node, string sql) => Task.Run(() => SqliteFiles.With(FileOf(node), connection =>
+    private Task<int> RunAsync(string node, string sql) => Task.Run(() => SqliteFiles.With(FileOf(node), connection =>
     {
         using var command = new SqliteCommand(sql, connection);
         return command.ExecuteNonQuery();
