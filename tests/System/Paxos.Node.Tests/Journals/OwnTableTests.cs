@@ -54,7 +54,7 @@ public sealed class OwnTableTests : IAsyncLifetime
         cluster.Start("b", "c");
         await cluster.ReadyAsync("b", "c");
         var incarnation = JournalMove.OwnerOf(cluster.DataOf("c")).Incarnation;
-        Assert.Contains($"{incarnation}", await ProcessCluster.RunAsync(cluster.Endpoint("c"), "members"));
+        Assert.Contains($"{incarnation}", await ProcessCluster.RunAsync(cluster.Endpoint("c"), "members", "--json"));
         await server.RunAsync("postgres", $"DELETE FROM journal WHERE persistence_id LIKE 'paxos/%/{incarnation}/%'");
 
         Assert.Equal("blue", await ProcessCluster.RunAsync(cluster.Endpoint("c"), "decide", "color", "red"));
