@@ -9,6 +9,11 @@ public sealed class PaxosClientOptions
     /// <summary>The name of the members' actor systems. The default is <c>paxos</c>.</summary>
     public string? System { get; set; }
 
+    /// <summary>
+    /// The members' <see cref="PaxosOptions.Cluster"/>. The app then uses only members that confirm this name, which needs release 0.3.0.
+    /// </summary>
+    public string? Cluster { get; set; }
+
     /// <summary>The addresses of some members' remoting, each as HOST:PORT. Without <see cref="Discovery"/>, they must be set here or in HOCON.</summary>
     public IList<string>? Contacts { get; set; }
 
@@ -42,6 +47,7 @@ public sealed class PaxosClientOptions
     internal string ToHocon() => $"{Hocon.Section("paxos", ("quarantine", Hocon.Quarantine(ExitOnQuarantine)))}\n" + Hocon.Section(
         "paxos.client",
         ("system", System),
+        ("cluster", Cluster),
         ("contacts", Contacts),
         ("discovery", Discovery?.ToSettings()),
         ("token", Token),

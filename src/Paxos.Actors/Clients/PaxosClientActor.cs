@@ -23,6 +23,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 {
     private readonly ClientSettings settings;
     private readonly KnownCluster cluster;
+    private readonly ClusterChoice choice;
     private readonly KnownMembers members;
     private readonly PendingCalls pending;
     private readonly ServiceRoutes routes;
@@ -40,6 +41,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     public PaxosClientActor(ClientSettings settings, KnownCluster cluster)
     {
         (this.settings, this.cluster) = (settings, cluster);
+        choice = new ClusterChoice(settings, line => strangers.Warn(line));
         members = new KnownMembers(Context.System, settings);
         outages = new ClientOutages(Context.System, settings, members, log);
         pending = new PendingCalls(settings);
@@ -104,13 +106,16 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
             case Discovered found:
                 members.OnDiscovered(found, Home);
                 break;
+            case ChoiceIsDue when !choice.IsMade:
+                Choose();
+                break;
             case Tick:
                 OnTick();
                 break;
         }
         if (message is not Flush)
             FlushSoon();
-        cluster.Missing = Home is null ? outages.Quarantines ?? KnownCluster.NoMember
+        cluster.Missing = Home is null ? outages.Quarantines ?? choice.WrongName ?? KnownCluster.NoMember
             : Home.Leader is null ? "The cluster has no leader." : null;
     }
 
@@ -156,13 +161,36 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         if (!replies.IsServing)
             Abandon(address);
         else if (replies.Items.Count == 0)
-            OnPong(replies, address, receptionist);
+            Screen(new MemberPong(replies, address, receptionist, Monotonic));
+        if (choice.IsMade)
+            return;
+        choice.OnAnswer(address, AkkaTransport.AddressIn(Context.System, replies.SentTo));
+        if (choice.HasHeard(members.All))
+            Choose();
+    }
+
+    private void Screen(MemberPong pong)
+    {
+        if (!choice.Admits(pong))
+            return;
+        if (choice.IsMade)
+            OnPong(pong);
+        else if (choice.Add(pong))
+            Timers.StartSingleTimer(nameof(ChoiceIsDue), new ChoiceIsDue(), ClusterChoice.Patience);
+    }
+
+    private void Choose()
+    {
+        var chosen = choice.Make();
+        cluster.Use(chosen.Select(pong => pong.Lineage).FirstOrDefault(lineage => lineage is not null));
+        chosen.ForEach(OnPong);
     }
 
     // Only a pong selects a member. It has the member's clock, without which the member could not recognize a late message.
-    private void OnPong(Proto.Replies pong, Address address, IActorRef receptionist)
+    private void OnPong(MemberPong heard)
     {
-        var lineage = FormationFormat.FromProto(pong.Lineage);
+        var (pong, address, receptionist, heardAt) = heard;
+        var lineage = heard.Lineage;
         if (cluster.IsForeign(lineage) && !TryMoveTo(lineage, address, serves: pong.Leader is not ""))
             return;
         var named = AkkaTransport.AddressIn(Context.System, pong.Leader);
@@ -172,7 +200,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
             sender.SendCopies(pending.Overdue.TakeDecisions(address, Monotonic), address, receptionist);
         var member = routes.Hear(address, receptionist, Monotonic);
         var before = member == Home ? member.Leader : null;
-        member.OnPong(pong, named, Monotonic);
+        member.OnPong(pong, named, heardAt);
         if (Home is null || (Home != member && Home.IsWorseThan(address, named, pong.Standing?.LeaderRound, IsSilent)))
         {
             if (Home is not null)
@@ -269,7 +297,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 
     private void Expire(PendingCall call)
     {
-        var problem = outages.Quarantines ?? (Home is null ? members.DiscoveryProblem : null);
+        var problem = outages.Quarantines ?? (Home is null ? choice.WrongName ?? members.DiscoveryProblem : null);
         if (call.Refusal is { } refusal && call.SentTo is null)
             call.Complete(refusal);
         else
@@ -309,4 +337,6 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 
     public static Props Props(ClientSettings settings, KnownCluster cluster) =>
         LocalProps.Create(() => new PaxosClientActor(settings, cluster));
+
+    private sealed record ChoiceIsDue : INoSerializationVerificationNeeded;
 }

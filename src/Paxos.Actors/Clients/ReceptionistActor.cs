@@ -130,6 +130,7 @@ internal sealed class ReceptionistActor(
             SentTo = asked.SentTo,
             ClockMs = (ulong)node.Platform.NowMs,
             Lineage = IsServing ? FormationFormat.ToProto(node.Board.Current.Lineage) : null,
+            Cluster = node.Settings.Cluster,
             Standing = new Proto.Standing
             {
                 LeaderRound = log.Ballot.Round,
@@ -192,7 +193,7 @@ internal sealed class ReceptionistActor(
         box.Open += calls.Items.Count;
         box.Taken = calls.Number;
         // This process may have taken over the address of the caller's member.
-        if (IsServing && FormationFormat.FromProto(calls.Lineage) is { } meant && meant != node.Board.Current.Lineage)
+        if (IsServing && IsForOtherCluster(calls))
             refusal ??= new NotAppliedException(NotAppliedReason.NoQuorum, "The call has reached a member of another cluster.");
         var nowMs = (ulong)node.Platform.NowMs;
         var isLate = calls.FreshUntilMs > 0 && nowMs > calls.FreshUntilMs;
@@ -217,6 +218,9 @@ internal sealed class ReceptionistActor(
         if (calls.WantsReceipt)
             SendStatus(calls);
     }
+
+    private bool IsForOtherCluster(Proto.Calls calls) => (calls.Cluster is not "" && calls.Cluster != node.Settings.Cluster)
+        || (FormationFormat.FromProto(calls.Lineage) is { } meant && meant != node.Board.Current.Lineage);
 
     /// <exception cref="FormatException">This version does not know the kind of call.</exception>
     /// <exception cref="ArgumentException">The key or the command is not valid.</exception>

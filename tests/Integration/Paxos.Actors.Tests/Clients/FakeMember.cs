@@ -51,6 +51,14 @@ internal sealed class FakeMember
     /// <summary>The address that the member reports as the target of each ping. Empty: it reports none.</summary>
     public string ReachedAt { get; set; } = "";
 
+    /// <summary>The name of its cluster. Empty: it sends none, like release 0.2.0.</summary>
+    public string Cluster { get; set; } = "";
+
+    public Protocol.Lineage? Lineage { get; set; }
+
+    /// <summary>The time that it takes to answer a ping.</summary>
+    public TimeSpan Delay { get; set; }
+
     /// <summary>True: the member does not answer pings.</summary>
     public bool IsSilent { get; set; }
 
@@ -112,12 +120,15 @@ internal sealed class FakeMember
                 replies.Leader = member.Leader;
                 replies.ClockMs = member.ClockMs;
                 replies.SentTo = member.ReachedAt;
+                (replies.Cluster, replies.Lineage) = (member.Cluster, FormationFormat.ToProto(member.Lineage));
             }
             else
             {
                 member.LastWithCalls = calls;
             }
-            if (replies.Items.Count > 0 || ((calls.Items.Count == 0 || calls.WantsReceipt) && !member.IsSilent))
+            if (calls.Items.Count == 0 && member.Delay > TimeSpan.Zero)
+                Context.System.Scheduler.ScheduleTellOnce(member.Delay, Sender, new Replies(replies), Self);
+            else if (replies.Items.Count > 0 || ((calls.Items.Count == 0 || calls.WantsReceipt) && !member.IsSilent))
                 Sender.Tell(new Replies(replies));
         }
     }
