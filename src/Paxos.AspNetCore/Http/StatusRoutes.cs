@@ -8,6 +8,10 @@ internal sealed class StatusRoutes(Func<NodeStatus> status)
     public const string Status = "/v1/status";
     public const string Live = "/health/live";
     public const string Ready = "/health/ready";
+    public const string ClusterHeader = "Paxos-Cluster";
+
+    /// <summary>Returns the name of the cluster. Null: this process runs no node.</summary>
+    public Func<string?> Cluster { get; init; } = () => null;
 
     public Func<ZooKeeperDocument?> ZooKeeper { get; init; } = () => null;
 
@@ -31,6 +35,8 @@ internal sealed class StatusRoutes(Func<NodeStatus> status)
     private Task<Problem?> SayLiveAsync(HttpContext context)
     {
         AddLiveHeaders(context.Response.Headers);
+        if (Cluster() is { } name)
+            context.Response.Headers[ClusterHeader] = name;
         return WriteAsync(context, "live\n");
     }
 

@@ -100,6 +100,7 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
             ZooKeeper = () => setup.ZooKeeper?.Status is { } it
                 ? new(it.Address, it.IsServing, it.Clients, it.Watches, it.Sessions, it.Znodes)
                 : null,
+            Cluster = () => decisions.Status.Cluster,
             AddLiveHeaders = headers => headers[RepeatHeaders.Clock] = RepeatHeaders.ReadClock(),
         }.Map(app);
         if (setup.Registers is { } registers)

@@ -51,7 +51,7 @@ internal sealed class ImportClient(NodeClient node, IReadOnlyList<Uri> endpoints
     {
         try
         {
-            return await node.SendAsync(
+            return await node.ProbeAsync(endpoint, ct) ?? await node.SendAsync(
                 () => new HttpRequestMessage(HttpMethod.Get, endpoint.At(ZooKeeperRoutes.Import)),
                 async (response, token) =>
                     response.StatusCode == HttpStatusCode.OK && await response.Content.ReadFromJsonAsync(Json.Http.ImportTarget, token) is { SaslUsers: not null } target

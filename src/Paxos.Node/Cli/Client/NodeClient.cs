@@ -39,6 +39,9 @@ internal sealed class NodeClient : IDisposable
             http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
     }
 
+    /// <summary>The name that a node must confirm. For any other node, the probe and the status fail. Null: any cluster will do.</summary>
+    public string? Cluster { get; init; }
+
     public void Dispose() => http.Dispose();
 
     public Task<Answer> DecideAsync(Uri endpoint, string name, byte[] value, CancellationToken ct) => SendAsync(
@@ -74,14 +77,18 @@ internal sealed class NodeClient : IDisposable
         isWrite: request.Method != HttpMethod.Get,
         ct);
 
-    /// <summary>Returns null if a server answers, and otherwise the reason.</summary>
+    /// <summary>Returns null if a server answers that may get requests, and otherwise the reason.</summary>
     public async Task<Answer.Unreachable?> ProbeAsync(Uri endpoint, CancellationToken ct)
     {
         try
         {
             using var response = await http.GetAsync(endpoint.At(StatusRoutes.Live), ct);
             repeats.OnProbed(endpoint, response);
-            return null;
+            var theirs = response.Headers.TryGetValues(StatusRoutes.ClusterHeader, out var names) ? names.First() : null;
+            if (WhyForeign(theirs) is not { } why)
+                return null;
+            return new Answer.Unreachable(
+                response.IsSuccessStatusCode ? why : (await ProblemAsync(response, ct))?.Detail ?? NotANode(response));
         }
         catch (Exception e) when (Failed(e, ct) is { } failed)
         {
@@ -172,9 +179,9 @@ internal sealed class NodeClient : IDisposable
                     IsRefused = response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden,
                 };
             }
-            return await response.Content.ReadFromJsonAsync(AdminJson.Http.StatusDocument, ct) is { } status
-                ? new EndpointStatus(address, status, null)
-                : new EndpointStatus(address, null, NotANode(response));
+            var status = await response.Content.ReadFromJsonAsync(AdminJson.Http.StatusDocument, ct);
+            var problem = status is null ? NotANode(response) : WhyForeign(status.Cluster);
+            return new EndpointStatus(address, problem is null ? status : null, problem);
         }
         catch (OperationCanceledException)
         {
@@ -189,6 +196,10 @@ internal sealed class NodeClient : IDisposable
             return new EndpointStatus(address, null, $"the server there is not a paxos node ({e.Message})");
         }
     }
+
+    private string? WhyForeign(string? theirs) => Cluster is null || Cluster == theirs ? null
+        : theirs is null ? "the server there does not send the name of its cluster. Upgrade the nodes to release 0.3.0 before you name it"
+        : $"the node there belongs to the cluster '{theirs}', and not to '{Cluster}'";
 
     private static async Task<Answer> ReadProblemAsync(HttpResponseMessage response, bool isWrite, CancellationToken ct)
     {

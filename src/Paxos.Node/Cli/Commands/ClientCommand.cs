@@ -13,6 +13,9 @@ internal sealed record ClientRun(
     public const string NobodyThere =
         "none of --endpoints could be reached. Is a cluster running ('paxos up')? Are these the addresses that it printed?";
 
+    /// <inheritdoc cref="NodeClient.Cluster"/>
+    public string? Cluster { get; init; }
+
     public TextWriter Output => Terminal.Output;
 
     public TextWriter Error => Terminal.Error;
@@ -26,11 +29,13 @@ internal sealed record ClientRun(
             // Without a certificate, the connection would not be encrypted.
             if (Token is not null && Tls.Certificate is not null)
                 NodeConfiguration.Set(hocon, "paxos.client.token", Token);
+            if (Cluster is not null)
+                NodeConfiguration.Set(hocon, "paxos.client.cluster", Cluster);
             return hocon.ToString();
         }
     }
 
-    public NodeClient Connect() => new(Tls, Token);
+    public NodeClient Connect() => new(Tls, Token) { Cluster = Cluster };
 
     /// <summary>Fails at once if the user has only a token. A cluster with users demands a certificate on its port for apps.</summary>
     /// <exception cref="UsageException">The command would wait in vain.</exception>

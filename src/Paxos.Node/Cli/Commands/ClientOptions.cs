@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Paxos.AspNetCore;
 using Paxos.Node.Configuration;
+using Paxos.Protocol;
 
 namespace Paxos.Node.Commands;
 
@@ -15,6 +16,12 @@ internal sealed class ClientOptions
         HelpName = "HOST:PORT,...",
     };
 
+    private readonly Option<string> cluster = new("--cluster")
+    {
+        Description = $"Use only nodes that confirm this name of their cluster [default: {ClientVariables.Cluster}, or any cluster]",
+        HelpName = "NAME",
+    };
+
     private readonly TlsOptions tls = new(hasVariables: true);
 
     // The token itself is no option, because other users of the machine can see the arguments of a process.
@@ -24,7 +31,7 @@ internal sealed class ClientOptions
         HelpName = "FILE",
     };
 
-    public IReadOnlyList<Option> All => [endpoints, .. tls.All, tokenFile];
+    public IReadOnlyList<Option> All => [endpoints, cluster, .. tls.All, tokenFile];
 
     /// <param name="name">The name of the command, for messages.</param>
     /// <exception cref="UsageException">An option is wrong.</exception>
@@ -38,8 +45,15 @@ internal sealed class ClientOptions
         var addresses = Parse(source, list, files == TlsFiles.None && token is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps, terminal);
         if (token is not null && addresses.Find(address => address.Scheme == Uri.UriSchemeHttp && !address.IsLoopback) is { } open)
             throw new UsageException($"{source}: {open} would get the token without encryption. Use https://.");
-        return new ClientRun(name, addresses, json, files, token, terminal);
+        return new ClientRun(name, addresses, json, files, token, terminal) { Cluster = Cluster(parsed, variables) };
     }
+
+    // An empty option must not turn the check off, because it is usually a variable of the shell that is not set.
+    private string? Cluster(ParseResult parsed, ClientVariables variables) =>
+        (parsed.GetValue(cluster) is { } given ? (cluster.Name, given) : variables[ClientVariables.Cluster]) is not var (source, name)
+            ? null
+            : NodeId.IsValid(name) ? name
+            : throw new UsageException($"{source}: '{name}' is no name of a cluster. Use the value of the nodes' setting paxos.cluster.");
 
     private string? Token(string? file, ClientVariables variables, Terminal terminal)
     {

@@ -6,6 +6,9 @@ namespace Paxos.Node.Commands;
 internal sealed class ClientVariables
 {
     public const string Endpoints = "PAXOS_ENDPOINTS";
+
+    // PAXOS_CLUSTER would also match the node's own Paxos__Cluster, which is set in the containers where the CLI runs.
+    public const string Cluster = "PAXOS_CLIENT_CLUSTER";
     public const string Certificate = "PAXOS_CERTIFICATE";
     public const string Authority = "PAXOS_AUTHORITY";
     public const string TokenFile = "PAXOS_TOKEN_FILE";
@@ -14,7 +17,7 @@ internal sealed class ClientVariables
     private const string Prefix = "paxos";
 
     private static readonly Dictionary<string, string> ByLetters =
-        ((string[])[Endpoints, Certificate, Authority, TokenFile, Token]).ToDictionary(SettingNames.Letters);
+        ((string[])[Endpoints, Cluster, Certificate, Authority, TokenFile, Token]).ToDictionary(SettingNames.Letters);
 
     private readonly Dictionary<string, (string Name, string Value)> found = [];
 
