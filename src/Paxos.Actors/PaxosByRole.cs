@@ -16,9 +16,13 @@ public sealed class PaxosByRole : IExtension
             throw SettingReader.Wrong("paxos", "cluster-role", "is not set. Name the role of the nodes that may vote");
         Node = ClusterRole.IsOnlyClient(system.Settings.Config) ? null : PaxosExtension.For(system);
         Client = PaxosClient.For(system);
+        Client.Calls.OwnNode = Node;
     }
 
-    /// <summary>Makes the app's calls, on every node.</summary>
+    /// <summary>
+    /// Makes the app's calls, on every node. Its <see cref="PaxosClient.ReadyAsync"/> also waits for the <see cref="Node"/>, unless that
+    /// stands by.
+    /// </summary>
     public PaxosClient Client { get; }
 
     /// <summary>Has the status, and changes the members. Null: this node does not have the role.</summary>

@@ -215,6 +215,9 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// <summary>Waits like a readiness probe, see <see cref="NodeStatus.WithoutPendingGroups"/>.</summary>
     internal Task ReadyWithoutPendingGroupsAsync(CancellationToken ct) => WaitUntilReadyAsync(() => Status.WithoutPendingGroups(), ct);
 
+    /// <summary>Returns why an orchestrator must wait for this node, whose app makes its calls as a client, or null.</summary>
+    internal string? WhyAwaited() => node.Board.Reported.StandsBy ? null : Status.WithoutPendingGroups().Missing;
+
     private async Task WaitUntilReadyAsync(Func<NodeStatus> status, CancellationToken ct)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50), Settings.Time);

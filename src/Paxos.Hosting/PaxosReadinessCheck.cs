@@ -2,12 +2,13 @@ using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 
 namespace Paxos.Hosting;
 
 /// <summary>
 /// Healthy if the node serves calls. Otherwise the description says what is missing. A node whose leader is being replaced gets a moment
-/// before the check fails. With <c>paxos.cluster-role</c>, the check is a read, because all nodes call the cluster as clients.
+/// before the check fails. On a client, the check is a read. With <c>paxos.cluster-role</c>, it is both, unless the node stands by.
 /// </summary>
 /// <remarks>It ignores a new state machine while a majority of the voters lacks it, so that a rollout goes on.</remarks>
 public sealed class PaxosReadinessCheck : IAkkaHealthCheck
@@ -18,33 +19,33 @@ public sealed class PaxosReadinessCheck : IAkkaHealthCheck
     /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(AkkaHealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        if (context.ActorSystem.TryGetExtension<PaxosByRole>(out var byRole))
-            return await ReadAsync(byRole, context.Registration.FailureStatus, cancellationToken).ConfigureAwait(false);
-        if (!context.ActorSystem.TryGetExtension<PaxosExtension>(out var paxos))
-            return new HealthCheckResult(context.Registration.FailureStatus, "This actor system is not a node. Call WithPaxos.");
-        using var limit = new CancellationTokenSource(Patience, paxos.Settings.Time);
+        var paxos = RegisteredGateway.PaxosOf(context.ActorSystem);
+        if (paxos is null)
+            return new HealthCheckResult(context.Registration.FailureStatus, "This app has no Paxos. Call WithPaxos or WithPaxosClient.");
+        var time = (paxos as PaxosExtension)?.Settings.Time ?? Platform.Of(context.ActorSystem).Time;
+        using var limit = new CancellationTokenSource(Patience, time);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {
-            await paxos.ReadyWithoutPendingGroupsAsync(patience.Token).ConfigureAwait(false);
-            return HealthCheckResult.Healthy("The node serves calls.");
+            return HealthCheckResult.Healthy(await ConfirmAsync(paxos, patience.Token).ConfigureAwait(false));
         }
-        catch (Exception e) when (e is NotAppliedException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception e) when (e is PaxosException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
-            return new HealthCheckResult(context.Registration.FailureStatus, paxos.Status.WithoutPendingGroups().Missing ?? e.Message);
+            return new HealthCheckResult(context.Registration.FailureStatus, paxos is PaxosExtension node
+                ? node.Status.WithoutPendingGroups().Missing ?? e.Message
+                : ((PaxosClient)paxos).Calls.Missing ?? $"The cluster does not answer a read. {e.Message}");
         }
     }
 
-    private static async Task<HealthCheckResult> ReadAsync(PaxosByRole paxos, HealthStatus failure, CancellationToken ct)
+    private static async Task<string> ConfirmAsync(IPaxos paxos, CancellationToken ct)
     {
-        try
+        if (paxos is PaxosExtension node)
         {
-            await paxos.Client.Registers.ReadAsync("paxos.ready", ct: ct).WaitAsync(Patience, paxos.Client.Calls.Sessions.Platform.Time, ct).ConfigureAwait(false);
-            return HealthCheckResult.Healthy("The cluster serves the calls of this node.");
+            await node.ReadyWithoutPendingGroupsAsync(ct).ConfigureAwait(false);
+            return "The node serves calls.";
         }
-        catch (Exception e) when (e is PaxosException or TimeoutException)
-        {
-            return new HealthCheckResult(failure, paxos.Node?.Status.Missing ?? $"The cluster does not answer a read. {e.Message}");
-        }
+        await paxos.ReadyAsync(ct).ConfigureAwait(false);
+        await paxos.Registers.ReadAsync("paxos.ready", ct: ct).ConfigureAwait(false);
+        return "The cluster serves the calls of this node.";
     }
 }

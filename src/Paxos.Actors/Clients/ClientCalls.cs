@@ -51,13 +51,19 @@ internal sealed class ClientCalls
 
     public SessionContext Sessions { get; }
 
+    /// <summary>The node of an app with paxos.cluster-role. An orchestrator must see the app as ready only if that node is.</summary>
+    public PaxosExtension? OwnNode { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>What the app still needs to be ready, or null.</summary>
+    public string? Missing => OwnNode?.WhyAwaited() ?? cluster.Missing;
+
     /// <inheritdoc cref="IMachineCalls.InThisCluster"/>
     public ClientCalls InThisCluster() => new(this);
 
     /// <inheritdoc cref="IPaxos.ReadyAsync"/>
     public async Task ReadyAsync(CancellationToken ct)
     {
-        for (ThrowIfEnded(); cluster.Missing is { } missing; ThrowIfEnded())
+        for (ThrowIfEnded(); Missing is { } missing; ThrowIfEnded())
         {
             await Task.Delay(ReadyCheckInterval, Sessions.Platform.Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (ct.IsCancellationRequested)

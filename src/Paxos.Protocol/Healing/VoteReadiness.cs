@@ -28,6 +28,24 @@ internal sealed class VoteReadiness(Member self, HealingPolicy? policy)
         return why;
     }
 
+    /// <summary>Returns true if this node is no member, and neither its vote nor its unreadiness is needed.</summary>
+    /// <param name="current">The newest configuration that the members have shown.</param>
+    /// <param name="mayJoin">False if an operator has removed the node.</param>
+    public static bool StandsBy(NodeId node, Configuration current, HealingPolicy? policy, bool mayJoin, Predicate<Member> isHeard)
+    {
+        if (current.Find(node) is not null)
+            return false;
+        if (policy is null || current.Healing.IsPaused || !mayJoin)
+            return true;
+        var spares = current.Learners.Where(each => !current.Joining.Contains(each.Id) && !policy.FixedLearners.Contains(each.Id)).ToList();
+        if (spares.Count < policy.MaxLearners || current.Voters.Length < policy.Voters)
+            return false;
+        return spares.Exists(isHeard) || (current.Joining.IsEmpty && current.Voters.All(voter => isHeard(voter)))
+            || MayLoseOne(current, current.Voters.Count(voter => isHeard(voter)));
+    }
+
+    private static bool MayLoseOne(Configuration current, int heard) => heard > Math.Max(current.Rule.Phase1, current.Rule.Phase2);
+
     private string? WhyVoteIsPartial(
         Configuration current, IEnumerable<(GroupId Id, Configuration? InForce)> groups, uint openEpoch, Predicate<Member> isHeard)
     {
@@ -52,7 +70,7 @@ internal sealed class VoteReadiness(Member self, HealingPolicy? policy)
         var spares = current.Learners.Where(learner => isHeard(learner) && !policy.FixedLearners.Contains(learner.Id)).ToList();
         var heard = current.Voters.Count(voter => isHeard(voter));
         // One learner is enough to stop an orchestrator, so the others go on serving.
-        if (heard > Math.Max(current.Rule.Phase1, current.Rule.Phase2) || (wasSpare && spares[0] != self))
+        if (MayLoseOne(current, heard) || (wasSpare && spares[0] != self))
             return null;
         if (heard < current.Voters.Length || !current.Joining.IsEmpty)
             return "A voter is missing, and the cluster cannot lose another one. This learner serves, but is not ready until that ends.";

@@ -72,8 +72,8 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
         Assert.Null(apps["n8"].Status);
         Assert.False(Directory.Exists(directory["n8"]));
         Assert.IsType<PaxosClient>(apps["n0"].Host.Services.GetRequiredService<IPaxos>());
-        var health = apps["n8"].Host.Services.GetRequiredService<HealthCheckService>();
-        await UntilAsync(async () => (await health.CheckHealthAsync(Ct)).Status == HealthStatus.Healthy);
+        foreach (var app in apps.Values)
+            await UntilAsync(app.IsHealthyAsync);
 
         // A client keeps the lease while a voter leaves. In the last round, the voter holds the lease, and leaves without releasing it.
         foreach (var learners in new[] { 2, 2, 1, 0 })
@@ -90,6 +90,22 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
         await StopAsync("n8");
         await HealedAsync(learners: 0);
         Assert.Equal(3, apps.Count);
+    }
+
+    [Fact]
+    public async Task A_node_that_has_lost_its_disk_is_healthy_only_when_it_votes_again()
+    {
+        for (var number = 0; number < 3; number++)
+            await StartAsync(number, [Role]);
+        await HealedAsync(learners: 0);
+        await StopAsync("n2");
+        Directory.Delete(directory["n2"], recursive: true);
+
+        await StartAsync(2, [Role]);
+        await UntilAsync(apps["n2"].IsHealthyAsync);
+
+        var status = apps["n2"].Status!;
+        Assert.Contains(status.Groups[0].Voters, voter => voter.Incarnation == status.Incarnation);
     }
 
     private async Task HealedAsync(int learners)
@@ -185,5 +201,8 @@ public sealed class ClusterRoleSpec : IAsyncLifetime
         public Task Competing { get; set; } = Task.CompletedTask;
 
         public NodeStatus? Status => Node?.Status;
+
+        public async Task<bool> IsHealthyAsync() =>
+            (await Host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Ct)).Status == HealthStatus.Healthy;
     }
 }

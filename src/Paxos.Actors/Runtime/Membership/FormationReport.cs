@@ -2,6 +2,7 @@ using Akka.Event;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
+using Paxos.Protocol.Healing;
 
 namespace Paxos.Actors.Members;
 
@@ -26,6 +27,8 @@ internal sealed class FormationReport(
         if (node.Settings.AutoJoin && node.Board.Current is { State: NodeState.Forming, Reason: { } reason })
             notices.Add(Lasting(reason) with { IsInStatus = false, Level = LogLevel.InfoLevel });
         node.Board.Reported.Notices.Replace(NoticeTopic.Peers, notices, log);
+        node.Board.Reported.StandsBy = (formation.Newest ?? formation.Search?.Existing) is { } members
+            && VoteReadiness.StandsBy(node.Self.Id, members, node.Settings.Healing, mayJoin: !formation.IsOut, senders.Contains);
 
         static Notice Lasting(string line) => new(line) { RaisesUntilLogged = BeatsUntilLogged };
     }

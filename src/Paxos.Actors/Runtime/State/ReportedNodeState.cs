@@ -21,6 +21,9 @@ internal sealed class ReportedNodeState
     /// <inheritdoc cref="NodeStatus.Healing"/>
     public HealingStatus? Healing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <inheritdoc cref="Protocol.Healing.VoteReadiness.StandsBy"/>
+    public bool StandsBy { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     public GroupRollout Rollout { get; init; } = new(isNewNode: false);
 
     public Func<long?>? JournalBytes { get; init; }
