@@ -28,6 +28,7 @@ public sealed class PaxosLease : Lease
     private readonly LeaseTimes times;
     private readonly Lazy<LeaseKeeper> keeper;
     private readonly RemovalWatch? removal;
+    private readonly SingletonRivals? rivals;
     private readonly Lock gate = new();
     private Task last = Task.CompletedTask;
 
@@ -45,6 +46,7 @@ public sealed class PaxosLease : Lease
         name = LeaseNames.Of(LeaseNames.Lease, settings.LeaseName);
         times = new LeaseTimes(settings.TimeoutSettings.HeartbeatTimeout, settings.TimeoutSettings.HeartbeatInterval);
         keeper = new Lazy<LeaseKeeper>(() => LeaseKeeper.Of(Paxos()), LazyThreadSafetyMode.PublicationOnly);
+        rivals = SingletonRivals.Concerns(system, settings) ? new SingletonRivals(system, settings, log) : null;
         if (settings.LeaseName.EndsWith("-akka-sbr", StringComparison.Ordinal)
             || settings.LeaseName == system.Settings.Config.GetString("akka.cluster.split-brain-resolver.lease-majority.lease-name"))
         {
@@ -124,6 +126,8 @@ public sealed class PaxosLease : Lease
         {
             held?.End(null);
             lease = await keeper.Value.AcquireAsync(name, Settings.OwnerName, times, waits: false, note: "", task => withdrawal = task, ct).ConfigureAwait(false);
+            if (lease is null && rivals is not null)
+                await rivals.OnRefusedAsync(() => keeper.Value.GetAsync(name, ct)).ConfigureAwait(false);
             if (lease is null)
                 return false;
             await EnsureTimeAsync(lease, ct).ConfigureAwait(false);

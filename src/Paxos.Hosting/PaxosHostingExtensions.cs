@@ -98,12 +98,13 @@ public static class PaxosHostingExtensions
         builder.WithPaxosClient(StrictBinder.Bind(section, configure));
 
     /// <summary>
-    /// Makes an Akka.Cluster app safe from partitions. The split brain resolver, all singletons and all shards use leases of Paxos, with
-    /// timeouts that fit together, and a removed node exits. Call it on all nodes, before or after <c>WithClustering</c>.
+    /// Makes an Akka.Cluster app safe from partitions. The split brain resolver, all singletons, shards and sharded daemon processes use
+    /// leases of Paxos, with timeouts that fit together, and a removed node exits. Call it on all nodes, before or after
+    /// <c>WithClustering</c>.
     /// </summary>
     /// <remarks>
     /// In a running cluster, deploy <c>WithPaxos</c> first. The app's own options win, and so does HOCON that it has added before or
-    /// prepends later. Timeouts that are unsafe together get a warning at the start.
+    /// prepends later. Settings that defeat the protection get a warning at the start.
     /// </remarks>
     /// <param name="quickTakeover">
     /// True: singletons and shards move after about 10 s instead of 45 s. This needs fencing tokens: each of their writes must carry
@@ -135,7 +136,7 @@ public static class PaxosHostingExtensions
     }
 
     /// <summary>
-    /// Adds the health check <c>paxos.ready</c>, which fails while the node serves no calls (<see cref="PaxosReadinessCheck"/>). Do not use
+    /// Adds the health check <c>paxos.ready</c>, which fails while calls are not served (<see cref="PaxosReadinessCheck"/>). Do not use
     /// it to decide whether to restart the app, because a restart does not bring a majority back.
     /// </summary>
     /// <param name="failureStatus">Null: <see cref="HealthStatus.Unhealthy"/>.</param>

@@ -15,6 +15,10 @@ internal static class SplitBrainProtection
     private const string Resolver = "akka.cluster.split-brain-resolver";
     private const string Singleton = "akka.cluster.singleton";
     private const string Sharding = "akka.cluster.sharding";
+
+    // Its section copies Akka's defaults for sharding, and not the values in force.
+    private const string Daemons = "akka.cluster.sharded-daemon-process.sharding";
+    private const string Provider = "akka.cluster.downing-provider-class";
     private const string RemovalMargin = "akka.cluster.down-removal-margin";
 
     // A lease must outlast a failover of Paxos with a slow disk.
@@ -22,13 +26,14 @@ internal static class SplitBrainProtection
 
     private static readonly Setting[] Safe =
     [
-        new("akka.cluster.downing-provider-class", $"{typeof(SplitBrainResolverProvider)}, Akka.Cluster"),
+        new(Provider, $"{typeof(SplitBrainResolverProvider)}, Akka.Cluster"),
         new($"{Resolver}.active-strategy", SplitBrainResolverSettings.LeaseMajorityName),
         new($"{Resolver}.lease-majority.lease-implementation", Lease),
         // If a second node is lost before the decision, stable-after begins anew. Akka's default would then shut down all nodes.
         new($"{Resolver}.down-all-when-unstable", "40s"),
         new($"{Singleton}.use-lease", Lease, Default: ""),
         new($"{Sharding}.use-lease", Lease, Default: ""),
+        new($"{Daemons}.use-lease", Lease, Default: ""),
         new("paxos.quarantine.exit", "on"),
     ];
 
@@ -39,6 +44,7 @@ internal static class SplitBrainProtection
         new($"{Lease}.lease-operation-timeout", "3s", Default: "5s"),
         new($"{Singleton}.lease-retry-interval", "1s", Default: "5s"),
         new($"{Sharding}.lease-retry-interval", "1s", Default: "5s"),
+        new($"{Daemons}.lease-retry-interval", "1s", Default: "5s"),
         new("akka.cluster.failure-detector.heartbeat-interval", "500ms"),
         new("akka.cluster.failure-detector.acceptable-heartbeat-pause", "2s"),
         // No margin is needed, because a singleton or a shard starts on another node only when it gets the lease.
@@ -58,27 +64,66 @@ internal static class SplitBrainProtection
         return builder.AddHocon(string.Join('\n', lines), HoconAddMode.Prepend).AddStartup((system, _) => Check(system));
     }
 
-    /// <summary>Returns the settings that are unsafe together. The lease itself compares its timeout with <c>stable-after</c>.</summary>
-    public static IEnumerable<string> Warnings(Config config)
+    /// <summary>Returns the settings that defeat the protection. The lease itself compares its timeout with <c>stable-after</c>.</summary>
+    public static IEnumerable<string> Warnings(Config config) => [.. OfResolver(config), .. OfLeases(config), .. OfRemovedNodes(config)];
+
+    private static IEnumerable<string> OfResolver(Config config)
     {
         var resolver = new SplitBrainResolverSettings(config);
+        if (!typeof(SplitBrainResolverProvider).IsAssignableFrom(Type.GetType(config.GetString(Provider, ""))))
+        {
+            yield return $"The app has set {Provider} to '{config.GetString(Provider)}', so the resolver does not run, and both sides of a "
+                + "partition may survive. Remove that setting.";
+        }
         if (resolver.DowningStrategy != SplitBrainResolverSettings.LeaseMajorityName)
+        {
             yield return $"The app has chosen {resolver.DowningStrategy}, so the resolver uses no lease. Remove that choice to use one.";
+        }
+        else if (resolver.LeaseMajoritySettings is var lease && lease.ReleaseAfter <= lease.AcquireLeaseDelayForMinority)
+        {
+            yield return $"{Resolver}.lease-majority.release-after is not above acquire-lease-delay-for-minority, so both sides of a "
+                + "partition may get the lease in turn. Raise it.";
+        }
         if (resolver.DownAllWhenUnstable > TimeSpan.Zero && resolver.DownAllWhenUnstable <= resolver.DowningStableAfter)
         {
             yield return $"{Resolver}.down-all-when-unstable is not above stable-after, so all nodes may exit if two are lost in a row. "
                 + "Set it to twice stable-after.";
         }
-        var timeout = config.GetTimeSpan($"{Lease}.heartbeat-timeout");
-        if (timeout < ShortestLease)
-            yield return $"{Lease}.heartbeat-timeout is below 3 s, so a failover of Paxos may stop all singletons and shards. Raise it.";
-        if (config.GetTimeSpan($"{Lease}.lease-operation-timeout") < ShortestLease)
-            yield return $"{Lease}.lease-operation-timeout is below 3 s, so a failover of Paxos may shut down all nodes. Raise it.";
-        var hasMargin = config.GetString(RemovalMargin).ToLowerInvariant() is "off" or "false" or "no"
-            || config.GetTimeSpan(RemovalMargin) >= resolver.DowningStableAfter;
-        foreach (var section in ((string[])[Singleton, Sharding]).Where(each => !hasMargin && config.GetString($"{each}.use-lease") is ""))
-            yield return $"{RemovalMargin} is below stable-after, and {section}.use-lease is empty, so an actor may run twice.";
     }
+
+    private static IEnumerable<string> OfLeases(Config config)
+    {
+        // The coordinator of the shards is a singleton, whose section the app may choose.
+        var coordinators = ((string[])[Sharding, Daemons]).Select(each => config.GetString($"{each}.coordinator-singleton", Singleton));
+        var leases = ((string[])[Singleton, Sharding, Daemons]).Union(coordinators)
+            .ToLookup(section => config.GetString($"{section}.use-lease", ""));
+        // Akka.Cluster takes a margin of zero for stable-after.
+        var isMarginShort = config.GetString(RemovalMargin).ToLowerInvariant() is not ("off" or "false" or "no")
+            && config.GetTimeSpan(RemovalMargin) is { Ticks: > 0 } margin && margin < config.GetTimeSpan($"{Resolver}.stable-after");
+        foreach (var section in leases[""])
+        {
+            yield return isMarginShort
+                ? $"{RemovalMargin} is below stable-after, and {section}.use-lease is empty, so an actor may run twice."
+                : $"{section}.use-lease is empty, so only a timeout keeps an actor from running twice. Set it to \"{Lease}\".";
+        }
+        var ours = leases.Select(lease => lease.Key).Append(config.GetString($"{Resolver}.lease-majority.lease-implementation", ""))
+            .Where(section => section is not "" && Type.GetType(config.GetString($"{section}.lease-class", "")) == typeof(PaxosLease));
+        foreach (var section in ours.Distinct())
+        {
+            if (config.GetTimeSpan($"{section}.heartbeat-timeout", ShortestLease) < ShortestLease)
+                yield return $"{section}.heartbeat-timeout is below 3 s, so a failover of Paxos may stop singletons and shards. Raise it.";
+            if (config.GetTimeSpan($"{section}.lease-operation-timeout", ShortestLease) < ShortestLease)
+                yield return $"{section}.lease-operation-timeout is below 3 s, so a failover of Paxos may shut down all nodes. Raise it.";
+        }
+    }
+
+    private static IEnumerable<string> OfRemovedNodes(Config config) =>
+        from setting in (string[])
+        [
+            "akka.cluster.run-coordinated-shutdown-when-down", "akka.coordinated-shutdown.terminate-actor-system", "paxos.quarantine.exit",
+        ]
+        where !config.GetBoolean(setting, true)
+        select $"{setting} is off, so a node that Akka.Cluster has removed may keep running, without its vote in Paxos. Turn it on.";
 
     private static void Check(ActorSystem system)
     {

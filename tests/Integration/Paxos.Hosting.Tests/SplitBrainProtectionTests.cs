@@ -13,6 +13,7 @@ namespace Paxos.Hosting.Tests;
 public sealed class SplitBrainProtectionTests
 {
     private const string Resolver = "akka.cluster.split-brain-resolver";
+    private const string Daemons = "akka.cluster.sharded-daemon-process.sharding";
     private const string Lease = PaxosLease.ConfigPath;
 
     private static readonly Config Defaults =
@@ -40,6 +41,9 @@ public sealed class SplitBrainProtectionTests
             Assert.All(
                 [$"{Resolver}.lease-majority.lease-implementation", "akka.cluster.singleton.use-lease", "akka.cluster.sharding.use-lease"],
                 path => Assert.Equal(Lease, config.GetString(path)));
+            var daemons = ClusterShardingSettings.Create(config.GetConfig(Daemons), config.GetConfig("akka.cluster.singleton"));
+            Assert.Equal(Lease, daemons.LeaseSettings.LeaseImplementation);
+            Assert.Equal(isQuick ? 1 : 5, daemons.LeaseSettings.LeaseRetryInterval.TotalSeconds);
             Assert.True(config.GetBoolean("paxos.quarantine.exit"));
             Assert.Empty(SplitBrainProtection.Warnings(config));
         });
@@ -66,6 +70,20 @@ public sealed class SplitBrainProtectionTests
     [InlineData($"{Lease}.heartbeat-timeout = 2s", "heartbeat-timeout is below")]
     [InlineData($"{Lease}.lease-operation-timeout = 1s", "lease-operation-timeout is below")]
     [InlineData("akka.cluster.sharding.use-lease = \"\"", "may run twice")]
+    [InlineData("akka.cluster.singleton.use-lease = \"\"", "may run twice")]
+    [InlineData($"{Daemons}.use-lease = \"\"", "may run twice")]
+    [InlineData("akka.cluster.sharding.coordinator-singleton = mine", "mine.use-lease is empty")]
+    [InlineData("akka.cluster { singleton.use-lease = \"\", down-removal-margin = 0s }", "only a timeout")]
+    [InlineData("akka.cluster.downing-provider-class = \"\"", "the resolver does not run")]
+    [InlineData("akka.cluster.downing-provider-class = \"Akka.Cluster.AutoDowning, Akka.Cluster\"", "the resolver does not run")]
+    [InlineData($"{Resolver}.lease-majority.release-after = 1s", "in turn")]
+    [InlineData("akka.cluster.run-coordinated-shutdown-when-down = off", "may keep running")]
+    [InlineData("akka.coordinated-shutdown.terminate-actor-system = off", "may keep running")]
+    [InlineData("paxos.quarantine.exit = off", "may keep running")]
+    [InlineData(
+        "akka.cluster.singleton.use-lease = mine\nmine { heartbeat-timeout = 1s, "
+            + "lease-class = \"Paxos.Coordination.PaxosLease, Paxos.Coordination\" }",
+        "mine.heartbeat-timeout is below")]
     public void Unsafe_settings_get_a_warning(string hocon, string warning)
     {
         var config = InEachOrder(akka => akka.WithPaxosSplitBrainProtection(quickTakeover: true).AddHocon(hocon, HoconAddMode.Prepend));
