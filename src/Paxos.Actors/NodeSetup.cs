@@ -1,9 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Lookups;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
@@ -34,15 +36,7 @@ internal static class NodeSetup
     public static (DataDirectory Directory, NodeContext Node) Open(
         ExtendedActorSystem system, PaxosSettings settings, PaxosSetup setup, PortCounts ports)
     {
-        var directory = DataDirectory.Open(
-            settings.DataDirectory,
-            settings.Cluster,
-            settings.Node,
-            settings.Bootstrap || settings.Join || settings.AutoJoin,
-            registerGroups: settings.KeyLayout,
-            protocols: Protocols(settings, setup),
-            isBeingFilled: !setup.Succession.IsNone,
-            platform: settings.Platform);
+        var directory = OpenDirectory(settings, setup);
         try
         {
             SingleNodeMark.Apply(settings, directory);
@@ -53,6 +47,26 @@ internal static class NodeSetup
         {
             directory.Dispose();
             throw;
+        }
+    }
+
+    private static DataDirectory OpenDirectory(PaxosSettings settings, PaxosSetup setup)
+    {
+        try
+        {
+            return DataDirectory.Open(
+                settings.DataDirectory,
+                settings.Cluster,
+                settings.Node,
+                settings.Bootstrap || settings.Join || settings.AutoJoin,
+                registerGroups: settings.KeyLayout,
+                protocols: Protocols(settings, setup),
+                isBeingFilled: !setup.Succession.IsNone,
+                platform: settings.Platform);
+        }
+        catch (PaxosConfigurationException e) when (e.Data.Contains(DataDirectory.OfOtherCluster))
+        {
+            throw new PaxosConfigurationException($"{e.Message} {OtherClusterAdvice.For(settings.DataDirectory)}", e);
         }
     }
 
@@ -69,6 +83,11 @@ internal static class NodeSetup
         }
         return groups.ToDictionary(group => group, group => settings.ProtocolOf(new GroupId(group)));
     }
+
+    private static Notice NotOpened(string group) => new(
+        $"The data directory has the group {group}, but this release of the app does not open it. The node neither votes in that group nor "
+        + "includes it in backups, and keeps its files. If you still need the group, start a release and settings that have its state "
+        + "machine, under the same name.");
 
     /// <param name="directory">Closed when the actor system ends.</param>
     public static NodeContext Prepare(
@@ -103,7 +122,10 @@ internal static class NodeSetup
             InheritedId = setup.InheritedId,
             Discovery = discovery,
         };
-        board.Reported.Notices.Replace(NoticeTopic.Journal, node.Journal.Notices, Logging.GetLogger(system, typeof(NodeSetup)));
+        var logger = Logging.GetLogger(system, typeof(NodeSetup));
+        board.Reported.Notices.Replace(NoticeTopic.Journal, node.Journal.Notices, logger);
+        var closed = directory.KnownGroups().Except(Protocols(settings, setup).Keys);
+        board.Reported.Notices.Replace(NoticeTopic.ClosedGroups, [.. closed.Select(NotOpened)], logger);
         // Akka.NET runs the last registered callback first, and does not wait for the others. So this is one callback, registered after the
         // meter's. When it has run, a new actor system may open the directory.
         system.RegisterOnTermination(() =>

@@ -14,6 +14,8 @@ internal enum NoticeTopic
     DroppedMessages,
     Healing,
     Replicas,
+    KeptStates,
+    ClosedGroups,
     Store,
 }
 
@@ -36,6 +38,9 @@ internal sealed record Notice(string Key, string Text)
 
     /// <summary>The notice is logged when it has been raised this many times without being cleared.</summary>
     public int RaisesUntilLogged { get; init; } = 1;
+
+    /// <summary>For a condition that an operator ends unnoticed. The status leaves the notice out while this returns false.</summary>
+    public Func<bool>? HoldsWhile { get; init; }
 
     public Exception? Cause { get; init; }
 

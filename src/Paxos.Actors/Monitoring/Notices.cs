@@ -21,8 +21,10 @@ internal sealed class Notices
     /// <summary>Returns the texts of one topic for the status.</summary>
     public IReadOnlyList<string> InStatus(NoticeTopic topic)
     {
+        List<Notice> shown;
         lock (gate)
-            return [.. topics[(int)topic].Values.Where(raised => raised.Notice.IsInStatus).Select(raised => raised.Notice.Text)];
+            shown = [.. topics[(int)topic].Values.Select(raised => raised.Notice).Where(notice => notice.IsInStatus)];
+        return [.. shown.Where(notice => notice.HoldsWhile?.Invoke() != false).Select(notice => notice.Text)];
     }
 
     /// <summary>Raises the notice, or updates the one with its key.</summary>

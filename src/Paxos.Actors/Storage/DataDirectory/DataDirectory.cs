@@ -17,6 +17,9 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>The name of the directory inside with the snapshots of all groups.</summary>
     public const string Snapshots = "snapshots";
 
+    /// <summary>A key in the <see cref="Exception.Data"/> of the error for a directory with another name of the cluster.</summary>
+    public const string OfOtherCluster = "Paxos.OtherCluster";
+
     /// <summary>The name of the directory inside with the records of the logs, if they are not in the SQLite file.</summary>
     public const string Segments = "segments";
 
@@ -275,7 +278,11 @@ internal sealed class DataDirectory : IDisposable
                 + "Nothing else in the directory has to change. Do not create a new file: the other nodes know this node by the old one.");
         }
         if (identity.Cluster != cluster)
-            throw OfAnother($"cluster '{identity.Cluster}', not to '{cluster}'");
+        {
+            var refusal = OfAnother($"cluster '{identity.Cluster}', not to '{cluster}'");
+            refusal.Data[OfOtherCluster] = identity.Cluster;
+            throw refusal;
+        }
         if (identity.Node != node)
             throw OfAnother($"node '{identity.Node}', not to '{node}'");
         new RegisterGroupsFile(path, files).Check(registerGroups);
