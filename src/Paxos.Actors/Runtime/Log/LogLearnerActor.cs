@@ -31,6 +31,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     private readonly List<Completed> completed = [];
     private readonly List<Notified> notified = [];
     private readonly RetryThrottle.Retrier retrier;
+    private readonly DifferingState differing;
     private readonly SnapshotStore store;
     private readonly SnapshotKeeper snapshots;
     private readonly SnapshotRepair repair;
@@ -59,7 +60,8 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         ticks = new TickRequests(node.Self.Id, RequestIds.Unawaited);
         report = new ReplicaReport(log, replica, logger);
         learner = log.Protocol.CreateLearner(node.Self.Id, log.First, replica, log.Options, log.Votes);
-        store = new SnapshotStore(log, Self, logger);
+        differing = new DifferingState(log, replica, logger);
+        store = new SnapshotStore(log, differing, Self, logger);
         snapshots = new SnapshotKeeper(learner, replica, store, Serve);
         repair = new SnapshotRepair(log, logger);
         var self = Self;
@@ -130,16 +132,24 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         {
             StopServing(stop);
         }
+        catch (StateNotKeptException stop)
+        {
+            StopServing(stop.Message);
+        }
+    }
+
+    private void StopServing(ReplicaStoppedException stop)
+    {
+        // The advice has no stack trace.
+        if (stop.Reason is StopReason.VersionFailed or StopReason.RestoreFailed)
+            logger.Error(stop.InnerException, "The state machine of group {0} has thrown an exception.", log.Group.Group);
+        StopServing(StopAdvice.Of(stop, log));
     }
 
     // The entry may be half applied. So no effect of this step is carried out, and nothing reads the replica until the supervisor stops
     // this actor.
-    private void StopServing(ReplicaStoppedException stop)
+    private void StopServing(string fault)
     {
-        var fault = StopAdvice.Of(stop, log);
-        // The advice has no stack trace.
-        if (stop.Reason is StopReason.VersionFailed or StopReason.RestoreFailed)
-            logger.Error(stop.InnerException, "The state machine of group {0} has thrown an exception.", log.Group.Group);
         Context.Parent.Tell(new ReplicaStopped(fault));
         Become(message => (message as LocalQuery)?.Question.Fail(new NotAppliedException(NotAppliedReason.NotMember, fault)));
     }
@@ -254,6 +264,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         pace.OnStepEnded();
         outbox.Add(effects, this);
         effects.Clear();
+        differing.OnConfirmed(digests.ConfirmedSlot);
         if (compaction.CheckAfter is { } delay && !Timers.IsTimerActive(Chore.Retention))
             Timers.StartSingleTimer(Chore.Retention, Chore.Retention, delay);
         if (snapshots.HasArrived)
@@ -321,10 +332,13 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 Context.Parent.Tell(AcceptorNeeded.Instance);
                 break;
             case Diverged m:
+                differing.OnDiverged();
                 report.OnDiverged();
                 Context.Parent.Tell(new ReplicaStopped(StopAdvice.Of(m, log)));
                 break;
             case Disagreement m:
+                if (m.Nodes.Any(other => other.Slot > digests.ConfirmedSlot))
+                    differing.OnDisagreement();
                 report.On(m);
                 break;
             case CommandSkipped m:

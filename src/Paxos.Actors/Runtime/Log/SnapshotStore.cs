@@ -9,7 +9,7 @@ namespace Paxos.Actors.Log;
 internal sealed record SnapshotWritten(ulong Slot, long Bytes, Exception? Mistake) : INoSerializationVerificationNeeded;
 
 /// <summary>Keeps the snapshots of one log in files. A background thread writes them.</summary>
-internal sealed class SnapshotStore(LogContext log, IActorRef learner, ILoggingAdapter logger) : ISnapshotStore
+internal sealed class SnapshotStore(LogContext log, DifferingState differing, IActorRef learner, ILoggingAdapter logger) : ISnapshotStore
 {
     private bool cannotReceive;
 
@@ -91,7 +91,12 @@ internal sealed class SnapshotStore(LogContext log, IActorRef learner, ILoggingA
         }
     }
 
-    public bool Accept(ulong slot, Action<Stream> restore) => log.Snapshots.Accept(slot, StopsIfItFails(restore), OnReceivedDamaged);
+    /// <exception cref="StateNotKeptException">The replica's own state must stay.</exception>
+    public bool Accept(ulong slot, Action<Stream> restore)
+    {
+        differing.KeepAside();
+        return log.Snapshots.Accept(slot, StopsIfItFails(restore), OnReceivedDamaged);
+    }
 
     // The checksums of the file have matched, so the same code would fail again. Only the disk and the memory may recover.
     private static Action<Stream> StopsIfItFails(Action<Stream> restore) => snapshot =>

@@ -25,14 +25,25 @@ internal static class StopAdvice
         var others = string.Join(", ", diverged.Others.Select(said => $"{said.Node} {said.Digest:x16}"));
         return $"After slot {diverged.Slot} of group {log.Group.Group} the state machine of this node differs from those of other nodes "
             + $"(digest {diverged.Digest:x16}; {others}), because it is not deterministic, or because its code differs between nodes. "
-            + $"{Stopped} Fix the cause, and restart the node with its snapshots in place. {ByHand} "
+            + $"{Stopped} First find out which side is right, because the majority may run the faulty code. Keep this node running "
+            + $"meanwhile. Then fix the cause on all nodes, and restart the node with its snapshots in place. {ByHand} "
             + (log.HasAssumedSettings ? AssumedSettings : "")
-            + "If it still differs, and a majority agrees and serves, stop the node, move its snapshots of the group "
+            + "If it still differs, and the majority is right and serves, stop the node, move its snapshots of the group "
             + $"({log.Snapshots.Names}) to another directory, and start it. "
-            + "Without such a majority, stop all nodes, choose one that keeps its snapshots, move those of the others, and start all. "
+            + "If this node is right, or no majority agrees, stop all nodes, choose the right one to keep its snapshots, move those of the "
+            + "others, and start all. "
             + "If it differs even then, the nodes have applied different entries, because a disk has lost acknowledged writes. "
             + "Then keep a copy of this node's data directory, which may hold those writes, and replace the node while a majority serves.";
     }
+
+    public static string OfSecondState(string first, LogContext log) =>
+        $"The replica of group {log.Group.Group} has differed from others, and needs their snapshot to go on. It keeps only one state "
+        + $"aside, and {first} is still there from an earlier difference. {Stopped} Move that file to another directory, and "
+        + "restart the node.";
+
+    public static string OfUnsavedState(Exception cause, LogContext log) =>
+        $"The replica of group {log.Group.Group} has differed from others, and cannot keep its own state aside before it takes theirs: "
+        + $"{Describe(cause)} {Stopped} Free some space or correct that cause, and restart the node.";
 
     public static string Of(ReplicaStoppedException stop, LogContext log)
     {

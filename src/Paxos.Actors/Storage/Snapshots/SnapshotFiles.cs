@@ -77,12 +77,22 @@ internal sealed class SnapshotFiles : IDisposable
             closing.Dispose();
     }
 
-    private long WriteNext(ulong slot, ISnapshotView view)
+    /// <summary>Writes a state to a file that is no snapshot of the node, because its name has this suffix.</summary>
+    public void WriteBeside(ulong slot, string suffix, ISnapshotView view)
+    {
+        lock (writing)
+            WriteFile(slot, PathOf(slot) + suffix, view);
+    }
+
+    /// <summary>Returns the files whose names are that of a snapshot and this suffix, the newest first.</summary>
+    public List<(ulong Slot, string Path)> Beside(string suffix) =>
+        [.. Slots(Extension + suffix).Select(slot => (slot, PathOf(slot) + suffix))];
+
+    private long WriteFile(ulong slot, string path, ISnapshotView view)
     {
         closed.ThrowIfCancellationRequested();
         long size;
-        var path = PathOf(slot);
-        var next = path + Unfinished;
+        var next = PathOf(slot) + Unfinished;
         try
         {
             using (var file = PrivateFiles.Open(next, FileMode.Create))
@@ -100,6 +110,12 @@ internal sealed class SnapshotFiles : IDisposable
             File.Delete(next);
             throw;
         }
+        return size;
+    }
+
+    private long WriteNext(ulong slot, ISnapshotView view)
+    {
+        var size = WriteFile(slot, PathOf(slot), view);
         foreach (var old in Slots().Skip(Kept))
         {
             if (served.TryGetValue(old, out var at) && time.GetElapsedTime(at) < ServedFor)
@@ -316,7 +332,7 @@ internal sealed class SnapshotFiles : IDisposable
 
     public static FileStream Open(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
-    private string PathOf(ulong slot) => PathOf(directory, group, slot);
+    public string PathOf(ulong slot) => PathOf(directory, group, slot);
 
     // The newest first. Files of a group "stock-eu" match the pattern of "stock" too, but have no number in that place.
     private List<ulong> Slots(string extension = Extension)

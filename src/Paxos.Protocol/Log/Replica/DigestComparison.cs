@@ -61,6 +61,9 @@ internal sealed class DigestComparison(NodeId self)
     private bool isWaiting;
     private bool hasDiverged;
 
+    /// <summary>The highest slot after which a majority of the voters had the digest of this replica, and no other hash.</summary>
+    public ulong ConfirmedSlot { get; private set; }
+
     /// <summary>
     /// Sends the newest mark of the replica to the other nodes, and compares the digests of the slots that it has reached.
     /// </summary>
@@ -180,10 +183,15 @@ internal sealed class DigestComparison(NodeId self)
         }
         var majority = configuration.Voters.Length / 2 + 1;
         var isWithMost = votes.GetValueOrDefault(own) >= majority;
+        if (isWithMost && slot > ConfirmedSlot && configuration.Voters.Count(Confirms) >= majority)
+            ConfirmedSlot = slot;
         if (isWithMost || (agree < majority && spoke < configuration.Voters.Length))
             return;
         hasDiverged = true;
         effects.Tell(new Diverged(slot, own, digests.Select(said => (said.Key, said.Value.Digest)).ToImmutableArray()));
+
+        bool Confirms(Member voter) => voter.Id == self || (digests.TryGetValue(voter.Id, out var theirs) && theirs.Digest == own
+            && (theirs.StateHash is not { } hash || (replica.StateHashAt(slot) ?? hash) == hash));
     }
 
     // A digest covers all earlier slots, so a member that agrees after a later slot was repaired.

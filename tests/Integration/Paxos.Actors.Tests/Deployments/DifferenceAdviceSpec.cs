@@ -88,6 +88,11 @@ public sealed class DifferenceAdviceSpec
         await cluster.ReadyAsync();
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(10));
 
+        foreach (var node in cluster.Others("c"))
+        {
+            foreach (var file in Directory.GetFiles(Path.Combine(cluster.DirectoryOf(node), "snapshots"), "*.aside"))
+                File.Move(file, moved[node + Path.GetFileName(file)]);
+        }
         Assert.All(cluster.Names, node => Assert.True(IsWell(node)));
         foreach (var node in cluster.Names)
             Assert.Matches("^-!!(, -(!!)?){24}$", await cluster.ItemsAsync(node));
