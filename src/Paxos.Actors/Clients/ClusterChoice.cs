@@ -9,6 +9,10 @@ namespace Paxos.Actors.Clients;
 internal sealed record MemberPong(Proto.Replies Content, Address Address, IActorRef Receptionist, TimeSpan HeardAt)
 {
     public Lineage? Lineage => FormationFormat.FromProto(Content.Lineage);
+
+    /// <summary>A restore under another name is a copy, such as staging, and does not replace its origin.</summary>
+    /// <param name="name">Empty: it is unknown.</param>
+    public bool HasOtherNameThan(string name) => name is not "" && Content.Cluster is not "" && Content.Cluster != name;
 }
 
 /// <summary>Chooses the cluster with which a client begins, because another cluster may have got the address of a contact.</summary>
@@ -62,9 +66,10 @@ internal sealed class ClusterChoice(ClientSettings settings, Action<string> warn
     public List<MemberPong> Make()
     {
         IsMade = true;
-        var lineages = candidates.Values.Select(pong => pong.Lineage).OfType<Lineage>().ToList();
+        var all = candidates.Values.Where(pong => pong.Lineage is not null).ToList();
         // A restored cluster gets the votes of its predecessor.
-        var ranking = lineages.Select(Newest).CountBy(lineage => lineage).OrderByDescending(votes => votes.Value).ToList();
+        var ranking = all.Select(pong => Newest(pong).Lineage!.Value).CountBy(lineage => lineage)
+            .OrderByDescending(votes => votes.Value).ToList();
         var reason = ranking is [var first, var second, ..] && first.Value == second.Value
             ? "As many contacts belong to each, so the app uses the one that has answered first. Set paxos.client.cluster."
             : "Correct the contacts, or set paxos.client.cluster.";
@@ -73,6 +78,9 @@ internal sealed class ClusterChoice(ClientSettings settings, Action<string> warn
             warn($"The node at {other.Address} belongs to another cluster than the one that this app uses, and is ignored. {reason}");
         return [.. byFit[true]];
 
-        Lineage Newest(Lineage own) => lineages.Where(other => other.Succeeds(own)).DefaultIfEmpty(own).MaxBy(other => other.Floor);
+        MemberPong Newest(MemberPong own) => all
+            .Where(other => other.Lineage!.Value.Succeeds(own.Lineage!.Value) && !other.HasOtherNameThan(own.Content.Cluster))
+            .DefaultIfEmpty(own)
+            .MaxBy(other => other.Lineage!.Value.Floor)!;
     }
 }

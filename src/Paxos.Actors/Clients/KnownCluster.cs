@@ -20,6 +20,9 @@ internal sealed class KnownCluster
     /// <summary>Null: no member has told it yet. Members of earlier versions never do.</summary>
     public Lineage? Lineage { get; private set; }
 
+    /// <summary>Empty: no member has told it yet. Members of release 0.2.0 and earlier never do.</summary>
+    public string Name { get; set; } = "";
+
     /// <summary>Canceled when the client leaves the cluster that it uses now. Any thread may read it.</summary>
     public CancellationToken Left => left.Token;
 

@@ -191,6 +191,12 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     {
         var (pong, address, receptionist, heardAt) = heard;
         var lineage = heard.Lineage;
+        // The client follows a restore under another name only when its own cluster is gone.
+        if (heard.HasOtherNameThan(cluster.Name) && (Home is not null || !outages.IsLasting))
+        {
+            WarnOfStranger(address);
+            return;
+        }
         if (cluster.IsForeign(lineage) && !TryMoveTo(lineage, address, serves: pong.Leader is not ""))
             return;
         var named = AkkaTransport.AddressIn(Context.System, pong.Leader);
@@ -207,6 +213,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
                 Leave(Home.Address, isFailing: IsSilent || Home.Leader is null);
             routes.Home = member;
             cluster.Use(lineage);
+            cluster.Name = pong.Cluster is "" ? cluster.Name : pong.Cluster;
         }
         retries.Reroute(routes.All, Monotonic);
         if (routes.IsOwn(member))
@@ -236,7 +243,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     {
         if (settings.RefusesOtherClusters || Home is not null || !serves || !outages.IsLasting)
         {
-            strangers.Warn($"The node at {member} belongs to another cluster than the one that this app uses, and is ignored.");
+            WarnOfStranger(member);
             return false;
         }
         log.Error(
@@ -249,6 +256,9 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
             pending.Take(call).Fail(LeftBehind(call));
         return true;
     }
+
+    private void WarnOfStranger(Address member) =>
+        strangers.Warn($"The node at {member} belongs to another cluster than the one that this app uses, and is ignored.");
 
     private static PaxosException LeftBehind(PendingCall call) => call.SentTo is null
         ? new NotAppliedException(NotAppliedReason.NotMember, "The call was for a cluster that this app has left for another one.")

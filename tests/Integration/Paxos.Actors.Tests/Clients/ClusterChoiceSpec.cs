@@ -28,6 +28,7 @@ public sealed class ClusterChoiceSpec
     [InlineData("s-pp", "", 'p', "Correct the contacts")]
     [InlineData("ppr", "", 'r', "Correct the contacts")]
     [InlineData("spr", "", 'r', "Correct the contacts")]
+    [InlineData("npp", "", 'p', "Correct the contacts")]
     [InlineData("sp", "", 's', "As many contacts belong to each")]
     [InlineData("ps-", "", 'p', "As many contacts belong to each")]
     [InlineData("ssp", "production", 'p', "belongs to another cluster, 'staging'")]
@@ -73,6 +74,23 @@ public sealed class ClusterChoiceSpec
 
         Assert.Contains(cause, refusal.Message);
         Assert.All(members, member => Assert.Empty(member.Got));
+    });
+
+    [Fact]
+    public Task A_client_follows_a_restore_under_another_name_only_when_its_cluster_is_gone() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create();
+        var (members, client) = Start(cluster, "pn", "");
+        await client.Registers.WriteAsync("color", Blue);
+        members[0].Leader = "";
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(10));
+        await client.Registers.WriteAsync("color", Blue);
+        Assert.Empty(members[1].Got);
+
+        await cluster.CrashAsync(members[0].Name);
+        await Eventually.SucceedsAsync(() => client.Registers.WriteAsync("color", Blue));
+
+        Assert.NotEmpty(members[1].Got);
     });
 
     [Fact]
