@@ -210,19 +210,23 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     /// </summary>
     /// <exception cref="OperationCanceledException">The wait was canceled. The message says what is missing.</exception>
     /// <exception cref="NotAppliedException">The node was refused or has failed, so it will never be ready.</exception>
-    public Task ReadyAsync(CancellationToken ct = default) => WaitUntilReadyAsync(() => Status, ct);
+    public Task ReadyAsync(CancellationToken ct = default) => WaitUntilReadyAsync(() => Status.Missing, ct);
 
     /// <summary>Waits like a readiness probe, see <see cref="NodeStatus.WithoutPendingGroups"/>.</summary>
-    internal Task ReadyWithoutPendingGroupsAsync(CancellationToken ct) => WaitUntilReadyAsync(() => Status.WithoutPendingGroups(), ct);
+    internal Task ReadyWithoutPendingGroupsAsync(CancellationToken ct) =>
+        WaitUntilReadyAsync(() => Status.WithoutPendingGroups().Missing, ct);
 
     /// <summary>Returns why an orchestrator must wait for this node, whose app makes its calls as a client, or null.</summary>
     internal string? WhyAwaited() => node.Board.Reported.StandsBy ? null : Status.WithoutPendingGroups().Missing;
 
-    private async Task WaitUntilReadyAsync(Func<NodeStatus> status, CancellationToken ct)
+    /// <summary>Waits until <see cref="WhyAwaited"/> returns null.</summary>
+    internal Task ReadyOrStandingByAsync(CancellationToken ct) => WaitUntilReadyAsync(WhyAwaited, ct);
+
+    private async Task WaitUntilReadyAsync(Func<string?> whatIsMissing, CancellationToken ct)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50), Settings.Time);
         var told = "";
-        while (status().Missing is { } missing)
+        while (whatIsMissing() is { } missing)
         {
             if (node.Board is { State: NodeState.Refused or NodeState.Failed, Refusal: var (reason, message) })
                 throw new NotAppliedException(reason, message);

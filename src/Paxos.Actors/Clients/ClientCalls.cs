@@ -63,7 +63,10 @@ internal sealed class ClientCalls
     /// <inheritdoc cref="IPaxos.ReadyAsync"/>
     public async Task ReadyAsync(CancellationToken ct)
     {
-        for (ThrowIfEnded(); Missing is { } missing; ThrowIfEnded())
+        ThrowIfEnded();
+        if (OwnNode is { } node)
+            await node.ReadyOrStandingByAsync(ct).ConfigureAwait(false);
+        for (ThrowIfEnded(); cluster.Missing is { } missing; ThrowIfEnded())
         {
             await Task.Delay(ReadyCheckInterval, Sessions.Platform.Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (ct.IsCancellationRequested)

@@ -30,18 +30,19 @@ internal sealed class VoteReadiness(Member self, HealingPolicy? policy)
 
     /// <summary>Returns true if this node is no member, and neither its vote nor its unreadiness is needed.</summary>
     /// <param name="current">The newest configuration that the members have shown.</param>
-    /// <param name="mayJoin">False if an operator has removed the node.</param>
-    public static bool StandsBy(NodeId node, Configuration current, HealingPolicy? policy, bool mayJoin, Predicate<Member> isHeard)
+    /// <param name="hasStoodBy">True: a free seat does not count, because all nodes that stand by would leave the service for it.</param>
+    public static bool StandsBy(NodeId node, Configuration current, HealingPolicy? policy, bool hasStoodBy, Predicate<Member> isHeard)
     {
         if (current.Find(node) is not null)
             return false;
-        if (policy is null || current.Healing.IsPaused || !mayJoin)
+        if (policy is null || current.Healing.IsPaused)
             return true;
-        var spares = current.Learners.Where(each => !current.Joining.Contains(each.Id) && !policy.FixedLearners.Contains(each.Id)).ToList();
-        if (spares.Count < policy.MaxLearners || current.Voters.Length < policy.Voters)
+        var spares = current.Learners.Where(learner => !policy.FixedLearners.Contains(learner.Id)).ToList();
+        if (!hasStoodBy && (spares.Count < policy.MaxLearners || current.Voters.Length < policy.Voters))
             return false;
-        return spares.Exists(isHeard) || (current.Joining.IsEmpty && current.Voters.All(voter => isHeard(voter)))
-            || MayLoseOne(current, current.Voters.Count(voter => isHeard(voter)));
+        // While a voter is missing, a learner stops the orchestrator. Without one, this node must.
+        var heard = current.Voters.Count(voter => isHeard(voter));
+        return heard == current.Voters.Length || MayLoseOne(current, heard) || spares.Exists(isHeard);
     }
 
     private static bool MayLoseOne(Configuration current, int heard) => heard > Math.Max(current.Rule.Phase1, current.Rule.Phase2);

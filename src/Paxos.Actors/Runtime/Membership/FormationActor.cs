@@ -377,6 +377,8 @@ internal sealed class FormationActor : JournaledActor
     private void GoOn()
     {
         KeepRefusal();
+        if (formation.IsOut)
+            report.PublishStandby();
         // The directory is marked after the journal is durable, so a marked directory without a journal has lost it.
         if (isBorn && !directory.IsFormed)
             directory.MarkFormed();

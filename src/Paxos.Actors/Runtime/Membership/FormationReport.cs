@@ -13,6 +13,8 @@ internal sealed class FormationReport(
     // Most problems of a start end by themselves within this many heartbeats.
     private const int BeatsUntilLogged = 10;
 
+    private bool hasStoodBy;
+
     public string AddressTaken =>
         $"Another process answers at {node.Settings.Self.Address}, the address of node {node.Self.Id}. "
         + "Give each node its own id and address.";
@@ -27,10 +29,17 @@ internal sealed class FormationReport(
         if (node.Settings.AutoJoin && node.Board.Current is { State: NodeState.Forming, Reason: { } reason })
             notices.Add(Lasting(reason) with { IsInStatus = false, Level = LogLevel.InfoLevel });
         node.Board.Reported.Notices.Replace(NoticeTopic.Peers, notices, log);
-        node.Board.Reported.StandsBy = (formation.Newest ?? formation.Search?.Existing) is { } members
-            && VoteReadiness.StandsBy(node.Self.Id, members, node.Settings.Healing, mayJoin: !formation.IsOut, senders.Contains);
+        PublishStandby();
 
         static Notice Lasting(string line) => new(line) { RaisesUntilLogged = BeatsUntilLogged };
+    }
+
+    /// <summary>Also call this before a refusal is published. Nobody waits for a node that was removed or replaced.</summary>
+    public void PublishStandby()
+    {
+        var standsBy = formation.IsOut || ((formation.Newest ?? formation.Search?.Existing) is { } members
+            && VoteReadiness.StandsBy(node.Self.Id, members, node.Settings.Healing, hasStoodBy, senders.Contains));
+        (node.Board.Reported.StandsBy, hasStoodBy) = (standsBy, hasStoodBy || standsBy);
     }
 
     private IEnumerable<string> Problems()

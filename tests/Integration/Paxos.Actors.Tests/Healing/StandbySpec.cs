@@ -29,6 +29,26 @@ public sealed class StandbySpec
     });
 
     [Fact]
+    public Task A_free_seat_takes_only_one_node_out_of_the_service() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync($"{Heals}paxos.healing.max-learners = 1");
+        cluster.Join("d");
+        await cluster.HasAsync("abc/d");
+        PaxosExtension[] standbys = [cluster.Join("e"), cluster.Join("f")];
+        await cluster.UntilAsync(() => standbys.All(node => node.WhyAwaited() is null), "e and f stand by");
+
+        await cluster.CrashAsync("d");
+
+        await cluster.UntilAsync(
+            () =>
+            {
+                Assert.Contains(standbys, node => node.WhyAwaited() is null);
+                return standbys.Any(node => node.Status.IsReady);
+            },
+            "one of them is a learner");
+    });
+
+    [Fact]
     public Task A_voter_that_has_lost_its_disk_is_awaited_until_it_votes_again() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"{Heals}paxos.healing.max-learners = 0");
