@@ -5,6 +5,7 @@ using Akka.Event;
 using Akka.Hosting;
 using Paxos.Actors.Exceptions;
 using Paxos.Coordination;
+using Paxos.Remoting;
 
 namespace Paxos.Hosting;
 
@@ -122,7 +123,7 @@ internal static class SplitBrainProtection
         [
             "akka.cluster.run-coordinated-shutdown-when-down", "akka.coordinated-shutdown.terminate-actor-system", "paxos.quarantine.exit",
         ]
-        where !config.GetBoolean(setting, true)
+        where SettingText.Flag(config.GetString(setting, "on")) == false
         select $"{setting} is off, so a node that Akka.Cluster has removed may keep running, without its vote in Paxos. Turn it on.";
 
     private static void Check(ActorSystem system)

@@ -79,7 +79,7 @@ public sealed class SplitBrainProtectionTests
     [InlineData($"{Resolver}.lease-majority.release-after = 1s", "in turn")]
     [InlineData("akka.cluster.run-coordinated-shutdown-when-down = off", "may keep running")]
     [InlineData("akka.coordinated-shutdown.terminate-actor-system = off", "may keep running")]
-    [InlineData("paxos.quarantine.exit = off", "may keep running")]
+    [InlineData("paxos.quarantine.exit = False", "may keep running")]
     [InlineData(
         "akka.cluster.singleton.use-lease = mine\nmine { heartbeat-timeout = 1s, "
             + "lease-class = \"Paxos.Coordination.PaxosLease, Paxos.Coordination\" }",
