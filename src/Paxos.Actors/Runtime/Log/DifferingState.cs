@@ -11,7 +11,8 @@ internal sealed class StateNotKeptException(string advice, Exception? cause = nu
 /// <summary>Keeps the state of a replica that has differed from others, because it may be the only right one.</summary>
 /// <remarks>
 /// Invariant: from a difference until a majority confirms the replica, a file with the suffix .differs exists. While it does, no snapshot
-/// of another node replaces the state before the state is in a file with the suffix .aside. Only an operator removes that file.
+/// of another node replaces the state before the state is in a file with the suffix .aside. Only an operator removes that file. A saved
+/// state is dropped only if the replica has computed it again, because the node may have restarted with the faulty release.
 /// </remarks>
 internal sealed class DifferingState
 {
@@ -26,11 +27,18 @@ internal sealed class DifferingState
     // The slot of the newest difference. It is also set if the disk has refused the file.
     private ulong? since;
 
+    private ulong lastConfirmed;
+
+    // The state that an earlier process has saved, until the replica has reached its slot with the same digest.
+    private (ulong Slot, ulong? Digest)? unmatched;
+
     public DifferingState(LogContext log, Replica replica, ILoggingAdapter logger)
     {
         (this.log, this.replica, this.logger) = (log, replica, logger);
         CleanUp.Try(Snapshots.RestoreDirectory);
         since = Snapshots.Beside(Differs) is [var (slot, _), ..] ? slot : null;
+        if (Saved() is (var saved, { } path))
+            unmatched = (saved, DigestIn(path));
         ShowAside();
     }
 
@@ -52,11 +60,15 @@ internal sealed class DifferingState
         TryToRemember(() => Save());
     }
 
-    /// <param name="slot">See <see cref="DigestComparison.ConfirmedSlot"/>.</param>
-    public void OnConfirmed(ulong slot)
+    /// <summary>Call this after each step of the learner, before its effects.</summary>
+    /// <param name="confirmed">See <see cref="DigestComparison.ConfirmedSlot"/>.</param>
+    public void OnStep(ulong confirmed)
     {
-        if (slot >= since && CleanUp.Try(() => Forget(but: null)))
-            since = null;
+        if (unmatched is (var slot, { } digest) && replica.RecentDigestAt(slot) == digest)
+            unmatched = null;
+        if (confirmed > lastConfirmed && confirmed >= since)
+            CleanUp.Try(OnConfirmed);
+        lastConfirmed = confirmed;
     }
 
     /// <summary>Call this before the snapshot of another node replaces the state.</summary>
@@ -70,29 +82,60 @@ internal sealed class DifferingState
             var state = Save();
             if (state is not null && Snapshots.Beside(Aside) is [var (_, first), ..])
                 throw new StateNotKeptException(StopAdvice.OfSecondState(first, log));
-            if (state is not null)
-                files.Move(state, Path.ChangeExtension(state, Aside), overwrite: false);
-            Forget(but: null);
+            End(state);
         }
         catch (Exception e) when (e is not (StateNotKeptException or OutOfMemoryException))
         {
             throw new StateNotKeptException(StopAdvice.OfUnsavedState(e, log), e);
         }
-        since = null;
-        ShowAside();
     }
 
-    // Returns the file with the newest state that the replica has had, or null if it has none.
+    // Beside an earlier state, the file keeps its name until the operator has made room.
+    private void OnConfirmed()
+    {
+        if (unmatched is null || Snapshots.Beside(Aside) is [])
+            End(unmatched is null ? null : Saved().Path);
+    }
+
+    private void End(string? stateToKeep)
+    {
+        if (stateToKeep is not null)
+            files.Move(stateToKeep, Path.ChangeExtension(stateToKeep, Aside), overwrite: false);
+        Forget(but: null);
+        (since, unmatched) = (null, null);
+        if (stateToKeep is not null)
+            ShowAside();
+    }
+
+    // Returns the file with the replica's own state, or null if it has none.
     private string? Save()
     {
-        var (slot, path) = Snapshots.Beside(Differs).Find(file => new FileInfo(file.Path).Length > 0);
-        if (replica.AppliedSlot > slot)
+        var (slot, path) = Saved();
+        if (path is null)
+            unmatched = null;
+        if (replica.AppliedSlot > slot && unmatched is null)
         {
             Snapshots.WriteBeside(replica.AppliedSlot, Differs, replica.Freeze());
             (since, path) = (Math.Max(since ?? 0, replica.AppliedSlot), Snapshots.PathOf(replica.AppliedSlot) + Differs);
             Forget(but: path);
         }
         return path;
+    }
+
+    private (ulong Slot, string? Path) Saved() => Snapshots.Beside(Differs).Find(file => new FileInfo(file.Path).Length > 0);
+
+    // A file that cannot be read matches no state, so it is kept.
+    private static ulong? DigestIn(string path)
+    {
+        try
+        {
+            using var stream = new SnapshotReader(SnapshotFiles.Open(path));
+            return ReplicaSnapshot.ReadState(stream).Digest;
+        }
+        catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
     }
 
     private void Forget(string? but)
@@ -120,9 +163,9 @@ internal sealed class DifferingState
     {
         if (Snapshots.Beside(Aside) is not [var (slot, path), ..])
             return;
-        var text = $"In group {log.Group.Group}, the replica of this node had differed from others before it took their state. Its own "
+        var text = $"In group {log.Group.Group}, the replica of this node had differed from others before it got its present state. Its "
             + $"state of slot {slot} is kept in {path}, and may have acknowledged commands that the cluster lacks. Check it as in "
-            + "'Replicas that differ' in docs/operations/troubleshooting.md, and then move the file away.";
+            + "'A state that was kept aside' in docs/operations/troubleshooting.md, and then move the file away.";
         log.Group.Node.Board.Reported.Notices.Raise(
             NoticeTopic.KeptStates, new Notice(path, text) { HoldsWhile = () => File.Exists(path) }, logger);
     }

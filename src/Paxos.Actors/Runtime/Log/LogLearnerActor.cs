@@ -256,6 +256,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         limits.Show(replica);
         report.OnStep();
         digests.OnApplied(replica, Voters, effects);
+        differing.OnStep(digests.ConfirmedSlot);
         if (digests.BeginWait(replica, Voters) is { } pause)
             Timers.StartSingleTimer(Chore.Digests, Chore.Digests, node.Draw(pause / 2, pause));
         if (ticks.BeginWait(replica, node.Now) is { } silence)
@@ -264,7 +265,6 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         pace.OnStepEnded();
         outbox.Add(effects, this);
         effects.Clear();
-        differing.OnConfirmed(digests.ConfirmedSlot);
         if (compaction.CheckAfter is { } delay && !Timers.IsTimerActive(Chore.Retention))
             Timers.StartSingleTimer(Chore.Retention, Chore.Retention, delay);
         if (snapshots.HasArrived)

@@ -92,11 +92,8 @@ internal sealed class SnapshotStore(LogContext log, DifferingState differing, IA
     }
 
     /// <exception cref="StateNotKeptException">The replica's own state must stay.</exception>
-    public bool Accept(ulong slot, Action<Stream> restore)
-    {
-        differing.KeepAside();
-        return log.Snapshots.Accept(slot, StopsIfItFails(restore), OnReceivedDamaged);
-    }
+    public bool Accept(ulong slot, Action<Stream> restore) =>
+        log.Snapshots.Accept(slot, StopsIfItFails(restore), OnReceivedDamaged, onIntact: differing.KeepAside);
 
     // The checksums of the file have matched, so the same code would fail again. Only the disk and the memory may recover.
     private static Action<Stream> StopsIfItFails(Action<Stream> restore) => snapshot =>

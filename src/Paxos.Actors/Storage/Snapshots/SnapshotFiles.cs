@@ -203,13 +203,15 @@ internal sealed class SnapshotFiles : IDisposable
     }
 
     /// <summary>Restores a received snapshot after its last piece has arrived. Returns false if it is damaged.</summary>
-    public bool Accept(ulong slot, Action<Stream> restore, Action<string, Exception> damaged)
+    /// <param name="onIntact">Called before the snapshot replaces anything.</param>
+    public bool Accept(ulong slot, Action<Stream> restore, Action<string, Exception> damaged, Action? onIntact = null)
     {
         if (Mistake(incoming, cluster, group, slot) is { } mistake)
         {
             damaged(incoming, mistake);
             return false;
         }
+        onIntact?.Invoke();
         try
         {
             using var file = PrivateFiles.Open(incoming, FileMode.Open);

@@ -88,7 +88,7 @@ public sealed class DifferenceAdviceSpec
         await cluster.ReadyAsync();
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(10));
 
-        foreach (var node in cluster.Others("c"))
+        foreach (var node in cluster.Names)
         {
             foreach (var file in Directory.GetFiles(Path.Combine(cluster.DirectoryOf(node), "snapshots"), "*.aside"))
                 File.Move(file, moved[node + Path.GetFileName(file)]);

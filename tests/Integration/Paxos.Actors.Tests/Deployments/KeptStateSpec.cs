@@ -86,6 +86,26 @@ public sealed class KeptStateSpec
         Assert.Matches("^-(, -){64}$", await cluster.ItemsAsync("a"));
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Tier", "ci")]
+    public Task The_state_is_kept_if_the_faulty_release_reaches_the_right_node(bool isBehind) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await StartAsync("paxos");
+        await OutvoteAsync(cluster);
+        await cluster.FillAsync("b", 3);
+        await cluster.CrashAsync("a");
+        for (var i = 0; isBehind && i < 40; i++)
+            await Eventually.SucceedsAsync(() => cluster.ShopAt("b").ApplyAsync("-"));
+
+        await cluster.DeployAsync("a", Faulty.Setup);
+        await cluster.UntilAsync(() => Files(cluster, "a", ".aside") is [_], "a keeps its state");
+
+        Assert.DoesNotContain("refund", await cluster.ItemsAsync("a"));
+        Assert.Contains("refund", await File.ReadAllTextAsync(Files(cluster, "a", ".aside")[0]));
+    });
+
     [Fact]
     [Trait("Tier", "ci")]
     public Task A_second_state_stays_until_the_operator_has_moved_the_first() => VirtualTime.RunAsync(async () =>
