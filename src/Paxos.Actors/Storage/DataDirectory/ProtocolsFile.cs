@@ -58,8 +58,9 @@ internal sealed class ProtocolsFile(string directory, DurableFile files)
         var setting = group == GroupId.Default.ToString() ? "paxos.protocol" : $"paxos.protocol or paxos.protocols.{group}";
         return new PaxosConfigurationException(
             $"The log of group '{group}' is to use {wanted} ({setting}), but this node's data was made with {made} (file {path}). Nothing was "
-            + $"changed. Start the node with {made} again (--protocol {made}). To change the protocol, keep the data directories, "
-            + "run 'paxos backup', and begin a new cluster in new directories with 'paxos restore --protocol'.");
+            + $"changed. Start the node with {made} again (--protocol {made}). To change the protocol, first stop the clients, "
+            + "because a backup lacks all later writes. Then run 'paxos backup', stop the nodes, keep their data directories, and begin "
+            + "a new cluster in new directories with 'paxos restore --protocol'.");
     }
 
     private static byte[] Encode(IReadOnlyDictionary<string, string> protocols)

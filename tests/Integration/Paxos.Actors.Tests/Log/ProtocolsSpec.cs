@@ -37,6 +37,37 @@ public sealed class ProtocolsSpec
     });
 
     [Theory]
+    [InlineData("paxos", "raft")]
+    [InlineData("raft", "paxos")]
+    [Trait("Tier", "ci")]
+    public Task A_backup_and_a_restore_change_the_protocol_and_keep_the_data(string from, string to) => VirtualTime.RunAsync(async () =>
+    {
+        using var folder = new TemporaryDirectory();
+        var setup = PaxosSetup.Empty.WithMachine("sum", () => new Sum());
+        await using var old = await Simulated.StartAsync($"paxos.protocol = {from}", setup: setup);
+        await old.StopAsync("c");
+        var written = await old["a"].Register<string>("color").WriteAsync("blue");
+        await old["b"].StateMachine<int, int>("sum").ApplyAsync(2);
+        var names = await old.DecideManyAsync(3);
+        var refused = Assert.Throws<PaxosConfigurationException>(() => old.Start("c", $"paxos.protocol = {to}"));
+        Assert.Matches("first stop the clients.*'paxos backup'.*'paxos restore --protocol'", refused.Message);
+
+        await old.Start("c").ReadyAsync();
+        await using (var file = File.Create(folder["backup"]))
+            await old["c"].BackupAsync(file);
+        await Task.WhenAll(old.Up.Select(old.StopAsync));
+        await using var next = Simulated.Create($"paxos.protocol = {to}", setup: setup);
+        await next.RestoreAsync(folder["backup"], "a", protocol: to);
+        await next.Start("a").ReadyAsync();
+
+        Assert.Equal([$"default {to}", $"sum {to}"], next["a"].Status.Groups.Select(group => $"{group.Group} {group.Protocol}"));
+        var read = await next["a"].Register<string>("color").ReadAsync();
+        Assert.Equal(("blue", written.Version), (read!.Value, read.Version));
+        Assert.Equal(5, await next["a"].StateMachine<int, int>("sum").ApplyAsync(3));
+        await next.AssertDecidedAsync("a", names);
+    });
+
+    [Theory]
     [InlineData("paxos.protocol = rafft", "paxos.protocol is 'rafft'", "Use paxos or raft")]
     [InlineData("paxos.protocols.default = zab", "paxos.protocols.default is 'zab'", "Use paxos or raft")]
     [InlineData("paxos.protocols.bnak = raft", "paxos.protocols.bnak names a group that this node does not have", "Its groups are default")]
