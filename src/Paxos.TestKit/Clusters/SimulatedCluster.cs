@@ -333,9 +333,10 @@ public sealed class SimulatedCluster : IAsyncDisposable
 
     /// <summary>Recovers like <see cref="RecoverAsync"/>, and returns what the new cluster has.</summary>
     internal Task<OfflineNode> RecoverAndReportAsync(
-        string survivor, string node, RestoreOptions? options = null, bool leavesUndecided = false) => ClusterRecovery.RunAsync(
-        survivor, Node(node).Disk!.DataDirectory, new NodeId(node), options: options,
-        platform: cluster.CommandOn(Stopped(Node(node))), leavesUndecided: leavesUndecided);
+        string survivor, string node, RestoreOptions? options = null, bool leavesUndecided = false, bool isPartial = false) =>
+        ClusterRecovery.RunAsync(
+            survivor, Node(node).Disk!.DataDirectory, new NodeId(node), isPartial: isPartial, options: options,
+            platform: cluster.CommandOn(Stopped(Node(node))), leavesUndecided: leavesUndecided);
 
     /// <inheritdoc cref="PaxosCluster.Record"/>
     public RecordedRegisters Record(string node) => History.Record(this[node].Registers, node);

@@ -184,13 +184,14 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
         CultureInfo.InvariantCulture,
         $"{Damaged()} The node stores no new decisions until it has rewritten the file, and that needs "
         + $"{new StoreRewrite(store).Bytes + (Disk.Bytes / 2)} "
-        + $"bytes of free space. Free some space, or replace the node.");
+        + $"bytes of free space. Free some space. {StorageFault.OrReplace}");
 
     private string? OfHoles(IReadOnlyList<string> holes) => holes.Count == 0
         ? null
         : $"The file {store.Path} is damaged: it has lost the value of the decision "
             + $"'{holes[0]}'{(holes.Count > 1 ? ", and of others" : "")}. "
             + "The node asks the other members for it. If this lasts, start the members that are down. If no disk has the value any more, "
-            + "give up the name with 'paxos retire NAME --force', restore a backup, or begin a new cluster without that decision, with "
-            + "'paxos recover --partial'. 'paxos retire' also deletes all names that begin with 'NAME/', so try it with --dry-run first.";
+            + "give up the name with 'paxos retire NAME --force', or begin a new cluster without that decision, with "
+            + "'paxos recover --partial'. 'paxos retire' also deletes all names that begin with 'NAME/', so try it with --dry-run first. "
+            + "You can also restore a backup, but that loses all writes and decisions since the backup.";
 }

@@ -89,7 +89,10 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
             // Without a replica, the node has nothing from which to write a snapshot.
             case SnapshotDamaged found when life.State.Fault is not null:
                 log.Group.Node.Board.Reported.Damage.Report(
-                    found.Path, $"The snapshot {found.Path} is damaged or missing. Replace the node.", logger);
+                    found.Path,
+                    $"The snapshot {found.Path} is damaged or missing. Keep the node's data directory, and replace the node, but only "
+                    + "while a majority serves.",
+                    logger);
                 break;
             case LocalQuery or BeginWatch or AskProgress or SnapshotDamaged or TakeSnapshot:
                 Learner.Tell(message);

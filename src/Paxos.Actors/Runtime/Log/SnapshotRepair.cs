@@ -22,7 +22,7 @@ internal sealed class SnapshotRepair(LogContext log, ILoggingAdapter logger)
         Damage.Report(
             found.Path,
             $"The snapshot {found.Path} is {(found.Mistake is null ? "missing" : $"damaged: {found.Mistake}")}. The node writes it again. "
-            + "If this lasts, look in the node's log for the cause, or replace the node.",
+            + $"If this lasts, look in the node's log for the cause. {StorageFault.OrReplace}",
             logger);
         CleanUp.Try(log.Snapshots.RestoreDirectory);
         return appliedThrough >= found.Slot;

@@ -49,7 +49,11 @@ internal sealed class SqliteCheck(JournalDatabase database, Identity owner) : Li
         if (IsInMemory)
             return InMemory(Database.Plugin.Path);
         if (held?.FindLost() is { } lost)
-            return NotDurable($"The file {lost} was deleted or replaced. Take a backup before this node restarts, and replace the node.");
+        {
+            return NotDurable(
+                $"The file {lost} was deleted or replaced. Take a backup before this node restarts, and keep its data directory. Replace "
+                + "the node only while a majority serves without it. Otherwise, stop the clients before the backup, and restore it.");
+        }
         if (!isLogSynced && WhyNoLog() is { } why)
             return NotDurable($"The node cannot give the file a write-ahead log ({why}). Put it on a local disk, and unlock it.");
         return JournalDatabase.Number(Database.Ask("PRAGMA synchronous")!) < SqliteFiles.Full

@@ -25,6 +25,8 @@ internal static class StorageFault
     private const int WouldBlockMac = 35;
     private const int SharingViolationWindows = unchecked((int)0x80070020);
 
+    public const string OrReplace = "You can also replace the node, but only while a majority serves. Keep its old data directory.";
+
     public const string WayBackToDatabase =
         "Start it with the database exactly as it was when the node last ran. A backup or a replica that lags does not help. If that "
         + "is impossible and the other nodes serve, keep the old data, start the node with an empty data directory, an empty database "

@@ -197,6 +197,31 @@ public sealed class RecoverySpec
         Dictionary<string, byte[]> Contents() => Directory.GetFiles(old.DirectoryOf("a")).ToDictionary(file => file, File.ReadAllBytes);
     });
 
+    [Fact]
+    public Task A_partial_recovery_lacks_only_the_decision_whose_value_is_lost() => VirtualTime.RunAsync(async () =>
+    {
+        await using var old = await Simulated.StartAsync(nodes: 1);
+        var names = await old.DecideManyAsync(5);
+        await old.StoresHaveAsync(5, "a");
+        old.Rot("a", "order/1");
+        await old.NoticedAsync("a", "without that decision, with 'paxos recover --partial'");
+        await old.NoticedAsync("a", "restore a backup, but that loses all writes and decisions since the backup");
+        names.AddRange(await old.DecideManyAsync(2, "later"));
+        await old["a"].Register<string>("lamp").WriteAsync("on");
+        await old.StopAsync("a");
+
+        await using var recovered = Simulated.Create();
+        var refused = await Assert.ThrowsAsync<InvalidDataException>(() => recovered.RecoverAsync(old.DirectoryOf("a"), "a"));
+        Assert.Contains("add --partial", refused.Message, StringComparison.Ordinal);
+        await recovered.RecoverAndReportAsync(old.DirectoryOf("a"), "a", isPartial: true);
+        await recovered.Start("a").ReadyAsync();
+
+        Assert.Null(await recovered["a"].ReadDecisionAsync("order/1"));
+        await recovered.AssertDecidedAsync("a", [.. names.Except(["order/1"])]);
+        Assert.Equal("on", (await recovered["a"].Register<string>("lamp").ReadAsync())?.Value);
+        await recovered["a"].BackupAsync(Stream.Null);
+    });
+
     private static string Describe(RegisterItem item) => $"{item.Key} {item.Version} {Convert.ToHexString(item.Value.Span)}";
 
     // The node has received all writes and decisions.

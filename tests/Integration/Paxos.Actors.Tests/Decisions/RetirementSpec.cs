@@ -201,6 +201,8 @@ public sealed class RetirementSpec
         await cluster.RepairedAsync("a");
         await cluster["a"].BackupAsync(Stream.Null);
         await SweptAsync(cluster, rows: 39);
+        await cluster.AssertDecidedAsync("a", [.. Names.Except([Names[2]])]);
+        await Assert.ThrowsAsync<DecisionRetiredException>(() => cluster["a"].ReadDecisionAsync(Names[2]));
     });
 
     [Fact]

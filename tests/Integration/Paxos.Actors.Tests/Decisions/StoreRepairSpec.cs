@@ -142,7 +142,7 @@ public sealed class StoreRepairSpec
         await cluster.StoresHaveAsync(40, "a", "b", "c");
         await cluster.SetFreeSpaceAsync("c", mebibytes: 512);
         cluster.AlterStore("c", "DELETE FROM buckets");
-        await cluster.NoticedAsync("c", "Free some space, or replace the node");
+        await cluster.NoticedAsync("c", "Free some space. You can also replace the node, but only while a majority serves");
         await cluster.AssertDecidedAsync("c", names);
         Assert.Equal("blue", await cluster["c"].DecideAsync("color", "blue"));
 

@@ -1,7 +1,10 @@
 using LinqToDB;
 using Microsoft.Data.Sqlite;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Offline;
 using Paxos.Actors.Storage;
+using Paxos.Actors.Tests.Healing;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 
@@ -97,6 +100,52 @@ public sealed class OutsideSqliteSpec : IDisposable
 
         Assert.Contains(file, refusal.Message);
     }
+
+    [UnixFact]
+    [Trait("Tier", "ci")]
+    public async Task The_backup_of_a_sole_node_whose_file_was_deleted_has_all_data()
+    {
+        await using (var node = await AppNode.StartAsync(directory["a"], Settings))
+        {
+            await node.Paxos.DecideAsync("color", "blue");
+            File.Delete(directory["app.db"]);
+            await node.HasNoticeAsync("Otherwise, stop the clients before the backup, and restore it");
+            await node.Paxos.Register<string>("lamp").WriteAsync("on");
+            await using var file = File.Create(directory["backup"]);
+            await node.Paxos.BackupAsync(file);
+        }
+
+        await PaxosBackup.RestoreAsync(directory["backup"], directory["new"], new("a"));
+        await using var restored = await AppNode.StartAsync(directory["new"], "");
+
+        Assert.Equal("blue", await restored.Paxos.DecideAsync("color", "red"));
+        Assert.Equal("on", (await restored.Paxos.Register<string>("lamp").ReadAsync())?.Value);
+    }
+
+    [UnixFact]
+    [Trait("Tier", "ci")]
+    public Task A_node_whose_file_was_deleted_is_replaced_without_a_loss() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create(SpecJournal.Sqlite);
+        cluster.Start("a");
+        cluster.Start("b");
+        cluster.Start("c", $"paxos.sqlite-journal.connection-string = {PluginSection.Quoted(Connection)}");
+        await cluster.ReadyAsync();
+        var names = await cluster.DecideManyAsync(3);
+        File.Delete(directory["app.db"]);
+        await cluster.NoticedAsync("c", "Replace the node only while a majority serves without it");
+        await cluster["c"].Register<string>("lamp").WriteAsync("on");
+
+        await cluster["c"].BackupAsync(Stream.Null);
+        await cluster.StopAsync("c");
+        Directory.Move(cluster.DirectoryOf("c"), $"{cluster.DirectoryOf("c")}-old");
+        cluster.Start("c", Simulated.Joins);
+        await Eventually.SucceedsAsync(() => cluster["a"].Members.ReplaceAsync(new("c")));
+        await cluster.HasAsync("abc/");
+
+        await cluster.AssertDecidedAsync("c", names);
+        Assert.Equal("on", (await cluster["c"].Register<string>("lamp").ReadAsync())?.Value);
+    });
 
     private object? Ask(string sql)
     {
