@@ -80,7 +80,7 @@ internal sealed class FormationReport(
         if (clusters.WithOtherGenesis.Count > 0)
         {
             return $"Node {clusters.WithOtherGenesis.First()} began to found the cluster without this data directory. Start all founders, with the same list "
-                + "of founders. If none of them was ever ready, stop all nodes, empty their data directories, and start them again.";
+                + "of founders. If none of them was ever ready, stop all nodes, move their data directories aside, and start them again.";
         }
         return Describe(node.Settings.Members.Keys.Where(founder => senders.All.All(sender => sender.Member.Id != founder))) is { Length: > 0 } missing
             ? $"No member answers, and a new cluster needs every founder. Waiting for {missing}.{Discovered()} If the cluster has existed "
@@ -110,11 +110,13 @@ internal sealed class FormationReport(
     private string? LostMajority(Configuration members)
     {
         var wiped = members.Voters.Where(voter => !senders.Contains(voter) && senders.All.Any(sender => sender.IsEmpty && sender.Member.Id == voter.Id)).ToList();
+        var survivors = members.Voters.Except(wiped).Select(voter => $"voter {voter.Id}").DefaultIfEmpty("a learner");
         return node.Board.Peers.HasJustStarted || wiped.Count == 0 || members.HasQuorum(voter => !wiped.Contains(voter))
             ? null
             : $"These voters have come back with empty data directories: {string.Join(", ", wiped.Select(voter => voter.Id))}. The others are no "
                 + "quorum, so the cluster cannot heal. Put the old directories back. If they are lost, run 'paxos recover' with the directory "
-                + $"of {string.Join(" or ", members.Voters.Except(wiped).Select(voter => $"voter {voter.Id}").DefaultIfEmpty("a learner"))}, or restore a backup.";
+                + $"of {string.Join(" or ", survivors)}. You can also restore a backup, but that loses all writes and decisions since "
+                + "the backup.";
     }
 
     private string WaitingForOthers() => Describe(formation.WaitingFor) is { Length: > 0 } others ? $"Waiting for {others}." : "Writing the members to the journal.";

@@ -1,5 +1,6 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Monitoring;
+using Paxos.Actors.Wire;
 using Paxos.TestKit.Clusters;
 using static Paxos.Actors.Tests.Healing.HealingCluster;
 
@@ -80,6 +81,68 @@ public sealed class HealingSpec
         cluster.Start("c");
         await cluster.HasAsync("abc/");
         Assert.Equal("on", (await cluster["a"].Register<string>("lamp").ReadAsync())!.Value);
+    });
+
+    [Fact]
+    public Task Two_nodes_that_have_started_empty_serve_all_data_with_their_old_directories() => VirtualTime.RunAsync(async () =>
+    {
+        string[] unmounted = ["a", "b"];
+        await using var cluster = await Simulated.StartAsync(Heals);
+        await cluster.StopAsync("c");
+        await cluster["a"].Register<string>("lamp").WriteAsync("on");
+        var names = await cluster.DecideManyAsync(3);
+        await Task.WhenAll(unmounted.Select(cluster.CrashAsync));
+        foreach (var node in unmounted)
+            Directory.Move(cluster.DirectoryOf(node), $"{cluster.DirectoryOf(node)}-old");
+        foreach (var node in cluster.Names)
+            cluster.Start(node);
+        await OutwaitAsync();
+        Assert.All(cluster.Names, node => Assert.Contains("Put the old directories back", cluster[node].Status.Missing));
+        Assert.Contains("restore a backup, but that loses all writes", cluster["c"].Status.Missing);
+
+        foreach (var node in unmounted)
+        {
+            await cluster.StopAsync(node);
+            cluster.Wipe(node);
+            Directory.Move($"{cluster.DirectoryOf(node)}-old", cluster.DirectoryOf(node));
+        }
+        foreach (var node in unmounted)
+            cluster.Start(node);
+
+        await cluster.HasAsync("abc/");
+        Assert.Equal("on", (await cluster["c"].Register<string>("lamp").ReadAsync())?.Value);
+        await cluster.AssertDecidedAsync("c", names);
+    });
+
+    [Theory]
+    [InlineData("", "move all their data directories aside and start them again with --bootstrap")]
+    [InlineData(Heals, "move their data directories aside, and start them again")]
+    public Task Founders_that_were_never_ready_can_begin_again(string mode, string advice) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create(mode);
+        // Only a and b hold the genesis, which names the first directory of c.
+        var agreement = cluster.Network.Lose(it => $"{it.To.Id}" == "c" && it.Message is Heartbeat { Hello.Genesis: not null });
+        foreach (var node in cluster.Names)
+            cluster.Start(node);
+        await OutwaitAsync();
+        Assert.NotEqual(0, agreement.Fired);
+        await cluster.WipeAsync("c");
+        agreement.Stop();
+        await cluster.SaysAsync("c", advice);
+        // The old directories hold nothing that was acknowledged.
+        foreach (var node in cluster.Names)
+            await Assert.ThrowsAsync<NotAppliedException>(() => cluster[node].DecideAsync("color", "red"));
+
+        await Task.WhenAll(cluster.Names.Select(cluster.StopAsync));
+        foreach (var node in cluster.Names)
+        {
+            Directory.Move(cluster.DirectoryOf(node), $"{cluster.DirectoryOf(node)}-old");
+            cluster.Start(node);
+        }
+
+        await cluster.HasAsync("abc/");
+        Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
+        Assert.Equal("blue", await cluster["c"].DecideAsync("color", "red"));
     });
 
     [Fact]
