@@ -38,4 +38,48 @@ public sealed class RestoredHashSpec
             await Tally.AddAsync(cluster["b"]);
         }
     });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Tier", "ci")]
+    public Task A_recovery_from_the_kept_snapshot_loses_at_most_the_later_commands(bool isCompacted) => VirtualTime.RunAsync(async () =>
+    {
+        using var copy = new TemporaryDirectory();
+        await using var old = await Simulated.StartAsync(Compacts, nodes: 1, Tally.Release("Restore loses data"));
+        await AddAsync(old, 100);
+        await (await old.RestartAsync("a")).ReadyAsync();
+        await old.NoticedAsync("a", "another hash than before");
+        var damaged = await Tally.ReadAsync(old["a"]);
+        Assert.True(damaged < 100);
+        await AddAsync(old, isCompacted ? 100 : 0);
+        await old["a"].Register<string>("lamp").WriteAsync("on");
+        var names = await old.DecideManyAsync(3);
+
+        await old.StopAsync("a");
+        Folders.Copy(old.DirectoryOf("a"), copy.Path);
+        var kept = Assert.Single(Directory.GetFiles(copy["snapshots"], "*.kept"));
+        Array.ForEach(Directory.GetFiles(copy["snapshots"], "tally-*.snapshot"), File.Delete);
+        File.Move(kept, Path.ChangeExtension(kept, null));
+        await using var next = Simulated.Create(Compacts, nodes: 1, Tally.Release());
+        if (isCompacted)
+            Assert.Contains("--partial", (await Assert.ThrowsAsync<InvalidDataException>(() => next.RecoverAsync(copy.Path, "a"))).Message);
+        await next.RecoverAndReportAsync(copy.Path, "a", isPartial: isCompacted);
+        await next.Start("a").ReadyAsync();
+
+        var tally = await Tally.ReadAsync(next["a"]);
+        // The defect has halved the snapshot's tally, and the replay has added the rest of the 100 commands.
+        if (isCompacted)
+            Assert.Equal(damaged, (tally / 2) + (100 - tally));
+        else
+            Assert.Equal(100UL, tally);
+        Assert.Equal("on", (await next["a"].Register<string>("lamp").ReadAsync())?.Value);
+        await next.AssertDecidedAsync("a", names);
+    });
+
+    private static async Task AddAsync(SimulatedCluster cluster, int count)
+    {
+        for (var i = 0; i < count; i++)
+            await Tally.AddAsync(cluster["a"]);
+    }
 }
