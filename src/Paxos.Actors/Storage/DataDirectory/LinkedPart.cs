@@ -33,8 +33,11 @@ internal sealed class LinkedPart
     public string Name { get; }
 
     public string WayOut =>
-        $"If this directory is a copy, replace the link {link} with a copy of its target, made while the node is stopped. If it is meant "
-        + $"to replace the other directory, stop the node, and rename the file '{DataDirectory.IdentityName}' there.";
+        "If this directory is a copy, stop the node, and copy its directory again, because an earlier copy lacks the later writes. "
+        + $"Then replace the link {link} with a copy of its target"
+        + (Directory.Exists(target) ? ". " : $", and copy {target}-wal to {link}-wal if it exists. ")
+        + "If the new copy is meant to replace the other directory, keep the link instead, and rename the file "
+        + $"'{DataDirectory.IdentityName}' in the other directory.";
 
     /// <summary>Leaves out links that lead nowhere.</summary>
     public static List<LinkedPart> In(string directory) =>

@@ -116,6 +116,77 @@ public sealed class LinkedDirectorySpec : IDisposable
         await HasAsync(cluster, 2);
     });
 
+    [UnixTheory]
+    [InlineData(DataDirectory.Segments, false)]
+    [InlineData(DataDirectory.Snapshots, false)]
+    [InlineData(DataDirectory.JournalName, false)]
+    [InlineData(DataDirectory.JournalName, true)]
+    [InlineData(DataDirectory.StoreName, false)]
+    [InlineData(DataDirectory.StoreName, true)]
+    [Trait("Tier", "ci")]
+    public Task A_copy_that_gets_the_target_of_its_link_has_all_data(string part, bool crashes) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await StartAsync(part);
+        var (original, link) = (cluster.DirectoryOf("a"), Path.Combine(Copy, part));
+        var (advice, names) = await CopyAgainAsync(cluster, crashes);
+        Assert.Contains($"replace the link {link} with a copy of its target", advice);
+
+        var target = RealPath.Of(link);
+        File.Delete(link);
+        Run("cp", "-a", target, link);
+        if (File.Exists($"{target}-wal"))
+        {
+            Assert.Contains($"copy {target}-wal to {link}-wal", advice);
+            File.Copy($"{target}-wal", $"{link}-wal");
+        }
+        Open(Copy).Dispose();
+
+        Directory.Move(target, $"{target}-gone");
+        cluster.Wipe("a");
+        Directory.Move(Copy, original);
+        cluster.Start("a");
+        await HasAsync(cluster, 3);
+        await cluster.AssertDecidedAsync("a", names);
+    });
+
+    [UnixTheory]
+    [InlineData(DataDirectory.Segments)]
+    [InlineData(DataDirectory.JournalName)]
+    [Trait("Tier", "ci")]
+    public Task A_new_copy_replaces_the_directory_whose_identity_was_renamed(string part) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await StartAsync(part);
+        var original = cluster.DirectoryOf("a");
+        var (advice, names) = await CopyAgainAsync(cluster, crashes: false);
+        Assert.Contains("keep the link instead, and rename the file 'identity' in the other directory", advice);
+
+        File.Move(Path.Combine(original, DataDirectory.IdentityName), Path.Combine(original, "identity-old"));
+        Open(Copy).Dispose();
+
+        // The simulated node has a fixed path.
+        Directory.Move(original, $"{original}-gone");
+        Directory.Move(Copy, original);
+        cluster.Start("a");
+        await HasAsync(cluster, 3);
+        await cluster.AssertDecidedAsync("a", names);
+    });
+
+    // The first copy is refused, and lacks the returned decisions and the count 3.
+    private async Task<(string Advice, List<string> Names)> CopyAgainAsync(SimulatedCluster cluster, bool crashes)
+    {
+        Run("cp", "-a", cluster.DirectoryOf("a"), Copy);
+        var advice = Refusal(() => Open(Copy));
+        Assert.Contains("stop the node, and copy its directory again", advice);
+        var names = await cluster.DecideManyAsync(3);
+        await cluster.StoresHaveAsync(3, "a");
+        await cluster["a"].Register<int>("count").WriteAsync(3);
+        await (crashes ? cluster.CrashAsync("a") : cluster.StopAsync("a"));
+        Directory.Move(Copy, temporary["first"]);
+        Run("cp", "-a", cluster.DirectoryOf("a"), Copy);
+        Assert.Contains("belongs to the data directory", Refusal(() => Open(Copy)));
+        return (advice, names);
+    }
+
     private Task IsRefusedAsync(string part) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync(part);
