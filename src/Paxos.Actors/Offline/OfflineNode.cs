@@ -332,7 +332,7 @@ internal sealed class OfflineNode : IDisposable
         {
             Add(
                 $"The file {Path.Combine(directory, AssumedSettingsFile.Name)} is damaged",
-                WayOut,
+                AssumedSettingsFile.WayOut,
                 "some writes from before log rules 10, unless the new node starts with the settings of that time");
         }
     }

@@ -14,6 +14,10 @@ internal sealed class AssumedSettingsFile(string directory, DurableFile files)
 {
     public const string Name = "assumed-settings";
 
+    // Another node's file may have other values, with which a replay loses acknowledged writes.
+    public const string WayOut =
+        "Restore it as it was when the node last ran, or copy it from a member whose settings were not changed with the upgrade.";
+
     private readonly string path = Path.Combine(directory, Name);
 
     // The line of the first group also stands for all groups whose state machine has no settings. Only the formation writes this field.
@@ -37,7 +41,7 @@ internal sealed class AssumedSettingsFile(string directory, DurableFile files)
         var bytes = File.ReadAllBytes(path);
         groups = Decode(bytes) ?? throw new PaxosConfigurationException(
             $"The file {path} is damaged: its checksum does not match. It holds the settings with which older log entries are applied. "
-            + "Copy it from another member of this cluster. If no member has it, move it away, and start the node with the settings of "
+            + $"{WayOut} If no such member has it, move it away, and start the node with the settings of "
             + "paxos.log and paxos.zookeeper that the cluster had before its upgrade.");
         Content = new Value(bytes);
     }

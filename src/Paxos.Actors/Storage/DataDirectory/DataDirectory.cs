@@ -118,9 +118,12 @@ internal sealed class DataDirectory : IDisposable
     ];
 
     /// <summary>Returns the remedy for damage to one of the small files.</summary>
-    public static string WayOutFor(string file) => Path.GetFileName(file) == IdentityName
-        ? "The node writes it again."
-        : "Restore it from any copy, or copy it from another node of this cluster.";
+    public static string WayOutFor(string file) => Path.GetFileName(file) switch
+    {
+        IdentityName => "The node writes it again.",
+        AssumedSettingsFile.Name => AssumedSettingsFile.WayOut,
+        _ => "Restore it from any copy, or copy it from another node of this cluster.",
+    };
 
     /// <summary>Writes the identity again. Returns false for another file, which the node does not have in memory.</summary>
     public bool TryRepair(string file)

@@ -125,6 +125,7 @@ public sealed class ChangedSettingsSpec
             Assert.Contains("before log rules 10", Assert.Single(offline.Problems).Loses, StringComparison.Ordinal);
         var refused = Assert.Throws<PaxosConfigurationException>(() => cluster.Start("c"));
         Assert.Contains("assumed-settings is damaged", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("from a member whose settings were not changed with the upgrade", refused.Message, StringComparison.Ordinal);
 
         File.Copy(FileOf(cluster, "b"), FileOf(cluster, "c"), overwrite: true);
         cluster.Start("c", ShortSessions);
