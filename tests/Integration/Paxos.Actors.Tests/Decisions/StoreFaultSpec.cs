@@ -30,6 +30,8 @@ public sealed class StoreFaultSpec
         await cluster.StoresHaveAsync(40, "a", "b");
         await Task.WhenAll(cluster.StopAsync("a"), cluster.StopAsync("b"));
         File.Copy(cluster.StoreOf("a"), folder["foreign"]);
+        var intact = ((string[])[cluster.StoreOf("b"), $"{cluster.StoreOf("b")}-wal"]).Where(File.Exists)
+            .ToDictionary(file => file, File.ReadAllBytes);
         if (damage is "missing")
             File.Delete(cluster.StoreOf("b"));
         else if (damage is "older" or "foreign")
@@ -52,8 +54,21 @@ public sealed class StoreFaultSpec
         Assert.Equal((NodeState.Failed, 0), (cluster["b"].Status.State, promises.Fired));
         Assert.Contains($"{cluster.StoreOf("b")} is damaged", cluster["b"].Status.Reason, StringComparison.Ordinal);
         Assert.Contains(reason, cluster["b"].Status.Reason, StringComparison.Ordinal);
+        Assert.Contains("exactly as it was when the node last ran", cluster["b"].Status.Reason, StringComparison.Ordinal);
         await cluster.Start("a").ReadyAsync();
         await cluster.AssertDecidedAsync("c", names);
+
+        // With the restored file, b has all values, and is half of a quorum again.
+        await Task.WhenAll(cluster.Up.Select(cluster.StopAsync));
+        foreach (var (file, bytes) in intact)
+            File.WriteAllBytes(file, bytes);
+        using (var offline = OfflineNode.Open(cluster.DirectoryOf("b"), Directory.CreateDirectory(folder["scratch"]).FullName))
+            Assert.Equal(names, offline.Decisions!.Read().Select(decision => decision.Value).Order(StringComparer.Ordinal));
+        cluster.Start("b");
+        cluster.Start("c");
+        await cluster.ReadyAsync();
+        await cluster.AssertDecidedAsync("b", names);
+        Assert.Equal("blue", await cluster["b"].DecideAsync("color", "blue"));
     });
 
     [Theory]

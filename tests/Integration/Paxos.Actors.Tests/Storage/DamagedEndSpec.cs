@@ -26,6 +26,7 @@ public sealed class DamagedEndSpec
         await (end == "stop" ? cluster.StopAsync("a") : cluster.CrashAsync("a"));
         if (end != "crash")
             Assert.False(LoseAllOfTheEndFile(cluster));
+        var intact = Directory.GetFiles(Folder(cluster)).ToDictionary(path => path, File.ReadAllBytes);
         var file = ZeroLastFrame(cluster);
 
         for (var start = 0; start < 2; start++)
@@ -33,7 +34,12 @@ public sealed class DamagedEndSpec
             var refusal = Assert.Throws<PaxosConfigurationException>(() => cluster.Start("a")).Message;
             Assert.Contains($"{file} is intact only up to", refusal, StringComparison.Ordinal);
             Assert.Contains("paxos members replace", refusal, StringComparison.Ordinal);
+            Assert.Contains("exactly as it was when the node last ran", refusal, StringComparison.Ordinal);
         }
+
+        File.WriteAllBytes(file, intact[file]);
+        await cluster.Start("a").ReadyAsync();
+        Assert.Equal(1, (await cluster["a"].Register<int>("count").ReadAsync())?.Value);
     });
 
     [Fact]

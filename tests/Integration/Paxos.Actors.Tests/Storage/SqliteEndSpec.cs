@@ -35,6 +35,13 @@ public sealed class SqliteEndSpec
             "was durable up to row", (await Assert.ThrowsAsync<InvalidDataException>(() => next.RecoverAsync(directory, "a"))).Message);
         foreach (var use in (Action[])[() => cluster.Start("a"), () => JournalMove.Run(directory, journal != OnSegments, Platform.Real)])
             Assert.Matches("was durable up to row.*paxos members replace", Assert.Throws<PaxosConfigurationException>(use).Message);
+
+        Assert.Contains("exactly as it was", Assert.Throws<PaxosConfigurationException>(() => cluster.Start("a")).Message);
+        files[log][files[log].Length / 2] ^= 1;
+        foreach (var (file, bytes) in files)
+            File.WriteAllBytes(file, bytes);
+        await cluster.Start("a").ReadyAsync();
+        Assert.Equal("blue", await cluster["a"].DecideAsync("color", "red"));
     });
 
     [Fact]
@@ -73,11 +80,16 @@ public sealed class SqliteEndSpec
         var page = (long)cluster.RunSql("a", "SELECT rootpage FROM sqlite_master WHERE name = 'journal_uq'")!;
         var (bytes, key) = (File.ReadAllBytes(JournalOf(cluster)), Encoding.UTF8.GetBytes(id));
         var index = bytes.AsSpan((int)(page - 1) * SqliteFiles.PageBytes, SqliteFiles.PageBytes);
+        var intact = bytes.ToArray();
         index[index.IndexOf(key) + key.Length - 1] ^= 1;
         File.WriteAllBytes(JournalOf(cluster), bytes);
 
         Assert.Equal("ok", cluster.RunSql("a", "PRAGMA quick_check"));
-        Assert.Contains("is damaged", Assert.Throws<PaxosConfigurationException>(() => cluster.Start("a")).Message);
+        Assert.Matches("is damaged.*exactly as it was", Assert.Throws<PaxosConfigurationException>(() => cluster.Start("a")).Message);
+
+        File.WriteAllBytes(JournalOf(cluster), intact);
+        await cluster.Start("a").ReadyAsync();
+        Assert.Equal("blue", await cluster["a"].DecideAsync("color", "red"));
     });
 
     private static string JournalOf(SimulatedCluster cluster) => Path.Combine(cluster.DirectoryOf("a"), DataDirectory.JournalName);
