@@ -45,14 +45,55 @@ public sealed class RejoinSpec
     public Task A_node_follows_a_recovery_only_with_the_setting() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(Heals);
-        await Task.WhenAll(cluster.StopAsync("a"), cluster.StopAsync("b"));
+        var old = cluster["c"].Status.Incarnation;
+        await cluster["c"].Register<string>("lamp").WriteAsync("on");
+        await cluster.AllAppliedAsync();
+        await cluster.StopAsync("b");
+        await cluster["c"].Register<string>("late").WriteAsync("only on a and c");
+        await cluster.StopAsync("a");
         cluster.Wipe("a");
         await cluster.RecoverAsync(cluster.DirectoryOf("b"), "a");
         cluster.Start("a");
         await StaysOutAsync(cluster);
+        await cluster.SaysAsync("c", "paxos.healing.rejoin-after-restore = on, it soon sets its data aside");
         await (await cluster.RestartAsync("c", more: "paxos.healing.rejoin-after-restore = on")).WhenQuarantined;
         await cluster.RestartAsync("c");
         await cluster.HasAsync("a/c");
+        Assert.Equal("on", (await cluster["c"].Register<string>("lamp").ReadAsync())?.Value);
+        Assert.Null(await cluster["c"].Register<string>("late").ReadAsync());
+
+        // The write that the recovery has lost is still in the data that c has set aside.
+        await using var trial = Simulated.Create();
+        await trial.RecoverAsync(Path.Combine(cluster.DirectoryOf("c"), $"replaced-{old}"), "a");
+        await trial.Start("a").ReadyAsync();
+        Assert.Equal("only on a and c", (await trial["a"].Register<string>("late").ReadAsync())?.Value);
+    });
+
+    [Fact]
+    public Task A_node_whose_damaged_marker_is_deleted_joins_again_and_keeps_its_old_data() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Heals);
+        await cluster["c"].Register<string>("lamp").WriteAsync("on");
+        var old = cluster["c"].Status.Incarnation;
+        await UnmountAsync(cluster);
+        await ReplaceAndMountAsync(cluster);
+        await cluster["c"].WhenQuarantined;
+        await cluster.CrashAsync("c");
+        var marker = Path.Combine(cluster.DirectoryOf("c"), "set-aside");
+        Assert.True(File.Exists(marker));
+        File.WriteAllText(marker, "damaged");
+        Assert.Contains($"{marker} is damaged. Delete it.", Assert.ThrowsAny<Exception>(() => cluster.Start("c")).Message);
+
+        File.Delete(marker);
+        await cluster.Start("c").WhenQuarantined;
+        await cluster.RestartAsync("c");
+
+        await cluster.HasAsync("abc/");
+        Assert.Equal("on", (await cluster["c"].Register<string>("lamp").ReadAsync())?.Value);
+        await using var trial = Simulated.Create();
+        await trial.RecoverAsync(Path.Combine(cluster.DirectoryOf("c"), $"replaced-{old}"), "a");
+        await trial.Start("a").ReadyAsync();
+        Assert.Equal("on", (await trial["a"].Register<string>("lamp").ReadAsync())?.Value);
     });
 
     private static async Task UnmountAsync(SimulatedCluster cluster)
