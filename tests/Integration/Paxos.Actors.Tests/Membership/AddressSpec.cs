@@ -89,6 +89,55 @@ public sealed class AddressSpec : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_member_whose_place_a_copy_has_taken_is_replaced_without_a_loss()
+    {
+        var ports = FreePorts.Take(5);
+        string[] first = [At("a", ports[0]), At("b", ports[1]), At("c", ports[2])];
+        var (a, b, real) = (Start("a", first), Start("b", first), Start("c", first));
+        await ReadyAsync(a, b, real);
+        await Eventually.SucceedsAsync(() => real.Register<string>("lamp").WriteAsync("on"));
+        await CloseAsync(real);
+        Directory.Move(directory["c"], directory["real"]);
+        Folders.Copy(directory["real"], directory["c"]);
+        var copy = Start("c", first[0], first[1], At("c", ports[3]));
+        await Eventually.HoldsAsync(() => Knows(a, "c", ports[3]) && copy.Status.IsReady, () => Describe(a, copy));
+        await Eventually.SucceedsAsync(() => copy.DecideAsync("color", "rehearsed"));
+
+        await CloseAsync(copy);
+        Directory.Move(directory["c"], directory["copy"]);
+        var next = StartWith(Simulated.Joins, "c", [first[0], first[1], At("c", ports[4])]);
+        await ChangeAsync(() => a.Members.ReplaceAsync("c"), a, next);
+        await Eventually.HoldsAsync(() => Knows(a, "c", ports[4]) && next.Status.IsReady, () => Describe(a, next));
+
+        Assert.Equal("on", (await Eventually.SucceedsAsync(() => next.Register<string>("lamp").ReadAsync()))?.Value);
+        Assert.Equal("rehearsed", await Eventually.SucceedsAsync(() => next.DecideAsync("color", "red")));
+    }
+
+    [Fact]
+    public async Task Without_its_mark_a_single_node_keeps_its_data_at_another_address_and_gets_a_member()
+    {
+        var ports = FreePorts.Take(4);
+        var single = StartWith("paxos.single-node = on", "a", [At("a", ports[0])]);
+        await ReadyAsync(single);
+        await single.Register<string>("lamp").WriteAsync("on");
+        await single.DecideAsync("color", "blue");
+        await CloseAsync(single);
+        var mark = Path.Combine(directory["a"], "single-node");
+        var refused = Assert.Throws<PaxosConfigurationException>(() => Start("a", At("a", ports[1]), At("b", ports[3])));
+        Assert.Contains($"with 'paxos members add', delete the file {mark}", refused.Message, StringComparison.Ordinal);
+        await StopAsync("a");
+
+        File.Delete(mark);
+        string[] members = [At("a", ports[2]), At("b", ports[3])];
+        var (a, b) = (Start("a", members), StartWith(Simulated.Joins, "b", members));
+        await ChangeAsync(() => a.Members.AddAsync("b"), a, b);
+        await ReadyAsync(a, b);
+
+        Assert.Equal("on", (await Eventually.SucceedsAsync(() => b.Register<string>("lamp").ReadAsync()))?.Value);
+        Assert.Equal("blue", await Eventually.SucceedsAsync(() => b.DecideAsync("color", "red")));
+    }
+
+    [Fact]
     public async Task A_node_that_other_machines_reach_needs_TLS_or_a_permission()
     {
         var ports = FreePorts.Take(2);
@@ -116,20 +165,32 @@ public sealed class AddressSpec : IAsyncLifetime, IDisposable
 
     private Task StopAsync(params IEnumerable<string> ids) => Task.WhenAll(ids.Select(id => systems[id].Terminate()));
 
+    private async Task CloseAsync(PaxosExtension node)
+    {
+        await StopAsync($"{node.Settings.Node}");
+        await Eventually.HoldsAsync(() => node.HasClosedDirectory, () => "the directory stays open");
+    }
+
+    // A change is refused until the members have heard the new node.
+    private Task ChangeAsync(Func<Task> change, params PaxosExtension[] nodes) =>
+        Eventually.HoldsAsync(async () => await Record.ExceptionAsync(change) is null or OutcomeUnknownException, () => Describe(nodes));
+
     private Task ReadyAsync(params PaxosExtension[] nodes) => Eventually.HoldsAsync(() => nodes.All(node => node.Status.IsReady), () => Describe(nodes));
 
     private string Describe(params IEnumerable<PaxosExtension> nodes) => string.Join(
         '\n', [.. nodes.Select(node => $"{node.Settings.Node}: {node.Status.Missing}"), .. logged.OrderBy(entry => entry.Timestamp).Select(entry => $"{entry}")]);
 
     /// <param name="members">Each as <c>ID=HOST:PORT</c>.</param>
-    private PaxosExtension Start(string id, params IEnumerable<string> members)
+    private PaxosExtension Start(string id, params IEnumerable<string> members) => StartWith("paxos.bootstrap = on", id, members);
+
+    private PaxosExtension StartWith(string mode, string id, IEnumerable<string> members)
     {
         var address = members.First(member => member.StartsWith($"{id}=", StringComparison.Ordinal))[(id.Length + 1)..];
         var colon = address.LastIndexOf(':');
         return PaxosExtension.For(System(id, "paxos", $$"""
             akka.remote.dot-netty.tcp { hostname = "{{address[..colon].Trim('[', ']')}}", port = {{address[(colon + 1)..]}} }
             paxos.node = {{id}}
-            paxos.bootstrap = on
+            {{mode}}
             paxos.data-dir = "{{HoconPath.Of(directory[id])}}"
             {{string.Join('\n', members.Select(member => $"paxos.members.{member.Replace("=", ".address = \"", StringComparison.Ordinal)}\""))}}
             """));
