@@ -1,6 +1,5 @@
 using Paxos.Node.Http;
 using Paxos.Node.Tests.Http;
-using Paxos.Node.Tests.Processes;
 
 namespace Paxos.Node.Tests;
 

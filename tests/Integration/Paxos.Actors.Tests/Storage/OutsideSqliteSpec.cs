@@ -1,7 +1,6 @@
 using LinqToDB;
 using Microsoft.Data.Sqlite;
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Offline;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Tests.Healing;
 using Paxos.TestKit.Clusters;
