@@ -21,7 +21,9 @@ internal sealed class DifferingState
 
     private readonly LogContext log;
     private readonly Replica replica;
+    private readonly Action wake;
     private readonly ILoggingAdapter logger;
+    private readonly Lock gate = new();
     private readonly DurableFile files = new();
 
     // The slot of the newest difference. It is also set if the disk has refused the file.
@@ -32,9 +34,14 @@ internal sealed class DifferingState
     // The state that an earlier process has saved, until the replica has reached its slot with the same digest.
     private (ulong Slot, ulong? Digest)? unmatched;
 
-    public DifferingState(LogContext log, Replica replica, ILoggingAdapter logger)
+    // A state that is being saved in the background. The gate orders that write with those of the learner.
+    private Task saving = Task.CompletedTask;
+    private bool isSavingWanted;
+
+    /// <param name="wake">Causes a step of the learner. Any thread may call it.</param>
+    public DifferingState(LogContext log, Replica replica, Action wake, ILoggingAdapter logger)
     {
-        (this.log, this.replica, this.logger) = (log, replica, logger);
+        (this.log, this.replica, this.wake, this.logger) = (log, replica, wake, logger);
         CleanUp.Try(Snapshots.RestoreDirectory);
         since = Snapshots.Beside(Differs) is [var (slot, _), ..] ? slot : null;
         if (Saved() is (var saved, { } path))
@@ -44,20 +51,32 @@ internal sealed class DifferingState
 
     private SnapshotFiles Snapshots => log.Snapshots;
 
-    /// <summary>Another replica differs. This one still serves, so it only leaves an empty file.</summary>
-    public void OnDisagreement()
+    /// <summary>Another replica differs. This one still serves, so it saves its state in the background.</summary>
+    /// <param name="isOnlyInState">True: no result depends on the difference yet, so an empty file is enough.</param>
+    public void OnDisagreement(bool isOnlyInState)
     {
-        if (since is not null)
-            return;
-        since = replica.AppliedSlot;
-        TryToRemember(() => files.Replace(Snapshots.PathOf(replica.AppliedSlot) + Differs, []));
+        Mark();
+        if (!isOnlyInState && saving.IsCompleted)
+            TryToRemember(SaveInBackground);
     }
 
     /// <summary>The replica stops. The file gets its state, because after a restart its log may not lead up to this slot.</summary>
     public void OnDiverged()
     {
-        OnDisagreement();
+        Mark();
         TryToRemember(() => Save());
+    }
+
+    /// <summary>The replica's own snapshot of this slot is durable. It continues a saved state that the replica has matched.</summary>
+    public void OnOwnSnapshot(ulong slot)
+    {
+        if (since is null || unmatched is not null || !saving.IsCompleted)
+            return;
+        TryToRemember(() =>
+        {
+            if (Saved() is (var saved, { } path) && saved <= slot)
+                files.Replace(path, []);
+        });
     }
 
     /// <summary>Call this after each step of the learner, before its effects.</summary>
@@ -66,6 +85,8 @@ internal sealed class DifferingState
     {
         if (unmatched is (var slot, { } digest) && replica.RecentDigestAt(slot) == digest)
             unmatched = null;
+        if (!saving.IsCompleted)
+            return;
         if (confirmed > lastConfirmed && confirmed >= since)
             CleanUp.Try(OnConfirmed);
         lastConfirmed = confirmed;
@@ -90,6 +111,32 @@ internal sealed class DifferingState
         }
     }
 
+    private void Mark()
+    {
+        if (since is not null)
+            return;
+        since = replica.AppliedSlot;
+        TryToRemember(() => files.Replace(Snapshots.PathOf(replica.AppliedSlot) + Differs, []));
+    }
+
+    private void SaveInBackground()
+    {
+        if (Saved().Path is not null)
+            return;
+        var (slot, view) = (replica.AppliedSlot, replica.Freeze());
+        (since, isSavingWanted) = (Math.Max(since ?? 0, slot), true);
+        saving = log.Group.Node.Platform.WriteInBackground(() =>
+        {
+            lock (gate)
+            {
+                if (isSavingWanted)
+                    TryToRemember(() => Snapshots.WriteBeside(slot, Differs, view));
+                return 0;
+            }
+        });
+        saving.ConfigureAwait(false).GetAwaiter().OnCompleted(wake);
+    }
+
     // Beside an earlier state, the file keeps its name until the operator has made room.
     private void OnConfirmed()
     {
@@ -110,6 +157,8 @@ internal sealed class DifferingState
     // Returns the file with the replica's own state, or null if it has none.
     private string? Save()
     {
+        lock (gate)
+            isSavingWanted = false;
         var (slot, path) = Saved();
         if (path is null)
             unmatched = null;

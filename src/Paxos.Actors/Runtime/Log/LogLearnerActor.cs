@@ -60,11 +60,11 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         ticks = new TickRequests(node.Self.Id, RequestIds.Unawaited);
         report = new ReplicaReport(log, replica, logger);
         learner = log.Protocol.CreateLearner(node.Self.Id, log.First, replica, log.Options, log.Votes);
-        differing = new DifferingState(log, replica, logger);
+        var self = Self;
+        differing = new DifferingState(log, replica, () => self.Tell(Chore.Memory, ActorRefs.NoSender), logger);
         store = new SnapshotStore(log, differing, Self, logger);
         snapshots = new SnapshotKeeper(learner, replica, store, Serve);
         repair = new SnapshotRepair(log, logger);
-        var self = Self;
         compaction = new LogCompaction(log, learner, logger);
         log.Memory.OnLong = () => self.Tell(Chore.Memory, ActorRefs.NoSender);
         pace = new LearnerPace(node.Board.Memory.Output, effects, self);
@@ -338,7 +338,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 break;
             case Disagreement m:
                 if (m.Nodes.Any(other => other.Slot > digests.ConfirmedSlot))
-                    differing.OnDisagreement();
+                    differing.OnDisagreement(m.IsOnlyInState);
                 report.On(m);
                 break;
             case CommandSkipped m:
@@ -378,6 +378,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             log.Board.Reported.Counts.Snapshots.Add();
             log.Board.Reported.Counts.SnapshotBytes.Add(written.Bytes);
             repair.OnDurable(Math.Max(written.Slot, log.Board.SnapshotSlot));
+            differing.OnOwnSnapshot(written.Slot);
             snapshots.OnWritten(written.Slot, written.Bytes, effects);
             return;
         }

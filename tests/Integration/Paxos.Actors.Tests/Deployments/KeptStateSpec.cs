@@ -126,15 +126,19 @@ public sealed class KeptStateSpec
         Assert.NotEqual(first, Assert.Single(Files(cluster, "a", ".aside")));
     });
 
-    [Fact]
+    [Theory]
+    [InlineData(0)]
+    [InlineData(15)]
     [Trait("Tier", "ci")]
-    public Task A_replica_that_has_differed_from_only_one_other_keeps_its_state_too() => VirtualTime.RunAsync(async () =>
+    public Task A_replica_that_has_differed_from_only_one_other_keeps_its_state_too(int later) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync("paxos");
         await cluster.CrashAsync("c");
         await Eventually.SucceedsAsync(() => cluster.ShopAt("a").ApplyAsync("refund"));
-        await cluster.FillAsync("a", 10);
-        await cluster.UntilAsync(() => Files(cluster, "a", ".differs") is [_], "a notices the difference");
+        await cluster.FillAsync("a", later);
+        await cluster.UntilAsync(() => Files(cluster, "a", ".differs") is [_, ..], "a notices the difference");
+        await cluster.FillAsync("a", later);
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
         await cluster.CrashAsync("a");
         cluster.Start("c");
 
