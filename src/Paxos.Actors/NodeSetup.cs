@@ -124,7 +124,8 @@ internal static class NodeSetup
         };
         var logger = Logging.GetLogger(system, typeof(NodeSetup));
         board.Reported.Notices.Replace(NoticeTopic.Journal, node.Journal.Notices, logger);
-        var closed = directory.KnownGroups().Except(Protocols(settings, setup).Keys);
+        // A restore has no state machines, and only fills the directory.
+        var closed = setup.Succession.IsNone ? directory.KnownGroups().Except(Protocols(settings, setup).Keys) : [];
         board.Reported.Notices.Replace(NoticeTopic.ClosedGroups, [.. closed.Select(NotOpened)], logger);
         // Akka.NET runs the last registered callback first, and does not wait for the others. So this is one callback, registered after the
         // meter's. When it has run, a new actor system may open the directory.
