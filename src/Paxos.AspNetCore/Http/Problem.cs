@@ -46,6 +46,9 @@ internal sealed record Problem(int Status, string Type, string Title, string Det
             ETag = current == 0 ? null : VersionTag.Of(current),
         };
 
+    public static Problem OtherCluster(string own) => new(
+        421, Prefix + "other-cluster", "Other cluster", $"The node belongs to the cluster '{own}', and the request is for another one.");
+
     public static Problem UnknownHost(string host) => new(
         421,
         Prefix + "unknown-host",

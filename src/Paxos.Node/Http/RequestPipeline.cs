@@ -8,11 +8,13 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
     private readonly BrowserGuard browsers = new(setup.Hosts, pages);
     private readonly AccessGuard? access = setup.Users is null ? null : new(setup.Users);
 
+    private string Cluster => field ??= setup.Decisions.Status.Cluster;
+
     /// <summary>Runs before the router, so that the limits and the browser checks apply to every path.</summary>
     public async Task AdmitAsync(HttpContext context, RequestDelegate next)
     {
         Responses.Protect(context);
-        if ((clients.Refuse(context) ?? browsers.Refuse(context.Request)) is { } problem)
+        if ((clients.Refuse(context) ?? browsers.Refuse(context.Request) ?? RefuseForeign(context.Request)) is { } problem)
         {
             await problem.WriteAsync(context);
         }
@@ -33,6 +35,10 @@ internal sealed class RequestPipeline(HttpSetup setup, ClientLimits clients, Nod
         else
             await next(context);
     }
+
+    // This process may have taken over the address since the caller's probe.
+    private Problem? RefuseForeign(HttpRequest request) =>
+        request.Headers.TryGetValue(StatusRoutes.ClusterHeader, out var meant) && meant != Cluster ? Problem.OtherCluster(Cluster) : null;
 
     private async Task AnswerAsync(HttpContext context, RequestDelegate next)
     {

@@ -34,6 +34,16 @@ public sealed class ClusterOptionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_node_refuses_a_request_for_another_cluster_that_comes_without_a_probe()
+    {
+        using var client = new Client.NodeClient { Cluster = "staging" };
+
+        var answer = await client.DecideAsync(new Uri($"{server.Url}"), "color", "blue"u8.ToArray(), CancellationToken.None);
+
+        Assert.Contains("is for another one", Assert.IsType<Client.Answer.Unreachable>(answer).Detail);
+    }
+
+    [Fact]
     public async Task An_empty_name_does_not_turn_the_check_off() =>
         Assert.Contains("is no name of a cluster", (await RunAsync("status", "")).Error);
 

@@ -113,6 +113,7 @@ internal sealed class NodeClient : IDisposable
             if (request.Method != HttpMethod.Get)
                 request.Content ??= new ByteArrayContent([]);
             key = repeats.Prepare(request);
+            NameCluster(request);
             using var response = await http.SendAsync(request, ct);
             answer = await read(response, ct) ?? await ReadProblemAsync(response, isWrite, ct);
         }
@@ -130,6 +131,7 @@ internal sealed class NodeClient : IDisposable
     {
         try
         {
+            NameCluster(request);
             var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
             if (response.StatusCode == HttpStatusCode.OK && response.Content.Headers.ContentType?.MediaType == contentType)
                 return (response, null);
@@ -197,6 +199,12 @@ internal sealed class NodeClient : IDisposable
         }
     }
 
+    private void NameCluster(HttpRequestMessage request)
+    {
+        if (Cluster is not null)
+            request.Headers.Add(StatusRoutes.ClusterHeader, Cluster);
+    }
+
     private string? WhyForeign(string? theirs) => Cluster is null || Cluster == theirs ? null
         : theirs is null ? "the server there does not send the name of its cluster. Upgrade the nodes to release 0.3.0 before you name it"
         : $"the node there belongs to the cluster '{theirs}', and not to '{Cluster}'";
@@ -213,6 +221,8 @@ internal sealed class NodeClient : IDisposable
         return (int)response.StatusCode switch
         {
             503 when problem.Type == Problem.NoLeader && !isWrite => new Answer.Unknown(problem.Detail),
+            421 when response.RequestMessage?.Headers.Contains(StatusRoutes.ClusterHeader) == true =>
+                new Answer.Unreachable(problem.Detail),
             429 or 503 or 507 => new Answer.Refused(problem.Detail),
             >= 500 => new Answer.Unknown(problem.Detail),
             _ when problem.Type is Problem.NotDecided => new Answer.Absent(),

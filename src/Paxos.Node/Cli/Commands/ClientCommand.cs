@@ -10,8 +10,9 @@ namespace Paxos.Node.Commands;
 internal sealed record ClientRun(
     string Name, IReadOnlyList<Uri> Endpoints, bool Json, TlsFiles Tls, string? Token, Terminal Terminal)
 {
-    public const string NobodyThere =
-        "none of --endpoints could be reached. Is a cluster running ('paxos up')? Are these the addresses that it printed?";
+    public string NobodyThere => Cluster is null
+        ? "none of --endpoints could be reached. Is a cluster running ('paxos up')? Are these the addresses that it printed?"
+        : $"none of --endpoints has answered as a node of the cluster '{Cluster}'.";
 
     /// <inheritdoc cref="NodeClient.Cluster"/>
     public string? Cluster { get; init; }

@@ -145,7 +145,7 @@ internal static class LockCommand
             problems.Add($"{answer.Endpoint}: {answer.Problem ?? status?.Reason ?? "the node is starting"}");
         }
         ct.ThrowIfCancellationRequested();
-        throw new UsageException($"{ClientRun.NobodyThere} {string.Join("; ", problems)}");
+        throw new UsageException($"{run.NobodyThere} {string.Join("; ", problems)}");
     }
 
     // Returns null if the lock was not acquired in time.

@@ -36,7 +36,7 @@ internal static class StatusCommand
             return ExitCode.Done;
         if (all.Any(endpoint => endpoint.IsRefused))
             return ExitCode.Refused;
-        await run.Error.WriteLineAsync($"{run.Name}: {ClientRun.NobodyThere}");
+        await run.Error.WriteLineAsync($"{run.Name}: {run.NobodyThere}");
         return ExitCode.Usage;
     }
 }
