@@ -108,6 +108,9 @@ internal sealed class CallRetries(ClientSettings settings, PendingCalls pending,
         {
             route.OnHedgeWon(member, against: slow, now);
             Reroute([route], now, isUrgent: true);
+            // The route may have left that member already, and its calls may still be waiting out the grace.
+            foreach (var waiting in pending.Where(other => other.Route == route && other.SentTo == slow && other.RepeatAt > now))
+                Move(waiting, now);
             RepeatStranded(now);
         }
     }
