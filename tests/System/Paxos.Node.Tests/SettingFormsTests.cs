@@ -92,7 +92,9 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
         (Duration, "", "found-after"),
         (Duration with { With = Heals }, "healing.", "replace-after evict-after stable-after"),
         (Number with { With = Heals }, "healing.", "voters max-learners"),
-        (Text("b"), "", "cluster-role"),
+        (Text("b"), "", "cluster-role client.cluster"),
+        (On, "journal.", "own-table"),
+        (Off, "sqlite-journal.", "auto-initialize"),
         (List("a", "b") with { With = $"{Discovers}\npaxos {{ node = a, address = \"h:1\" }}" }, "", "founders"),
         (Text("config") with { With = Discovers }, "", "discovery.method client.discovery.method"),
         (Text("b") with { With = Discovers }, "", "discovery.service-name discovery.port-name client.discovery.service-name client.discovery.port-name"),
@@ -209,6 +211,7 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
             {
                 "zookeeper" => ZooKeeperOptions.Read(config),
                 "client" => new ClientSettings(client.System, config.GetConfig("paxos.client")),
+                "journal" => OwnTable.IsOn(new PluginSection("paxos.journal", config.GetConfig("paxos.journal"))),
                 "sqlite-journal" => new SqliteJournalSettings(config.GetConfig("paxos.sqlite-journal"), "paxos.sqlite-journal"),
                 "segment-journal" => new SegmentJournalSettings(config.GetConfig("paxos.segment-journal"), "paxos.segment-journal"),
                 "tls" => ReadTls(config),
