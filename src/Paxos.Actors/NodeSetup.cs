@@ -5,7 +5,6 @@ using Paxos.Actors.Leases;
 using Paxos.Actors.Lookups;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
-using Paxos.Actors.Offline;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;

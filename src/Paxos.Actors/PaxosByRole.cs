@@ -16,7 +16,7 @@ public sealed class PaxosByRole : IExtension
             throw SettingReader.Wrong("paxos", "cluster-role", "is not set. Name the role of the nodes that may vote");
         Node = ClusterRole.IsOnlyClient(system.Settings.Config) ? null : PaxosExtension.For(system);
         Client = PaxosClient.For(system);
-        Client.Calls.OwnNode = Node;
+        Client.Calls.OwnNode = Node is null ? null : new(Node.WhyAwaited, Node.ReadyOrStandingByAsync);
     }
 
     /// <summary>

@@ -11,6 +11,9 @@ using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
 
+/// <summary>A node that the readiness of its app waits for.</summary>
+internal sealed record AwaitedNode(Func<string?> Missing, Func<CancellationToken, Task> WaitAsync);
+
 /// <summary>Calls of an app, from any thread, for a cluster of which the app is not a member.</summary>
 internal sealed class ClientCalls
 {
@@ -52,10 +55,10 @@ internal sealed class ClientCalls
     public SessionContext Sessions { get; }
 
     /// <summary>The node of an app with paxos.cluster-role. An orchestrator must see the app as ready only if that node is.</summary>
-    public PaxosExtension? OwnNode { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    public AwaitedNode? OwnNode { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>What the app still needs to be ready, or null.</summary>
-    public string? Missing => OwnNode?.WhyAwaited() ?? cluster.Missing;
+    public string? Missing => OwnNode?.Missing() ?? cluster.Missing;
 
     /// <inheritdoc cref="IMachineCalls.InThisCluster"/>
     public ClientCalls InThisCluster() => new(this);
@@ -65,7 +68,7 @@ internal sealed class ClientCalls
     {
         ThrowIfEnded();
         if (OwnNode is { } node)
-            await node.ReadyOrStandingByAsync(ct).ConfigureAwait(false);
+            await node.WaitAsync(ct).ConfigureAwait(false);
         for (ThrowIfEnded(); cluster.Missing is { } missing; ThrowIfEnded())
         {
             await Task.Delay(ReadyCheckInterval, Sessions.Platform.Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
