@@ -144,7 +144,8 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
                 $"The PostgreSQL database {Database.Name} does not have the schema of the journal. Create it, or correct "
                 + $"{Database.Plugin.Path}.connection-string.");
         }
-        // For the default table, the key is that of release 0.2.0 and earlier. Only there does it keep out a process of such a release.
+        // Release 0.2.0 and earlier lock the schema. The default table keeps that key, so an old and a new process exclude each other.
+        // With any other table, they do not.
         var table = Database.TableName is "journal" ? 0 : XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(Database.TableName));
         return LockClass | (schema ^ table);
     }
@@ -154,7 +155,7 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     // Returns why the table is not this process's, or null.
     private Finding? WaitForLock()
     {
-#pragma warning disable RS0030 // The database runs in real time.
+#pragma warning disable RS0030 // Polls in real time, because the server may need seconds to notice that the last holder has failed.
         for (var since = Stopwatch.GetTimestamp(); ; Thread.Sleep(RetryAfter))
         {
             ObjectDisposedException.ThrowIf(IsDisposed, this);
@@ -198,7 +199,8 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         pluginConnectionString = (isCommitPinned ? pinned : named).ConnectionString;
     }
 
-    // A proxy may ignore the option, or refuse the connection with an error of its own choice. A connection without it has just worked.
+    // A proxy may ignore the option, or refuse the connection with any error. We have just connected without the option, so an error
+    // counts as such a refusal.
     private bool TakesOption(string connectionString)
     {
         try
