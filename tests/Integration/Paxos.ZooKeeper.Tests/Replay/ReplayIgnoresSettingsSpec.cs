@@ -28,6 +28,7 @@ public sealed class ReplayIgnoresSettingsSpec
         ["paxos.log-format"] = "json",
         ["paxos.log.skip-undecodable"] = "[\"default:1000\", \"zookeeper:1000\"]",
         ["paxos.journal-plugin"] = "\"paxos.sqlite-journal\"",
+        ["paxos.client.cluster"] = "other",
         ["paxos.client.contacts"] = "[\"b:1\"]",
         ["paxos.client.system"] = "other",
         ["paxos.client.token"] = "secret",
