@@ -41,7 +41,21 @@ internal sealed record OpenPort(string Name, string Address, string Danger, stri
             Nodes,
             $"{host}:{section.GetString("port")}",
             "act as a node, and read and write everything",
-            "To prevent that, turn on TLS with certificates from 'paxos certificates'.");
+            transport.Flag("enable-ssl")
+                ? RemedyWithTls(isMutual, isTrusting, isInCode: setup is not null)
+                : "To prevent that, turn on TLS with certificates from 'paxos certificates'.");
+    }
+
+    private static string RemedyWithTls(bool isMutual, bool isTrusting, bool isInCode)
+    {
+        List<string> changes = [];
+        if (isTrusting)
+            changes.Add(isInCode ? "SuppressValidation = false" : "suppress-validation = off");
+        if (!isMutual)
+            changes.Add(isInCode ? "RequireMutualAuthentication = true" : "require-mutual-authentication = on");
+        return $"TLS is on, but it does not check the certificates of callers. Set {string.Join(" and ", changes)} in "
+            + $"{(isInCode ? "the SslOptions or the DotNettySslSetup" : "akka.remote.dot-netty.tcp.ssl")}, and use certificates of a CA "
+            + "that all nodes trust, such as those from 'paxos certificates'.";
     }
 
     /// <summary>True if only programs on this machine can reach the host.</summary>
