@@ -1,6 +1,7 @@
 using Akka;
 using Akka.Actor;
 using Akka.Event;
+using Paxos.Actors.Platforms;
 
 namespace Paxos.Actors;
 
@@ -10,7 +11,7 @@ internal sealed class NodeListeners(PaxosExtension paxos)
     public List<Task<IAsyncDisposable>> Start(PaxosSetup setup)
     {
         var ending = new CancellationTokenSource();
-        var starting = setup.Listeners.Select(start => Task.Run(() => StartAsync(start, ending.Token))).ToList();
+        var starting = setup.Listeners.Select(start => Task.Run(() => StartAsync(start, ending.Token)).MayBeAbandoned()).ToList();
         CoordinatedShutdown.Get(paxos.System).AddTask(CoordinatedShutdown.PhaseServiceUnbind, "paxos-listeners", async () =>
         {
             await ending.CancelAsync().ConfigureAwait(false);

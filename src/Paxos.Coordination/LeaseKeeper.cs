@@ -82,7 +82,7 @@ internal sealed class LeaseKeeper
         // Even if a retry was refused, an earlier attempt that got no answer may have acquired the lease.
         catch (Exception e) when (e is OperationCanceledException || isInDoubt)
         {
-            var withdrawal = WithdrawAsync(cluster, command, times.Timeout);
+            var withdrawal = Platform.Time.Detached(() => WithdrawAsync(cluster, command, times.Timeout));
             onWithdrawal?.Invoke(withdrawal);
             throw;
         }
@@ -97,14 +97,14 @@ internal sealed class LeaseKeeper
         {
             leases.Add(lease);
             if (!isRenewing)
-                _ = RenewAlwaysAsync();
+                _ = Platform.Time.Detached(RenewAlwaysAsync);
             isRenewing = true;
             isChanged.TrySetResult();
         }
-        _ = RemoveAsync(lease);
+        _ = Platform.Time.Detached(() => RemoveAsync(lease));
         lease.OnRenewed(sentMs, answer.Token);
         if (answer.Token == 0)
-            _ = WatchQueueAsync(lease, attempt);
+            _ = Platform.Time.Detached(() => WatchQueueAsync(lease, attempt));
         return lease;
     }
 
@@ -132,7 +132,9 @@ internal sealed class LeaseKeeper
     }
 
     /// <summary>Ends the lease here, and retries its release for at most the lease's timeout. The task never fails.</summary>
-    public async Task GiveUpAsync(KeptLease lease)
+    public Task GiveUpAsync(KeptLease lease) => Platform.Time.Detached(() => ReleaseWithinTimeoutAsync(lease));
+
+    private async Task ReleaseWithinTimeoutAsync(KeptLease lease)
     {
         using var limit = new CancellationTokenSource(lease.Times.Timeout, clock.Time);
         try
@@ -238,7 +240,7 @@ internal sealed class LeaseKeeper
             {
                 if (failure is not null)
                     await Task.Delay(RetryAfter, clock.Time, ct).ConfigureAwait(false);
-                return await call().WaitAsync(ct).ConfigureAwait(false);
+                return await call().MayBeAbandoned().WaitAsync(ct).ConfigureAwait(false);
             }
             catch (PaxosException e) when (MayPass(e) && !calls.Sessions.Stopped.IsCancellationRequested)
             {
@@ -282,14 +284,14 @@ internal sealed class LeaseKeeper
             var hasSucceeded = await TryRenewAsync(renewed, interval).ConfigureAwait(false);
             var wait = hasSucceeded ? interval - TimeSpan.FromMilliseconds(clock.NowMs - startedMs) : RetryAfter;
             if (wait > TimeSpan.Zero)
-                await Task.WhenAny(Task.Delay(wait, clock.Time), changed).ConfigureAwait(false);
+                await changed.WaitAsync(wait, clock.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     private async Task<bool> TryRenewAsync(KeptLease[] renewed, TimeSpan within)
     {
         // If there is no answer within one interval, another renewal begins. The late answer still counts.
-        var renewal = RenewAsync(renewed, CancellationToken.None);
+        var renewal = RenewAsync(renewed, CancellationToken.None).MayBeAbandoned();
         try
         {
             await renewal.WaitAsync(within, clock.Time).ConfigureAwait(false);
@@ -301,7 +303,6 @@ internal sealed class LeaseKeeper
             var reason = (e as NotAppliedException)?.Reason;
             if (reason == NotAppliedReason.Forbidden || (reason == NotAppliedReason.NotMember && calls.Sessions.IsMember))
                 Array.ForEach(Array.FindAll(renewed, lease => !lease.Won.IsCompleted), lease => lease.End(LossReason.Expired));
-            _ = renewal.ContinueWith(static late => late.Exception, TaskScheduler.Default);
             return false;
         }
     }
@@ -328,7 +329,8 @@ internal sealed class LeaseKeeper
     // The renewals also say who has won, but the watch says it sooner.
     private async Task WatchQueueAsync(KeptLease lease, UInt128 attempt)
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost);
+        // Won also completes when the lease ends. The source is never disposed, because the watch may end before it is canceled.
+        var ending = new CancellationTokenSource();
         _ = lease.Won.ContinueWith(_ => ending.Cancel(), TaskScheduler.Default);
         try
         {

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Paxos.Actors;
+using Paxos.Actors.Monitoring.Reports;
 
 namespace Paxos.Coordination;
 
@@ -11,8 +12,8 @@ internal static class LeaseMeter
 {
     private static readonly Meter Meter = new(PaxosExtension.MeterName);
 
-    private static readonly Histogram<double> Acquired = Meter.CreateHistogram<double>(
-        "paxos.lease.acquire.duration", "s", "Time until the cluster has answered a request for a lease.");
+    private static readonly Histogram<double> Acquired = PaxosMeter.Duration(
+        Meter, "paxos.lease.acquire.duration", "Time until the cluster has answered a request for a lease.");
 
     private static readonly UpDownCounter<int> Held = Meter.CreateUpDownCounter<int>(
         "paxos.lease.held", "{lease}", "Leases that this process holds.");

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -67,10 +68,10 @@ internal sealed class RemoteWaits(ClientCalls client)
             (starts, isRunning) = (!isRunning, true);
         }
         if (starts)
-            _ = RunAsync();
+            _ = Time.Detached(RunAsync);
         try
         {
-            await caller.Task.WaitAsync(ct).ConfigureAwait(false);
+            await caller.Task.MayBeAbandoned().WaitAsync(ct).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -120,8 +121,8 @@ internal sealed class RemoteWaits(ClientCalls client)
         Task<Proto.Reply>? open = null;
         for (var page = 0UL; TakeChanges(id, page) is var (next, nextChange); page++)
         {
-            var call = client.CallAsync(new Proto.Call { Wait = next }, mayRepeat: false, CancellationToken.None, isLimited: false);
-            _ = ObserveAsync(call);
+            var call = client.CallAsync(new Proto.Call { Wait = next }, mayRepeat: false, CancellationToken.None, isLimited: false)
+                .MayBeAbandoned();
             if (open is not null)
                 Take((await open.ConfigureAwait(false)).Waits);
             open = await Task.WhenAny(call, nextChange).ConfigureAwait(false) == call ? null : call;
@@ -129,9 +130,6 @@ internal sealed class RemoteWaits(ClientCalls client)
                 Take((await call.ConfigureAwait(false)).Waits);
         }
     }
-
-    // A call may fail after the loop has left it behind.
-    private static async Task ObserveAsync(Task call) => await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     // Returns null if nobody waits, and the member knows that.
     private (Proto.WaitNext Next, Task NextChange)? TakeChanges(ulong id, ulong page)

@@ -87,7 +87,7 @@ internal sealed class AddressSource(ServiceDiscovery method, DiscoverySettings s
         // A plugin may block, or ignore its timeout.
         var question = new Lookup(settings.ServiceName, settings.PortName is "" ? null : settings.PortName);
         var askedAtMs = platform.NowMs;
-        var answer = Task.Run(() => method.Lookup(question, settings.Timeout));
+        var answer = Task.Run(() => method.Lookup(question, settings.Timeout)).MayBeAbandoned();
         await ((Task)answer).WaitAsync(settings.Timeout, platform.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (answer.IsCompleted)
         {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Paxos.Actors.Log;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
 using Paxos.Actors.Transport;
@@ -157,7 +158,7 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
     private Task NextRead()
     {
         lock (gate)
-            return nextRead ??= Task.Run(ReadLogAsync);
+            return nextRead ??= time.Detached(() => Task.Run(ReadLogAsync).MayBeAbandoned());
     }
 
     private async Task ReadLogAsync()

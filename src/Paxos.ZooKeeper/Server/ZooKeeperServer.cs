@@ -126,7 +126,7 @@ internal sealed class ZooKeeperServer
     /// </summary>
     public async Task<(ZNode Node, List<string> Children)?> ReadAsync(string path, CancellationToken ct)
     {
-        await SyncAsync().WaitAsync(ct).ConfigureAwait(false);
+        await SyncAsync().MayBeAbandoned().WaitAsync(ct).ConfigureAwait(false);
         lock (local.Gate)
             return local.Tree?.Tree is { } tree && tree.Find(path) is { } node ? (node, tree.ChildrenOf(path).ToList()) : null;
     }

@@ -1,5 +1,6 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
+using Paxos.Actors.Platforms;
 
 namespace Paxos.Actors.Registers;
 
@@ -25,7 +26,9 @@ public sealed class RegisterView<T> : IAsyncDisposable
         context = (store as IHasContext)?.Context;
         ending = CancellationTokenSource.CreateLinkedTokenSource(context?.Stopped ?? default);
         clusterLeft = context?.ClusterLeft ?? (() => default);
-        Completion = RunAsync(store, prefix, codec, ending.Token);
+        Task Start() => RunAsync(store, prefix, codec, ending.Token).MayBeAbandoned();
+        // An app's own store may depend on the ambient state, for example to choose a tenant.
+        Completion = context is null ? Start() : context.Platform.Time.Detached(Start);
     }
 
     /// <summary>The newest state. Reading it never waits.</summary>

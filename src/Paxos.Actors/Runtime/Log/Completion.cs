@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Paxos.Actors.Platforms;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.Log;
@@ -36,5 +37,5 @@ internal sealed class AwaitedCompletion(bool continuesInline) : Completion
 
     public override void Succeed(Value result) => done.TrySetResult(result);
 
-    public override void Fail(Exception reason) => done.TrySetException(reason);
+    public override void Fail(Exception reason) => done.FailObserved(reason);
 }

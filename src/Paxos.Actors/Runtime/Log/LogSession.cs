@@ -40,7 +40,7 @@ internal sealed class LogSession
         context = calls.Sessions;
         alarm = Alarm.Create(context.Platform.Time, OnAlarm);
         alarm.Set(IntervalOf(timeout));
-        _ = AwaitEndAsync();
+        _ = context.Platform.Time.Detached(AwaitEndAsync);
     }
 
     /// <summary>The session's number in the log.</summary>
@@ -80,7 +80,7 @@ internal sealed class LogSession
                 if (!MayHaveEnded(calls.Sessions.Clock.GetElapsedTime(sentAt), timeout))
                     return new LogSession(calls, timeout, number, sentAt);
                 // The answer is too late to rely on the session.
-                _ = CloseAsync(calls, number);
+                _ = platform.Time.Detached(() => CloseAsync(calls, number));
                 if (platform.Time.GetElapsedTime(since) >= calls.Sessions.OperationTimeout)
                     throw new OutcomeUnknownException("The cluster answered so late that the session may have ended already. Use a longer timeout.");
                 open = open with { Token = Incarnations.Draw(platform).Number };
@@ -93,7 +93,7 @@ internal sealed class LogSession
             }
             catch (OperationCanceledException)
             {
-                _ = CloseLateAsync(calls, opening);
+                _ = platform.Time.Detached(() => CloseLateAsync(calls, opening));
                 throw;
             }
         }
@@ -113,7 +113,7 @@ internal sealed class LogSession
             Renew(sentAt);
             // The result may grant a lock, and the timer may not have fired since this process was paused.
             if (MayHaveEnded(Silence, timeout) && !Ended.IsCancellationRequested)
-                _ = CloseAsync();
+                _ = context.Platform.Time.Detached(CloseAsync);
             return result;
         }
         catch (SessionExpiredException)

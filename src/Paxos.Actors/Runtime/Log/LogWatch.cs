@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.State;
 using Paxos.Protocol.Log;
 
@@ -91,11 +92,10 @@ internal sealed class LogWatch<TEvent>(
             : Timeout.InfiniteTimeSpan;
         try
         {
-            return await read.WaitAsync(limit, time, ct).ConfigureAwait(false);
+            return await read.MayBeAbandoned().WaitAsync(limit, time, ct).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            _ = read.ContinueWith(static late => late.Exception, TaskScheduler.Default);
             throw new NotAppliedException(NotAppliedReason.NoQuorum, "No quorum has answered in time. Watch at another node.");
         }
     }

@@ -1,3 +1,4 @@
+using Paxos.Actors.Platforms;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Log;
@@ -24,11 +25,11 @@ internal abstract class AwaitedQuestion<TAnswer> : Question
         }
         catch (Exception e)
         {
-            done.TrySetException(e);
+            done.FailObserved(e);
         }
     }
 
-    public override void Fail(Exception reason) => done.TrySetException(reason);
+    public override void Fail(Exception reason) => done.FailObserved(reason);
 
     protected abstract TAnswer Answer(Replica replica);
 }

@@ -30,8 +30,9 @@ internal sealed class PaxosMeter : IDisposable
         cluster = new(Attributes.Cluster, settings.Cluster);
         node = new(Attributes.Node, settings.Node.ToString());
         meter = new Meter(Name);
-        persist = Duration("paxos.journal.persist.duration", "The time from the start of a write until it is durable.");
+        persist = Duration(meter, "paxos.journal.persist.duration", "The time from the start of a write until it is durable.");
         stage = Duration(
+            meter,
             "paxos.log.stage.duration",
             "The duration of each stage. queue: from the arrival of a slot's first command at the leader until the slot is proposed. quorum: "
             + "from the proposal until a quorum has accepted it. apply: from the proposal until the leader has applied it. call: from the "
@@ -166,7 +167,8 @@ internal sealed class PaxosMeter : IDisposable
 
     public void Dispose() => meter.Dispose();
 
-    private Histogram<double> Duration(string name, string description) => meter.CreateHistogram(
+    /// <summary>Creates a histogram in seconds. With the default buckets, all durations below five seconds would share one.</summary>
+    public static Histogram<double> Duration(Meter meter, string name, string description) => meter.CreateHistogram(
         name, "s", description, tags: null, new InstrumentAdvice<double> { HistogramBucketBoundaries = DurationBuckets });
 
     private void Gauge(string name, string? unit, string description, Func<LogGroup, long> read) =>

@@ -1,4 +1,5 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 
 namespace Paxos.Actors.State;
 
@@ -32,7 +33,7 @@ internal static class NodeEnd
     public static async Task<bool> IsAnsweredAsync(this StatusBoard node, Task answer, TimeSpan limit, CancellationToken ct)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, node.Ended);
-        await answer.WaitAsync(limit, node.Time, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await answer.MayBeAbandoned().WaitAsync(limit, node.Time, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!answer.IsCompleted)
             ct.ThrowIfCancellationRequested();
         return answer.IsCompleted;
