@@ -36,6 +36,9 @@ public sealed class JsonCodec<T> : ICodec<T>
     /// <summary>Like <see cref="TypeProblem"/>, but also finds the changes that <see cref="Encode(T)"/> accepts.</summary>
     internal string? TypeChange => new TypeCheck(options, isStrict: true).Problem(typeof(T));
 
+    /// <summary>The members that JSON cannot read, each with its remedy. A value works as long as they are null.</summary>
+    internal IEnumerable<string> UnreadableMembers => new ReadCheck(options).Problems(typeof(T));
+
     private JsonSerializerOptions Strict => field ??= new(options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
 
     private bool IsChecked { get; init; } = true;

@@ -11,6 +11,7 @@ internal sealed class ValueWarnings(ILoggingAdapter logger)
 
     private readonly ConcurrentDictionary<Type, bool> dropped = new();
     private readonly ConcurrentDictionary<Type, bool> changed = new();
+    private readonly ConcurrentDictionary<(string Machine, string Part, Type Type), bool> checkedParts = new();
 
     /// <summary>Returns a codec with the same bytes that warns in the log of the store, if the store has one.</summary>
     public static ICodec<T> Watch<T>(IRegisterStore store, ICodec<T> codec) => (store as IHasContext)?.ValueWarnings?.Watch(codec) ?? codec;
@@ -23,6 +24,16 @@ internal sealed class ValueWarnings(ILoggingAdapter logger)
     {
         if (change is not null && changed.TryAdd(type, true))
             logger.Warning("A {0} is not read back as it was. {1} This is logged once for each type.", type, change);
+    }
+
+    /// <summary>Warns if JSON cannot read a type of a state machine. The machine still starts, because the member may stay null.</summary>
+    /// <param name="part">"state", "command" or "result".</param>
+    public void CheckReadable<T>(string machine, string part, ICodec<T> codec)
+    {
+        if (codec is not JsonCodec<T> json || !checkedParts.TryAdd((machine, part, typeof(T)), true))
+            return;
+        foreach (var problem in json.UnreadableMembers)
+            logger.Warning("A {0} of the state machine '{1}' ({2}) may be unreadable. {3}", part, machine, typeof(T), problem);
     }
 
     /// <summary>Warns if an update has erased a stored property, which another release of the app may still use.</summary>

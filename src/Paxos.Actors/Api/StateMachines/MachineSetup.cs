@@ -31,6 +31,9 @@ internal abstract class MachineSetup(string name)
         return new($"The machine '{Name}' has the types {Types}, not {distinct}.", nameof(name));
     }
 
+    /// <summary>Warns if a command or a result may be unreadable.</summary>
+    public abstract void CheckCalls(ValueWarnings warnings);
+
     /// <summary>Creates the group of the machine, with its log.</summary>
     /// <param name="clock">The node's clock for sessions.</param>
     public abstract HostedMachine Host(PaxosSettings settings, TimeProvider clock, ValueWarnings warnings);
@@ -55,6 +58,12 @@ internal sealed class MachineSetup<TCommand, TResult>(
 {
     public override string Types => $"<{typeof(TCommand).Name}, {typeof(TResult).Name}>";
 
+    public override void CheckCalls(ValueWarnings warnings)
+    {
+        warnings.CheckReadable(Name, "command", commands);
+        warnings.CheckReadable(Name, "result", results);
+    }
+
     public override HostedMachine Host(PaxosSettings settings, TimeProvider clock, ValueWarnings warnings)
     {
         var rules = NewMachine();
@@ -68,6 +77,8 @@ internal sealed class MachineSetup<TCommand, TResult>(
                 $"Its snapshots have only State, so a restart loses '{member}'. Move it into State, or mark it with [JsonIgnore].");
         }
         warnings.Report(typeof(TResult), (results as JsonCodec<TResult>)?.TypeChange);
+        rules.Machine.CheckState(Name, warnings);
+        CheckCalls(warnings);
         var watchedResults = warnings.Watch(results);
         // Each replica of this process has the version that its heartbeats have announced, even if the app's configuration changes.
         IStateMachine NewAnnounced() =>

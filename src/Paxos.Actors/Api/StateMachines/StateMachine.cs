@@ -1,4 +1,5 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Registers;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -29,6 +30,11 @@ public abstract class StateMachine<TCommand, TResult>
 
     /// <summary>Names a member that seems to hold state, although no snapshot has it. Null: none is known.</summary>
     internal virtual string? MemberOutsideSnapshots => null;
+
+    /// <summary>Warns if a snapshot may be unreadable. A machine that writes its own snapshots cannot be checked.</summary>
+    internal virtual void CheckState(string name, ValueWarnings warnings)
+    {
+    }
 
     /// <summary>
     /// Returns why the command makes no sense, or null. It is called before the command is proposed, by any thread, on a machine that

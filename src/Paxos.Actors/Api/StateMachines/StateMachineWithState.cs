@@ -38,6 +38,8 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
         .Select(StateMember.SourceName)
         .FirstOrDefault(name => this is not IVersionedMachine<TCommand> || !name.Contains("version", StringComparison.OrdinalIgnoreCase));
 
+    internal override void CheckState(string name, ValueWarnings warnings) => warnings.CheckReadable(name, "state", codec);
+
     /// <summary>Encodes <see cref="State"/>. If JSON would change it, the snapshot fails, and the log keeps its entries.</summary>
     public override Action<Stream> Freeze()
     {

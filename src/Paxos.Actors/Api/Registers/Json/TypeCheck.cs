@@ -39,7 +39,7 @@ internal sealed class TypeCheck(JsonSerializerOptions options, bool isStrict = f
         };
     }
 
-    private static bool IsBuiltIn(JsonTypeInfo info) => info.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
+    public static bool IsBuiltIn(JsonTypeInfo info) => info.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
 
     private string? OfSubtypes(JsonTypeInfo info, string path)
     {
