@@ -8,7 +8,7 @@ app_folder=${APP:-$work/app-build}
 build_app() {
   dotnet new web --no-restore --no-update-check --force -n app -o "$app_folder" || return
   dotnet add "$app_folder" reference "$root/src/Paxos.Hosting" || return
-  cp "$here/app/Load.cs" "$app_folder"
+  cp "$here"/app/*.cs "$app_folder"
   # The ports and the journal become arguments. Without a journal, the app has no node.
   # shellcheck disable=SC2016 # The backticks are Markdown.
   sed -n '/^```csharp$/,/^```$/{/^```$/q;/```/!p}' "$root/README.md" | sed -E \
@@ -16,6 +16,7 @@ build_app() {
     -e 's/PaxosJournal\.Segments/builder.Configuration.GetValue<PaxosJournal>("journal")/' \
     -e 's/(UseSleepingScheduler = )true/\1builder.Configuration["TICKS"] is null/' \
     -e 's/akka => akka\.WithPaxos/akka => _ = builder.Configuration["journal"] == "none" ? akka.WithTimer() : akka.Tuned().WithPaxos/' \
+    -e '/^app\.Run/i app.MapPost("/hot/{op}/{callers}/{seconds}", HotKey.RunAsync);' \
     -e 's|^app\.Run|app.MapPost("/load/{op}/{callers}/{total}", Load.RunAsync);\n&|' >"$app_folder/Program.cs"
   dotnet publish "$app_folder" --nologo -v q -p:RunAnalyzers=false -o "$app_folder/bin/out"
 }
