@@ -5,6 +5,7 @@ using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Log;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
 using Paxos.Actors.StateMachines;
@@ -33,9 +34,12 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
         setup = system.Settings.Setup.Get<PaxosSetup>().GetOrElse(PaxosSetup.Empty);
         Calls = new ClientCalls(system, new ClientSettings(system, system.Settings.Config.GetConfig("paxos.client")), setup.Clock);
         warnings = new ValueWarnings(Logging.GetLogger(system, typeof(PaxosClient)));
+        foreach (var machine in setup.Machines)
+            machine.CheckCalls(warnings);
         Registers = new ReplicatedRegisters(new RemoteRegisters(Calls))
         {
             ValueWarnings = warnings,
+            Updates = new UpdateQueues(Calls.Sessions),
             Observer = Calls.Sessions.Platform.Observer,
         };
         LeaseSources.Add(Registers, this);
@@ -86,8 +90,10 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
         var machine = new RemoteMachine(Calls, name);
         if (setup.Machines.FirstOrDefault(each => each.Name == name) is not { } known)
         {
-            var commands = warnings.Watch(Codecs.For<TCommand>());
-            return new StateMachineClient<TCommand, TResult>(name, machine, commands, Codecs.For<TResult>(), _ => null);
+            var (commands, results) = (Codecs.For<TCommand>(), Codecs.For<TResult>());
+            warnings.CheckReadable(name, "command", commands);
+            warnings.CheckReadable(name, "result", results);
+            return new StateMachineClient<TCommand, TResult>(name, machine, warnings.Watch(commands), results, _ => null);
         }
         return known.Connect(machine, warnings) as IStateMachineClient<TCommand, TResult> ?? throw known.WrongTypes<TCommand, TResult>();
     }
@@ -102,5 +108,6 @@ public sealed class PaxosClient : IPaxos, ILeaseSource, IExtension
 /// <summary>Creates the extension once for each actor system.</summary>
 public sealed class PaxosClientProvider : ExtensionIdProvider<PaxosClient>
 {
-    public override PaxosClient CreateExtension(ExtendedActorSystem system) => new(system);
+    public override PaxosClient CreateExtension(ExtendedActorSystem system) =>
+        Platform.Of(system).Time.Detached(() => new PaxosClient(system));
 }

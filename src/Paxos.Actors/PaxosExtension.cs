@@ -11,6 +11,7 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Members;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
@@ -69,7 +70,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         (directory, node) = NodeSetup.Open(system, Settings, setup, Ports);
         IsNew = !directory.IsFormed;
         var registers = RegisterGroups.Create(Settings);
-        var store = RegisterGroups.Open(registers, Settings, Logger);
+        var store = RegisterGroups.Open(registers, Settings, node.Board, Logger);
         Registers = store;
         LeaseSources.Add(Registers, this);
         machines = setup.Machines.ToDictionary(machine => machine.Name, machine => machine.Host(Settings, node.Time, store.ValueWarnings!));
@@ -339,5 +340,6 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
 
 public sealed class PaxosExtensionProvider : ExtensionIdProvider<PaxosExtension>
 {
-    public override PaxosExtension CreateExtension(ExtendedActorSystem system) => new(system);
+    public override PaxosExtension CreateExtension(ExtendedActorSystem system) =>
+        Platform.Of(system).Time.Detached(() => new PaxosExtension(system));
 }

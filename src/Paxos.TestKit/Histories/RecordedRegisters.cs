@@ -26,6 +26,8 @@ public sealed class RecordedRegisters : IRegisterStore, IHasContext
 
     ValueWarnings? IHasContext.ValueWarnings => (registers as IHasContext)?.ValueWarnings;
 
+    UpdateQueues? IHasContext.Updates => (registers as IHasContext)?.Updates;
+
     /// <inheritdoc/>
     public async Task<RegisterItem?> ReadAsync(string key, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
     {

@@ -57,7 +57,7 @@ public sealed class LossWithoutPoolSpec
         }
     }
 
-    private static ActorSystem Start(int port, string settings) => ActorSystem.Create("paxos", ConfigurationFactory.ParseString($$"""
+    internal static ActorSystem Start(int port, string settings) => ActorSystem.Create("paxos", ConfigurationFactory.ParseString($$"""
         akka { loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}} } }
         {{(port == 0 ? "" : $"paxos.members.a.address = \"127.0.0.1:{port}\"")}}
         {{settings}}

@@ -8,19 +8,10 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T> co
 
     public IRegisterStore Store => store;
 
+    public ICodec<T> Codec => codec;
+
     public async Task<Versioned<T>?> ReadAsync(CancellationToken ct = default) =>
         await store.ReadAsync(key, ct: ct).ConfigureAwait(false) is { } item ? new Versioned<T>(codec.Decode(item.Value), item.Version) : null;
-
-    /// <summary>Makes one attempt of an update. Returns null if another writer was first.</summary>
-    public async Task<Versioned<T>?> TryUpdateAsync(Func<T?, T> update, RegisterOptions options, CancellationToken ct)
-    {
-        var old = await store.ReadAsync(key, ct: ct).ConfigureAwait(false);
-        var ifUnchanged = options with { Condition = new Condition(old?.Version ?? 0) };
-        var written = await PutAsync(update(old is null ? default : codec.Decode(old.Value)), ifUnchanged, ct).ConfigureAwait(false);
-        if (written is not null && old is not null && codec is JsonCodec<T> json)
-            (store as IHasContext)?.ValueWarnings?.CheckUpdate(key, old.Value, json);
-        return written;
-    }
 
     public async Task<Versioned<T>> WriteAsync(T value, CancellationToken ct = default) =>
         new(value, (await store.WriteAsync(key, Encode(value), ct: ct).ConfigureAwait(false)).Version);
@@ -46,7 +37,7 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T> co
     public IAsyncEnumerable<Change<T>> WatchLocalAsync(ulong? from = null, CancellationToken ct = default) =>
         WatchAsync(from, Consistency.Local, ct);
 
-    private ReadOnlyMemory<byte> Encode(T value) => ValueWarnings.Watch(store, codec).Encode(value);
+    public ReadOnlyMemory<byte> Encode(T value) => ValueWarnings.Watch(store, codec).Encode(value);
 
     private async IAsyncEnumerable<Change<T>> WatchAsync(
         ulong? from, Consistency consistency, [EnumeratorCancellation] CancellationToken ct)

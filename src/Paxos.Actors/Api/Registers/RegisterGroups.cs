@@ -26,12 +26,17 @@ public static class RegisterGroups
     internal static IReadOnlyList<LogGroup> Create(PaxosSettings settings) =>
         [.. Enumerable.Range(0, settings.RegisterGroups).Select(index => new LogGroup(NameOf(index), () => new RegisterMachine(), settings))];
 
-    internal static ReplicatedRegisters Open(IReadOnlyList<LogGroup> groups, PaxosSettings settings, ILoggingAdapter logger)
+    internal static ReplicatedRegisters Open(IReadOnlyList<LogGroup> groups, PaxosSettings settings, StatusBoard node, ILoggingAdapter logger)
     {
         IRegisterCalls calls = groups.Count == 1
             ? new GroupCalls(groups[0], settings)
             : new PartitionedCalls([.. groups.Select(group => new GroupCalls(group, settings))], settings.KeyLayout);
-        return new(calls) { ValueWarnings = new ValueWarnings(logger), Observer = settings.Platform.Observer };
+        return new(calls)
+        {
+            ValueWarnings = new ValueWarnings(logger),
+            Updates = new UpdateQueues(calls.Context, node),
+            Observer = settings.Platform.Observer,
+        };
     }
 
     /// <summary>Returns the index of the key's group, from 0. It must never change, because the key's data would be lost.</summary>

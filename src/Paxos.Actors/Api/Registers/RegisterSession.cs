@@ -38,7 +38,7 @@ internal sealed class RegisterSession(ReplicatedRegisters store, LogSession sess
         if (!session.IsLost)
             return new(session.CloseAsync());
         // The owner is probably cut off, and does not wait.
-        _ = store.TryCloseSessionAsync(Id);
+        store.CloseSessionInBackground(Id);
         return default;
     }
 

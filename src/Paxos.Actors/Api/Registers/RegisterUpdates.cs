@@ -1,13 +1,14 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Platforms;
 
 namespace Paxos.Actors.Registers;
 
 public static class RegisterUpdates
 {
-    // Before attempt n + 1, an update pauses for up to 2^n ms, but for no longer than this.
-    private const int MaxPauseMs = 500;
-
-    /// <summary>Reads the register, computes a new value, and writes it if nobody else has written meanwhile. Otherwise it begins again.</summary>
+    /// <summary>
+    /// Reads the register, computes a new value, and writes it if nobody else has written meanwhile. Otherwise it begins again. The updates
+    /// of one key in one process take turns, so they do not use up each other's attempts.
+    /// </summary>
     /// <remarks>A stored JSON property that the type lacks is dropped. The first such update of each type logs a warning.</remarks>
     /// <param name="update">Gets the default of the type if the register is absent. It may run several times, so it must have no effects.</param>
     /// <param name="options">A time to live, a session or a fencing token for the write.</param>
@@ -19,25 +20,30 @@ public static class RegisterUpdates
         ArgumentOutOfRangeException.ThrowIfLessThan(maxAttempts, 1);
         if (options.Condition != default || options.IdempotencyKey is not null)
             throw new ArgumentException("An update takes no condition and no idempotency key, because each attempt is another write.", nameof(options));
-        var platform = IHasContext.PlatformOf((register as Register<T>)?.Store);
-        for (var attempt = 1; ; attempt++)
+        var updating = register is Register<T> { Store: IHasContext { Updates: { } queues } } own ? InTurnAsync(own, queues) : AloneAsync();
+        return await updating.ConfigureAwait(false) ?? throw new NotAppliedException(
+            NotAppliedReason.Contended, $"Other writers changed '{register.Key}' before each of {maxAttempts} attempts.");
+
+        async Task<Versioned<T>?> InTurnAsync(Register<T> own, UpdateQueues queues)
         {
-            var attempting = register is Register<T> own ? own.TryUpdateAsync(update, options, ct) : TryAsync();
-            if (await attempting.ConfigureAwait(false) is { } written)
-                return written;
-            if (attempt == maxAttempts)
-                throw new NotAppliedException(NotAppliedReason.Contended, $"Other writers changed '{register.Key}' before each of {maxAttempts} attempts.");
-            // A random backoff keeps competing writers from colliding again.
-            var pause = TimeSpan.FromMilliseconds(platform.Random.NextDouble() * Math.Min(Math.Pow(2, attempt), MaxPauseMs));
-            await Task.Delay(pause, platform.Time, ct).ConfigureAwait(false);
+            using var turn = queues.Enter(own.Key);
+            return await new QueuedUpdate<T>(own, update, options, turn, ct).RunAsync(maxAttempts).ConfigureAwait(false);
         }
 
-        // For an app's own implementation, which does not show the stored bytes.
-        async Task<Versioned<T>?> TryAsync()
+        // An app's own register or store gets no queue, because it may map one key to several registers.
+        async Task<Versioned<T>?> AloneAsync()
         {
-            var old = await register.ReadAsync(ct).ConfigureAwait(false);
-            var ifUnchanged = options with { Condition = new Condition(old?.Version ?? 0) };
-            return await register.PutAsync(update(old is null ? default : old.Value), ifUnchanged, ct).ConfigureAwait(false);
+            for (var losses = 0; losses < maxAttempts; losses++)
+            {
+                if (losses > 0)
+                    await Task.Delay(UpdatePace.Backoff(Platform.Real, losses), Platform.Real.Time, ct).ConfigureAwait(false);
+                var old = await register.ReadAsync(ct).ConfigureAwait(false);
+                var value = update(old is null ? default : old.Value);
+                var ifUnchanged = options with { Condition = new Condition(old?.Version ?? 0) };
+                if (await register.PutAsync(value, ifUnchanged, ct).ConfigureAwait(false) is { } written)
+                    return written;
+            }
+            return null;
         }
     }
 }

@@ -23,6 +23,8 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
 
     public ValueWarnings? ValueWarnings { get; init; }
 
+    public UpdateQueues? Updates { get; init; }
+
     /// <summary>Null for the store that serves the clients, because their calls do not belong to this node's app.</summary>
     public IAppObserver? Observer { get; init; }
 
@@ -31,7 +33,7 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     /// <summary>Returns registers whose commands have these options.</summary>
     public ReplicatedRegisters With(CallOptions options) => options == CallOptions
         ? this
-        : new(calls, authorize) { CallOptions = options, ValueWarnings = ValueWarnings, Observer = Observer };
+        : new(calls, authorize) { CallOptions = options, ValueWarnings = ValueWarnings, Updates = Updates, Observer = Observer };
 
     public async Task<RegisterItem?> ReadAsync(string key, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
     {
@@ -87,7 +89,7 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
         }
         catch (NotAppliedException e) when (e.Reason is not (NotAppliedReason.Contended or NotAppliedReason.Forbidden))
         {
-            _ = TryCloseSessionAsync(id);
+            CloseSessionInBackground(id);
             throw;
         }
     }
@@ -95,8 +97,8 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     public Task RenewSessionAsync(ulong id, CancellationToken ct) => ApplyAsync(new RegisterCommand.RenewSession { Session = id }, idempotencyKey: null, ct);
 
     /// <summary>Closes a session that may be open in only some groups. Ignores a failure, because the session then expires.</summary>
-    public async Task TryCloseSessionAsync(ulong id) =>
-        await ((Task)CloseSessionAsync(id, idempotencyKey: null, Context.Stopped)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public void CloseSessionInBackground(ulong id) =>
+        Context.Platform.Time.Detached(() => CloseSessionAsync(id, idempotencyKey: null, Context.Stopped).MayBeAbandoned());
 
     /// <summary>Returns the number of deleted keys.</summary>
     public Task<long> CloseSessionAsync(ulong id, string? idempotencyKey, CancellationToken ct) =>
@@ -195,6 +197,9 @@ internal interface IHasContext
 
     /// <summary>Null: the store has no logger.</summary>
     ValueWarnings? ValueWarnings { get; }
+
+    /// <summary>The queues of the app's updates, or null if the store serves no app.</summary>
+    UpdateQueues? Updates { get; }
 
     static Platform PlatformOf(IRegisterStore? store) => (store as IHasContext)?.Context?.Platform ?? Platform.Real;
 }

@@ -14,8 +14,13 @@ public sealed class TypedRegistersSpec
         Assert.Equal(Enumerable.Range(1, 12), updates.Select(update => update.Value).Order());
 
         var number = cluster["a"].Register<int>("n");
-        var lost = await Assert.ThrowsAsync<NotAppliedException>(
-            () => Task.WhenAll(number.UpdateAsync(old => old + 1, maxAttempts: 1), number.UpdateAsync(old => old + 1, maxAttempts: 1)));
+        var lost = await Assert.ThrowsAsync<NotAppliedException>(() => number.UpdateAsync(
+            old =>
+            {
+                _ = number.WriteAsync(13);
+                return old + 100;
+            },
+            maxAttempts: 1));
         Assert.Equal((NotAppliedReason.Contended, 13), (lost.Reason, (await number.ReadAsync())!.Value));
 
         var options = new RegisterOptions { Ttl = TimeSpan.FromSeconds(1), IdempotencyKey = "once" };

@@ -1,0 +1,84 @@
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Actors.Registers;
+
+/// <summary>Runs one call of <see cref="RegisterUpdates.UpdateAsync"/> in its turn.</summary>
+internal sealed class QueuedUpdate<T>(
+    Register<T> register, Func<T?, T> update, RegisterOptions options, UpdateQueues.Turn turn, CancellationToken ct)
+{
+    private readonly UpdatePace pace = turn.Queue.Pace;
+
+    // The key's version in the last answer of the cluster.
+    private ulong seenVersion;
+    private bool hasSent;
+
+    /// <summary>Returns null if all attempts have lost to other writers.</summary>
+    public async Task<Versioned<T>?> RunAsync(int maxAttempts)
+    {
+        await turn.BeginAsync(ct).ConfigureAwait(false);
+        (var guess, turn.Queue.LastWritten) = (turn.Queue.LastWritten, null);
+        if (pace.TakePause() is { } pause)
+            await turn.PauseAsync(pause, ct).ConfigureAwait(false);
+        else if (guess is not null && await TryGuessAsync(guess).ConfigureAwait(false) is { } guessed)
+            return guessed;
+
+        for (var losses = 0; losses < maxAttempts; losses++)
+        {
+            var old = await (losses == 0 ? ReadAsync() : ReadWhenQuietAsync(losses)).ConfigureAwait(false);
+            if (await TryWriteAsync(old).ConfigureAwait(false) is { } written)
+                return written;
+        }
+        return null;
+    }
+
+    // The last turn's value saves a read, but may be stale. So a loss uses no attempt, and an error that the value has caused is ignored.
+    private async Task<Versioned<T>?> TryGuessAsync(RegisterItem guess)
+    {
+        try
+        {
+            return await TryWriteAsync(guess).ConfigureAwait(false);
+        }
+        catch (Exception e) when (!hasSent || e is NotAppliedException { Reason: NotAppliedReason.QuotaExceeded })
+        {
+            return null;
+        }
+    }
+
+    private async Task<Versioned<T>?> TryWriteAsync(RegisterItem? old)
+    {
+        var value = update(old is null ? default : register.Codec.Decode(old.Value));
+        // A copy, because a codec may return memory of the value, which the caller gets and may change.
+        var bytes = register.Encode(value).ToArray();
+        var (expected, sentAt) = (old?.Version ?? 0, pace.Time.GetTimestamp());
+        // The store refuses a larger value before it sends anything.
+        hasSent = bytes.Length <= IRegisterStore.MaxValueBytes;
+        var written = await register.Store.PutAsync(register.Key, bytes, options with { Condition = new Condition(expected) }, ct)
+            .ConfigureAwait(false);
+        turn.OnAnswer();
+        pace.OnAnswer(expected, written, sentAt);
+        seenVersion = written.Version;
+        if (!written.Happened)
+            return null;
+        turn.Queue.LastWritten = new RegisterItem(register.Key, written.Version, bytes);
+        if (old is not null && register.Codec is JsonCodec<T> json)
+            (register.Store as IHasContext)?.ValueWarnings?.CheckUpdate(register.Key, old.Value, json);
+        return new Versioned<T>(value, written.Version);
+    }
+
+    // An attempt is futile while another process writes without a break. So a loser reads until the version stays the same.
+    private async Task<RegisterItem?> ReadWhenQuietAsync(int losses)
+    {
+        await turn.PauseAsync(UpdatePace.Backoff(IHasContext.PlatformOf(register.Store), losses), ct).ConfigureAwait(false);
+        var since = pace.Time.GetTimestamp();
+        while (true)
+        {
+            var item = await ReadAsync().ConfigureAwait(false);
+            (var before, seenVersion) = (seenVersion, item?.Version ?? 0);
+            if (seenVersion == before || pace.Time.GetElapsedTime(since) >= pace.Patience(losses))
+                return item;
+            await turn.PauseAsync(pace.DrawQuietTime(), ct).ConfigureAwait(false);
+        }
+    }
+
+    private Task<RegisterItem?> ReadAsync() => turn.ReadAsync(register.Store.ReadAsync(register.Key, ct: ct), ct);
+}

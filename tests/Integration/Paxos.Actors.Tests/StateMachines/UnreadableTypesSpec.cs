@@ -1,0 +1,91 @@
+using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using System.Collections.Immutable;
+using System.Collections.ObjectModel;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Paxos.Actors.Registers.Json;
+using Paxos.Actors.StateMachines;
+using Paxos.Actors.Tests.Deployments;
+using Paxos.Protocol.Log;
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.Actors.Tests;
+
+public sealed class UnreadableTypesSpec
+{
+    [Theory]
+    [InlineData(typeof(Box<IReadOnlySet<string>>), "Box.Item,", "HashSet")]
+    [InlineData(typeof(Box<ReadOnlyCollection<string>>), "Box.Item,", "List")]
+    [InlineData(typeof(Box<ConcurrentBag<int>>), "Box.Item,", "List")]
+    [InlineData(typeof(Box<FrozenSet<string>>), "Box.Item,", "HashSet")]
+    [InlineData(typeof(Box<ReadOnlyDictionary<string, int>>), "Box.Item,", "Use a Dictionary")]
+    [InlineData(typeof(Box<FrozenDictionary<string, int>>), "Box.Item,", "Use a Dictionary")]
+    [InlineData(typeof(Box<int[,]>), "Box.Item", "Change the type")]
+    [InlineData(typeof(Box<IComparable>), "Box.Item,", "[JsonDerivedType]")]
+    [InlineData(typeof(Dictionary<string, Job[]>), "Dictionary[…][…],", "'jobId'")]
+    [InlineData(typeof(Basket), "Basket,", "'items'")]
+    [InlineData(typeof(Shape), "Polygon.Corners,", "HashSet")]
+    public void An_unreadable_member_is_named_with_its_remedy(Type type, string member, string remedy)
+    {
+        var problem = Assert.Single(new ReadCheck(JsonSerializerOptions.Default).Problems(type));
+
+        Assert.Contains($"JSON cannot read {member}", problem, StringComparison.Ordinal);
+        Assert.Contains(remedy, problem, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(typeof(Box<IReadOnlyList<DateTime?>>))]
+    [InlineData(typeof(Box<IReadOnlyDictionary<Guid, ImmutableArray<DayOfWeek>>>))]
+    [InlineData(typeof(Box<ISet<KeyValuePair<string, byte[]>>>))]
+    [InlineData(typeof(Box<ImmutableSortedDictionary<string, JsonElement>>))]
+    [InlineData(typeof(Tree))]
+    public void A_readable_type_has_no_problem(Type type) => Assert.Empty(new ReadCheck(JsonSerializerOptions.Default).Problems(type));
+
+    [Fact]
+    public Task A_machine_with_unreadable_members_warns_before_its_first_call_and_works() => VirtualTime.RunAsync(async () =>
+    {
+        var setup = PaxosSetup.Empty.WithMachine("tags", () => new Tags());
+        await using var cluster = await Simulated.StartAsync(nodes: 1, setup: setup);
+        cluster.StartApp("registered", setup: setup);
+        var app = cluster.StartApp();
+        app.StateMachine<Box<Job>, Box<Basket>>("tags");
+        var tags = app.StateMachine<Box<Job>, Box<Basket>>("tags");
+        await app.ReadyAsync();
+
+        Assert.Contains("IReadOnlySet", Assert.Single(cluster.Lines("a", "A state of the state machine 'tags'")), StringComparison.Ordinal);
+        foreach (var process in (string[])["a", "registered", "app"])
+        {
+            Assert.Contains("'jobId'", Assert.Single(cluster.Lines(process, "A command of")), StringComparison.Ordinal);
+            Assert.Contains("'items'", Assert.Single(cluster.Lines(process, "A result of")), StringComparison.Ordinal);
+        }
+        Assert.Equal(new(null), await tags.ApplyAsync(new(null)));
+    });
+
+    private sealed record Box<T>(T? Item);
+
+    private sealed class Job(string jobId)
+    {
+        public string Id { get; } = jobId;
+    }
+
+    private sealed class Basket(IEnumerable<string> items)
+    {
+        public ImmutableList<string> Items { get; init; } = [.. items];
+    }
+
+    [JsonDerivedType(typeof(Polygon), "polygon")]
+    private abstract record Shape;
+
+    private sealed record Polygon(IReadOnlySet<int> Corners) : Shape;
+
+    private sealed record Tree(List<Tree> Children, [property: JsonIgnore] IReadOnlySet<int>? Cache)
+    {
+        public ReadOnlyCollection<Tree> Computed => Children.AsReadOnly();
+    }
+
+    private sealed class Tags() : StateMachine<Box<IReadOnlySet<string>>, Box<Job>, Box<Basket>>(new(null))
+    {
+        public override Box<Basket> Apply(Box<Job> command, in Context context) => new(null);
+    }
+}
