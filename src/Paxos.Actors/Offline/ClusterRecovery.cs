@@ -45,6 +45,7 @@ internal static class ClusterRecovery
         JournalDatabase? database = null,
         CancellationToken ct = default)
     {
+        options?.Check();
         if (IsInside(directory, survivor))
             throw new IOException($"{directory} is inside the directory of the old node, which must stay as it is. Choose another directory.");
         platform ??= Platform.Real;

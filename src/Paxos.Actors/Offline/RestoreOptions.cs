@@ -22,11 +22,16 @@ public sealed record RestoreOptions
     public ulong Floor { get; init; }
 
     /// <exception cref="ArgumentOutOfRangeException">An option is out of range.</exception>
-    internal Succession After(Succession old, TimeProvider time)
+    internal void Check()
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(Grace, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Grace, TimeSpan.FromDays(1));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Floor, MaxFloor);
+    }
+
+    internal Succession After(Succession old, TimeProvider time)
+    {
+        Check();
         var clockUs = (ulong)Math.Max(1, (time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
         return old.Next(clockUs, Floor, (ulong)Grace.TotalMilliseconds);
     }
