@@ -7,6 +7,7 @@ using Paxos.Actors.Members;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.State;
 using Paxos.Actors.Transport;
+using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
@@ -82,7 +83,7 @@ internal sealed class OrderlyStop : IExtension
         {
             var work = downed.Task.IsCompleted ? downed.Task : Task.WhenAny(run(), downed.Task).Unwrap();
             // A little less than the phase may take, because Akka's own warning does not name the cause.
-            await work.WaitAsync(shutdown.Timeout(phase) * 0.95, Platform.Of(system).Time).ConfigureAwait(false);
+            await work.WaitAsync(TimerLimits.Clamp(shutdown.Timeout(phase) * 0.95), Platform.Of(system).Time).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

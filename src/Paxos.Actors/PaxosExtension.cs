@@ -306,7 +306,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         endpoint.Tell(new HandOver(done));
         try
         {
-            await done.Task.WaitAsync(Settings.Log.HandOverWithin, Settings.Time).ConfigureAwait(false);
+            await done.Task.WaitAsync(TimerLimits.Clamp(Settings.Log.HandOverWithin), Settings.Time).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -6,6 +6,8 @@ using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Settings;
+using Paxos.Protocol.Leases;
+using Paxos.Remoting;
 
 namespace Paxos.Coordination;
 
@@ -55,7 +57,7 @@ public sealed class PaxosLease : Lease
         }
         // The split brain resolver asks for its lease only after a failure. If Paxos started only then, no majority would form in time, and
         // all nodes would end. So the lease starts Paxos if the app has not done so within this time.
-        system.Scheduler.Advanced.ScheduleOnce(settings.TimeoutSettings.OperationTimeout, () => Task.Run(StartPaxos));
+        system.Scheduler.Advanced.ScheduleOnce(TimerLimits.Finite(settings.TimeoutSettings.OperationTimeout), () => Task.Run(StartPaxos));
     }
 
     /// <summary>
@@ -117,6 +119,13 @@ public sealed class PaxosLease : Lease
 
     private async Task<bool> AcquireAsync(Action<Exception?>? lost, CancellationToken ct)
     {
+        // The constructor must not throw, because the split brain resolver would then never decide.
+        if ((ulong)times.Timeout.TotalMilliseconds is 0 or > LeaseCommand.MaxTimeoutMs)
+            throw new ArgumentException("The setting heartbeat-timeout must be 1 ms to 24 hours.");
+        if (times.Interval < TimeSpan.Zero)
+            throw new ArgumentException("The setting heartbeat-interval must not be negative or infinite.");
+        if (Settings.TimeoutSettings.OperationTimeout == TimeSpan.Zero)
+            throw new ArgumentException("The setting lease-operation-timeout must be longer than 0.");
         if (removal?.RemovedBy() is { } member)
         {
             log.Warning("Lease {0}: this node does not ask for it, because {1} has quarantined this node.", Settings.LeaseName, member);
@@ -186,7 +195,7 @@ public sealed class PaxosLease : Lease
     // Calls that overlap take effect in the order in which they were made.
     private Task<bool> InOrder(Func<CancellationToken, Task<bool>> call)
     {
-        var limit = new CancellationTokenSource(Settings.TimeoutSettings.OperationTimeout, time);
+        var limit = new CancellationTokenSource(TimerLimits.Clamp(Settings.TimeoutSettings.OperationTimeout), time);
         lock (gate)
         {
             var before = last;

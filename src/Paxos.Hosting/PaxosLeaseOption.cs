@@ -1,6 +1,7 @@
 using Akka.Actor.Setup;
 using Akka.Hosting;
 using Akka.Hosting.Coordination;
+using Paxos.Actors.Settings;
 using Paxos.Coordination;
 
 namespace Paxos.Hosting;
@@ -35,9 +36,9 @@ public sealed class PaxosLeaseOption : LeaseOptionBase
         builder.AddHocon(
             Hocon.Section(
                 ConfigPath,
-                ("heartbeat-interval", Hocon.Duration(HeartbeatInterval)),
-                ("heartbeat-timeout", Hocon.Duration(HeartbeatTimeout)),
-                ("lease-operation-timeout", Hocon.Duration(LeaseOperationTimeout))),
+                Setting("heartbeat-interval", HeartbeatInterval),
+                Setting("heartbeat-timeout", HeartbeatTimeout),
+                Setting("lease-operation-timeout", LeaseOperationTimeout)),
             HoconAddMode.Prepend);
         // The split brain resolver creates its lease before any extension could add defaults, so all of them must be here.
         builder.AddHocon(
@@ -49,4 +50,9 @@ public sealed class PaxosLeaseOption : LeaseOptionBase
                 ("lease-operation-timeout", "5s")),
             HoconAddMode.Append);
     }
+
+    // Akka.NET would refuse a negative time only when the lease is first used, and without its name.
+    private (string Name, object? Value) Setting(string name, TimeSpan? time) => time < TimeSpan.Zero
+        ? throw SettingReader.Wrong(ConfigPath, name, "must not be negative or infinite")
+        : (name, Hocon.Duration(time));
 }

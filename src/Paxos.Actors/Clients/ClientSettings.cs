@@ -49,15 +49,15 @@ internal sealed class ClientSettings
         if (Token.Length > 0 && !new TransportReader(system.Settings.Config).Flag("akka.remote.dot-netty.tcp.enable-ssl"))
             throw reader.Wrong("token", "is set, but would be sent without encryption. Turn on akka.remote.dot-netty.tcp.enable-ssl");
         RefusesOtherClusters = reader.Flag("refuse-other-clusters");
-        OperationTimeout = reader.Duration("operation-timeout");
+        OperationTimeout = reader.Timer("operation-timeout");
         MaxInFlight = reader.AtLeastOne("max-in-flight");
         MaxInFlightBytes = reader.AtLeastOne("max-in-flight-bytes");
-        PingInterval = reader.Duration("ping-interval");
-        SilentAfter = reader.Duration("silent-after");
+        PingInterval = reader.Timer("ping-interval");
+        SilentAfter = reader.Timer("silent-after");
         Quarantine = new QuarantineSettings(new SettingReader(paxos, "paxos"));
         var log = new SettingReader(paxos.GetConfig("log"), "paxos.log");
         SessionMaxInFlight = log.AtLeastOne("session-max-in-flight");
-        if (SilentAfter <= PingInterval)
+        if (reader.Duration("silent-after") <= reader.Duration("ping-interval"))
             throw reader.Wrong("silent-after", "must be longer than paxos.client.ping-interval. Otherwise a member that answers would count as silent");
         RemotingCheck.CheckFrame(system);
     }

@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Settings;
 
@@ -19,7 +20,8 @@ internal sealed record DiscoverySettings(string Path, string Method, string Serv
     {
         var read = new SettingReader(section, path);
         var given = new DiscoverySettings(
-            path, read.Text("method"), read.Text("service-name"), read.Text("port-name"), read.Number("port", 0, ushort.MaxValue), read.Duration("interval"), read.Duration("timeout"));
+            path, read.Text("method"), read.Text("service-name"), read.Text("port-name"), read.Number("port", 0, ushort.MaxValue),
+            read.Duration("interval"), read.Timer("timeout", TimerLimits.Delay));
         return given switch
         {
             { Method: "", ServiceName: "" } => role is "" ? null : given with { Method = AkkaCluster, ServiceName = role },

@@ -10,7 +10,7 @@ public sealed class FailureDetectorSettings
     public FailureDetectorSettings(Config section)
     {
         var read = new SettingReader(section, "paxos.hearing");
-        Interval = read.Duration("interval");
+        Interval = read.Timer("interval");
         Patience = read.AtLeastOne("patience");
         GroupsARound = read.AtLeastOne("groups-a-round");
     }

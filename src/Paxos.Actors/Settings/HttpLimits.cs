@@ -28,7 +28,7 @@ internal sealed class HttpLimits
         maxBufferedBytes = read.Bytes("max-buffered-bytes");
         ConnectionBufferBytes = (int)Math.Clamp(
             buffers.Budget.TotalBytes / 8192, MinBufferBytes, read.Number("connection-buffer-bytes", MinBufferBytes, int.MaxValue));
-        HeaderTimeout = read.Duration("header-timeout");
+        HeaderTimeout = read.Timer("header-timeout");
         MinBytesPerSecond = read.Number("min-bytes-per-second", 0, int.MaxValue);
     }
 

@@ -37,9 +37,9 @@ public sealed class LogSection
             SnapshotSoonestSlots = read.AtLeastOne("snapshot-soonest-slots"),
             RetainSlots = read.AtLeastOne("retain-slots"),
             RetainBytes = Limits.RetainBytes,
-            Retry = new RetryDelays(read.Duration("retry-base"), read.Duration("retry-max")),
-            StandWithin = elections.Duration("stand-within"),
-            ElectionTimeout = elections.Duration("timeout"),
+            Retry = new RetryDelays(read.Timer("retry-base"), read.Timer("retry-max")),
+            StandWithin = elections.Timer("stand-within"),
+            ElectionTimeout = elections.Timer("timeout"),
         };
         Sessions = new LogSettings
         {
@@ -60,9 +60,9 @@ public sealed class LogSection
         };
         RetriesPerSecond = read.AtLeastOne("retries-per-second");
         MaxStanding = elections.AtLeastOne("max-standing");
-        Turn = elections.Duration("turn");
+        Turn = elections.Timer("turn");
         SpreadLeaders = elections.Flag("spread-leaders");
-        SpreadInterval = elections.Duration("spread-interval");
+        SpreadInterval = elections.Timer("spread-interval");
         PreferredLeaders = [.. elections.Texts("preferred-leaders").Distinct().Select(id => NodeId.IsValid(id)
             ? new NodeId(id)
             : throw elections.Wrong("preferred-leaders", $"has '{id}', which is not a node id"))];
@@ -75,7 +75,7 @@ public sealed class LogSection
         WatchHistoryEvents = read.AtLeastOne("watch-history-events");
         WatchHistoryBytes = read.AtLeastOne("watch-history-bytes");
         WatchBuffer = read.AtLeastOne("watch-buffer");
-        WatchProgress = read.Duration("watch-progress");
+        WatchProgress = read.Timer("watch-progress");
         SkipsUndecodableThrough = ReadSkipped(log, read);
     }
 

@@ -80,7 +80,7 @@ public sealed class PaxosSettings
         LogFormat = read.Word("log-format");
         if (LogFormat is not ("text" or "json"))
             throw Wrong("log-format", $"is '{LogFormat}'. Use text or json");
-        StopWithin = read.Duration("stop-within");
+        StopWithin = read.Timer("stop-within", TimerLimits.Delay);
         // Akka.Remote has read them, but would not name a wrong one.
         foreach (var limit in (string[])["max-connections", "max-connections-per-address", "max-handshakes"])
             read.Number($"limits.nodes.{limit}", limit == "max-handshakes" ? 1 : 0, int.MaxValue);
@@ -93,20 +93,23 @@ public sealed class PaxosSettings
                 + "128 MiB. The voter with the least memory also sets the default quota of the cluster.");
         }
         HttpLimits = new HttpLimits(read.Section("limits.http"), Buffers.Clients);
-        OperationTimeout = read.Duration("operation-timeout");
-        HeartbeatInterval = read.Duration("heartbeat-interval");
+        // A caller waits twice as long for an actor that is stuck.
+        OperationTimeout = read.Timer("operation-timeout", TimerLimits.Delay / 2);
+        HeartbeatInterval = read.Timer("heartbeat-interval");
         SilentAfter = read.Duration("silent-after");
         Healing = IsSingleNode ? null : HealingSection.Read(read.Section("healing"), SilentAfter, Members.Values);
         MaxInFlight = read.AtLeastOne("decisions.max-in-flight");
-        Retry = new RetryDelays(read.Duration("decisions.retry-base"), read.Duration("decisions.retry-max"));
+        Retry = new RetryDelays(read.Timer("decisions.retry-base"), read.Timer("decisions.retry-max"));
         RoundsABlock = read.AtLeastOne("decisions.rounds-a-block");
-        IdleAfter = read.Duration("decisions.idle-after");
+        IdleAfter = read.Timer("decisions.idle-after");
         PageNames = read.AtLeastOne("decisions.page-names");
         MaxLoaded = read.AtLeastOne("decisions.max-loaded");
         DiskReserveBytes = read.BytesOrAuto("decisions.disk-reserve-bytes");
         Scrub = ScrubSettings.Read(read);
-        BackoffMin = read.Duration("backoff.min");
-        BackoffMax = read.Duration("backoff.max");
+        BackoffMin = read.Timer("backoff.min");
+        BackoffMax = read.Timer("backoff.max");
+        if (BackoffMin > BackoffMax)
+            throw Wrong("backoff.min", "must not be longer than paxos.backoff.max");
         JournalPlugin = read.Text("journal-plugin");
         RegisterGroups = read.Number("registers.groups", 1, MaxRegisterGroups);
         var segments = read.Number("registers.group-segments", 0, KeyLayout.MaxSegments);

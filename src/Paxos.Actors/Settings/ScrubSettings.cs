@@ -6,5 +6,5 @@ internal sealed record ScrubSettings(int BytesPerSecond, TimeSpan Pause)
     public bool IsOn => BytesPerSecond > 0;
 
     public static ScrubSettings Read(SettingReader paxos) =>
-        new(paxos.Number("scrub.bytes-per-second", 0, int.MaxValue), paxos.Duration("scrub.pause"));
+        new(paxos.Number("scrub.bytes-per-second", 0, int.MaxValue), paxos.Timer("scrub.pause"));
 }

@@ -67,6 +67,11 @@ internal sealed class SettingReader(Config section, string path)
         return found?.Root.IsObject() == true ? found : throw Wrong(setting, "is not a section. Write its settings between { and }");
     }
 
+    /// <summary>Reads a duration that only drives local timers, and clamps it.</summary>
+    /// <param name="limit">Null: <see cref="TimerLimits.Schedule"/>, which is too long for a timer of .NET.</param>
+    public TimeSpan Timer(string setting, TimeSpan? limit = null) => TimerLimits.Clamp(Duration(setting), limit ?? TimerLimits.Schedule);
+
+    /// <summary>Reads a duration exactly. The caller must cope with any length.</summary>
     public TimeSpan Duration(string setting) => SettingText.Duration(Scalar(setting) ?? "") switch
     {
         null => throw Wrong(setting, $"is not a duration. Write a number and a unit, like 500ms or 5s ({Shown(setting)})"),

@@ -117,6 +117,9 @@ internal sealed class SettingWarnings
     private void CheckDuration(string setting, HoconValue value, bool isReadByAkka)
     {
         var text = SettingText.Unquoted(value.GetString());
+        // The error of Akka.NET does not name the setting.
+        if (isReadByAkka && text.StartsWith('-'))
+            found.Add($"The setting {setting} is {text}, but Akka.NET refuses a negative duration.");
         if (SettingText.Duration(text) is not { Ticks: > 0 } duration)
             return;
         var ms = duration.TotalMilliseconds.ToString("0.####", CultureInfo.InvariantCulture);

@@ -22,6 +22,28 @@ internal static class StartCheck
         }
     }
 
+    /// <summary>Akka.NET reads these settings. It would fail in the journal's calls, and would not name the setting.</summary>
+    /// <exception cref="PaxosConfigurationException">A duration of the journal's circuit breaker cannot work.</exception>
+    public static void CheckCircuitBreaker(Config journal, string path)
+    {
+        const string CallTimeout = "circuit-breaker.call-timeout";
+        Read("circuit-breaker.reset-timeout");
+        if (Read(CallTimeout) is { } timeout && (timeout == TimeSpan.Zero || timeout > TimerLimits.Delay))
+            throw SettingReader.Wrong(path, CallTimeout, "must be longer than 0 and at most 49 days, or infinite");
+
+        TimeSpan? Read(string setting)
+        {
+            try
+            {
+                return journal.GetValue(setting)?.GetTimeSpan();
+            }
+            catch (Exception e) when (e is FormatException or OverflowException)
+            {
+                throw SettingReader.Wrong(path, setting, "is not a duration that Akka.NET accepts. Write it like 500ms or 5s");
+            }
+        }
+    }
+
     public static OpenPort? OpenPortOf(ActorSystem system, Config config) =>
         SingleNode.IsOn(config)
             ? null

@@ -27,8 +27,12 @@ internal sealed class AnswerTimes(RetryDelays retry)
             slowestMs = Math.Max(Math.Min(tookMs, (ulong)retry.Max.TotalMilliseconds), slowestMs - slowestMs / 8);
     }
 
-    public TimeSpan Wait() =>
-        TimeSpan.FromMilliseconds(Math.Clamp(Math.Max(slowestMs * 2, lastWaitMs), retry.Base.TotalMilliseconds, retry.Max.TotalMilliseconds));
+    public TimeSpan Wait()
+    {
+        // Not Math.Clamp, which throws if the base is above the maximum.
+        var waitMs = Math.Max(Math.Max(slowestMs * 2, lastWaitMs), retry.Base.TotalMilliseconds);
+        return TimeSpan.FromMilliseconds(Math.Min(waitMs, retry.Max.TotalMilliseconds));
+    }
 
     public void Write(CanonicalWriter writer)
     {

@@ -23,7 +23,7 @@ internal sealed class TlsSettings
         KeepsAddresses = all.Flag($"{Own}.keep-addresses");
         AuthorityFile = all.File($"{Own}.authority");
         ChecksNodes = all.Flag($"{Own}.check-node-ids", true);
-        HandshakeTimeout = all.Duration($"{Own}.handshake-timeout", TimeSpan.FromSeconds(5));
+        HandshakeTimeout = TimerLimits.Finite(all.Duration($"{Own}.handshake-timeout", TimeSpan.FromSeconds(5)));
         if (!IsOn && !AcceptsBoth)
             return;
         if (system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: var setup })

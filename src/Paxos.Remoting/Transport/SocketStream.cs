@@ -156,10 +156,12 @@ internal sealed class SocketStream(Socket socket, TimeSpan handshakeTimeout, Sil
             silence.AwaitBytes(socket);
             return;
         }
-        var leftMs = until - Environment.TickCount64;
-        if (leftMs <= 0 || !socket.Poll(TimeSpan.FromMilliseconds(leftMs), mode))
+        // One poll waits for at most int.MaxValue microseconds, which is 35 minutes.
+        while (until - Environment.TickCount64 is > 0 and var leftMs)
         {
-            throw new TimeoutException(Late(handshakeTimeout));
+            if (socket.Poll((int)Math.Min(leftMs * TimeSpan.MicrosecondsPerMillisecond, int.MaxValue), mode))
+                return;
         }
+        throw new TimeoutException(Late(handshakeTimeout));
     }
 }

@@ -26,7 +26,7 @@ internal sealed class TransportSettings
         PublicPort = config.GetInt("public-port") is > 0 and var publicPort ? publicPort : null;
         MaxFrameBytes = config.GetByteSize("maximum-frame-size") ?? 128_000;
         Backlog = config.GetInt("backlog", 4096);
-        ConnectTimeout = config.GetTimeSpan("connection-timeout", TimeSpan.FromSeconds(15));
+        ConnectTimeout = TimerLimits.Clamp(config.GetTimeSpan("connection-timeout", TimeSpan.FromSeconds(15)));
         PreferredFamily = config.GetBoolean("dns-use-ipv6") ? AddressFamily.InterNetworkV6 : AddressFamily.InterNetwork;
         hasNoDelay = config.GetBoolean("tcp-nodelay", true);
         keepsAlive = config.GetBoolean("tcp-keepalive", true);

@@ -204,7 +204,7 @@ internal sealed class ClientListener : IAsyncDisposable
                 client.Close();
             },
             null,
-            Server.Options.FirstRequestWithin,
+            TimerLimits.Clamp(Server.Options.FirstRequestWithin),
             Timeout.InfiniteTimeSpan);
         if (!await client.AuthenticateAsync(Server.Options.NeedsCertificate).ConfigureAwait(false))
             return null;

@@ -1,6 +1,7 @@
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.Actors.StateMachines;
+using Paxos.Remoting;
 using Paxos.ZooKeeper.Records;
 using Paxos.ZooKeeper.Tree;
 
@@ -21,6 +22,9 @@ internal sealed class SessionTracker(
     // More sessions may have no room in one entry of the log.
     private const int MaxTouched = 50_000;
 
+    // The server serves no client before its first round.
+    private static readonly TimeSpan MaxRoundInterval = TimeSpan.FromSeconds(1);
+
     private readonly double tickMs = server.Options.Tick.TotalMilliseconds;
     private long reportedAt = server.NowMs;
     private long ledAt = server.NowMs;
@@ -35,7 +39,7 @@ internal sealed class SessionTracker(
 
     public async Task RunAsync(CancellationToken ct)
     {
-        using var timer = new PeriodicTimer(server.Options.Tick / 8, server.Time);
+        using var timer = new PeriodicTimer(TimerLimits.Clamp(server.Options.Tick / 8, MaxRoundInterval), server.Time);
         try
         {
             while (await timer.WaitForNextTickAsync(ct).ConfigureAwait(false))

@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Settings;
+using Paxos.Remoting;
 using Paxos.ZooKeeper.Server;
 using Paxos.ZooKeeper.Tree;
 
@@ -135,6 +136,13 @@ public sealed record ZooKeeperOptions
     /// <exception cref="PaxosConfigurationException">The options contradict each other, or cannot work here.</exception>
     internal void Check()
     {
+        // The sessions are checked eight times per tick, and the tree stores the tick in 32 bits.
+        if (Tick.TotalMilliseconds is < 8 or > uint.MaxValue)
+            throw Wrong("tick", "must be 8 ms to 49 days");
+        if (CleanEvery < TimeSpan.Zero)
+            throw Wrong("clean-every", "must not be negative or infinite");
+        if (TimerLimits.Finite(FirstRequestWithin) <= TimeSpan.Zero)
+            throw Wrong("first-request-within", "must be longer than 0");
         var (min, max) = SessionTimeoutsMs;
         if (min < Ms(Tick))
             throw Wrong("min-session-timeout", $"is {min} ms, which is less than a tick. Raise it, or lower paxos.zookeeper.tick");

@@ -56,7 +56,8 @@ public sealed class SettingFormsTests(SettingFormsTests.ClientSystem client) : I
     private static readonly Kind OfAkka = new("", [], []);
 
     private static readonly Dictionary<string, Kind> Rows = Table(
-        (Duration, "", "users-known-for stop-within operation-timeout heartbeat-interval silent-after tls.handshake-timeout limits.http.header-timeout backoff.min backoff.max"),
+        (Duration, "", "users-known-for stop-within operation-timeout heartbeat-interval silent-after tls.handshake-timeout limits.http.header-timeout backoff.max"),
+        (Duration with { With = "paxos.backoff.max = 5s" }, "", "backoff.min"),
         (Duration, "client.", "operation-timeout ping-interval silent-after"),
         (Duration, "", "decisions.retry-base decisions.retry-max decisions.idle-after hearing.interval scrub.pause"),
         (Duration, "election.", "stand-within timeout turn spread-interval hand-over-within"),

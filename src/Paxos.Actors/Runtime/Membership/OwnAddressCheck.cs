@@ -23,7 +23,7 @@ internal sealed class OwnAddressCheck(AddressQuery? query, TimeSpan timeout)
             return;
         isAsking = true;
         // Without an answer, the check passes, because a node behind NAT may not reach its own address.
-        query!.IsOwnAddressTakenAsync(timeout, IsTaken)
+        query!.IsOwnAddressTakenAsync(TimerLimits.Clamp(timeout), IsTaken)
             .PipeTo(receiver, success: isTaken => new Answer(isTaken), failure: _ => new Answer(false));
     }
 

@@ -82,6 +82,7 @@ internal static class JournalSetup
         var plugin = new PluginSection(path, system.Settings.Config.GetConfig(path) ?? throw new PaxosConfigurationException(
             $"The setting paxos.journal-plugin is '{path}', but the configuration has no such section."));
         // A wrong setting must stop the start of the node, and not the journal later.
+        StartCheck.CheckCircuitBreaker(plugin.Config, path);
         if (plugin.IsOurs)
             _ = new SqliteJournalSettings(plugin.Config, path);
         return plugin;

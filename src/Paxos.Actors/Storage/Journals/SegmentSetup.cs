@@ -26,7 +26,11 @@ internal static class SegmentSetup
         var mayCreate = isWanted && !directory.IsFormed && settings.NewestLogRules >= FirstRulesWithSegments;
         var hasSegments = SqliteFiles.With(file, SqliteFiles.HasSegments);
         if (hasSegments || isWanted)
-            _ = new SegmentJournalSettings(system.Settings.Config.GetConfig(SegmentJournal.Section), SegmentJournal.Section);
+        {
+            var section = system.Settings.Config.GetConfig(SegmentJournal.Section);
+            _ = new SegmentJournalSettings(section, SegmentJournal.Section);
+            StartCheck.CheckCircuitBreaker(section, SegmentJournal.Section);
+        }
         if (!hasSegments && Directory.Exists(folder))
         {
             using var table = JournalTable.Open(SqliteFiles.ConnectionString(file), mayInitialize: false, settings.Platform);
