@@ -1,5 +1,6 @@
 using Paxos.Actors;
 using Paxos.Actors.Monitoring;
+using Paxos.Remoting;
 
 namespace Paxos.TestKit.Clusters;
 
@@ -40,7 +41,7 @@ internal sealed class ClusterWaits(object cluster, Func<string, PaxosExtension> 
 
     public async Task UntilAsync(Func<Task<bool>> condition, string what, TimeSpan? within)
     {
-        var bound = within ?? patience;
+        var bound = TimerLimits.Finite(within ?? patience);
         var start = time.GetTimestamp();
         using var timer = new PeriodicTimer(Interval, time);
         while (!await condition().ConfigureAwait(false))

@@ -1,3 +1,4 @@
+using Paxos.Remoting;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Clusters;
@@ -17,7 +18,7 @@ public sealed class NodeDisk
     public void Slow(TimeSpan latency)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(latency, TimeSpan.Zero);
-        disk.Latency = latency;
+        disk.Latency = TimerLimits.Finite(latency);
     }
 
     /// <summary>Lets each snapshot take this much longer, as a large state does. The journal keeps its speed.</summary>
@@ -25,7 +26,7 @@ public sealed class NodeDisk
     public void DelaySnapshots(TimeSpan by)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
-        disk.SnapshotDelay = by;
+        disk.SnapshotDelay = TimerLimits.Finite(by);
     }
 
     /// <summary>Lets the next syncs fail with an I/O error. A later power loss drops what they should have made durable.</summary>

@@ -317,6 +317,9 @@ public sealed class SimulatedCluster : IAsyncDisposable
     /// <summary>Sets the wall clock of a machine forward or back. Its timers and its monotonic clock do not change.</summary>
     public void ShiftWallClock(string name, TimeSpan by)
     {
+        var now = run.Loop.Outside.Clock.GetUtcNow() + Known(name).ClockShift;
+        ArgumentOutOfRangeException.ThrowIfLessThan(by, DateTimeOffset.MinValue - now);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(by, DateTimeOffset.MaxValue - now);
         Known(name).ShiftClock(by);
         run.Events.Note(name, $"has its wall clock set by {by}");
     }

@@ -1,4 +1,5 @@
 using Akka.Event;
+using Paxos.Remoting;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Clusters;
@@ -58,7 +59,8 @@ public sealed class SimulatedEventFilter
         try
         {
             await action();
-            for (var end = VirtualTime.Elapsed + timeout; count < Math.Max(1, expectedCount) && VirtualTime.Elapsed < end;)
+            var end = VirtualTime.Elapsed + TimerLimits.Finite(timeout);
+            while (count < Math.Max(1, expectedCount) && VirtualTime.Elapsed < end)
                 await VirtualTime.DelayAsync(Interval);
         }
         finally

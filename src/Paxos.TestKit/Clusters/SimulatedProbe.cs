@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
+using Paxos.Remoting;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Clusters;
@@ -62,7 +63,7 @@ public sealed class SimulatedProbe
     /// <summary>Drops messages until one meets the condition.</summary>
     public async Task<T> FishForMessageAsync<T>(Predicate<T> isMessage, TimeSpan? max = null)
     {
-        var end = VirtualTime.Elapsed + (max ?? DefaultTimeout);
+        var end = VirtualTime.Elapsed + TimerLimits.Finite(max ?? DefaultTimeout);
         while (await NextAsync(end - VirtualTime.Elapsed) is { } message)
         {
             if (message is T found && isMessage(found))
@@ -81,7 +82,7 @@ public sealed class SimulatedProbe
     /// <param name="interval">Null: 100 ms.</param>
     public async Task AwaitAssertAsync(Func<Task> assertion, TimeSpan? duration = null, TimeSpan? interval = null)
     {
-        var end = VirtualTime.Elapsed + (duration ?? DefaultTimeout);
+        var end = VirtualTime.Elapsed + TimerLimits.Finite(duration ?? DefaultTimeout);
         while (true)
         {
             try
@@ -91,7 +92,8 @@ public sealed class SimulatedProbe
             }
             catch (Exception) when (VirtualTime.Elapsed < end)
             {
-                await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(Math.Max(1, interval?.TotalMilliseconds ?? 100)));
+                var pause = TimeSpan.FromMilliseconds(Math.Max(1, interval?.TotalMilliseconds ?? 100));
+                await VirtualTime.DelayAsync(TimerLimits.Clamp(pause));
             }
         }
     }
@@ -116,10 +118,10 @@ public sealed class SimulatedProbe
 
     private async Task<object?> NextAsync(TimeSpan? timeout)
     {
-        if (received.Count == 0 && (timeout ?? DefaultTimeout) is { Ticks: > 0 } patience)
+        if (received.Count == 0 && TimerLimits.Finite(timeout ?? DefaultTimeout) is { Ticks: > 0 } patience)
         {
             arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            await Task.WhenAny(arrived.Task, VirtualTime.DelayAsync(patience));
+            await Task.WhenAny(arrived.Task, VirtualTime.DelayAsync(TimerLimits.Clamp(patience)));
         }
         if (!received.TryDequeue(out var next))
             return null;

@@ -1,5 +1,6 @@
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Remoting;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Network;
@@ -61,7 +62,8 @@ public sealed class Fault
                 return;
             waiting.Add((count, reached));
         }
-        var bound = within ?? TimeSpan.FromSeconds(60);
+        var bound = TimerLimits.Clamp(within ?? TimeSpan.FromSeconds(60));
+        ArgumentOutOfRangeException.ThrowIfLessThan(bound, Timeout.InfiniteTimeSpan, nameof(within));
         try
         {
             await reached.Task.WaitAsync(bound, time).ConfigureAwait(false);

@@ -4,6 +4,7 @@ using Paxos.Actors;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
+using Paxos.Remoting;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Network;
@@ -309,7 +310,7 @@ public sealed class FaultyNetwork
         // Timers that are due together fire in any order, but a link with a constant delay keeps its order.
         var line = delayed.GetOrAdd(delay, _ => new ConcurrentQueue<object>());
         line.Enqueue(sent);
-        await Task.Delay(delay, time).ConfigureAwait(false);
+        await Task.Delay(TimerLimits.Clamp(delay), time).ConfigureAwait(false);
         if (line.TryDequeue(out var oldest))
             Deliver(oldest);
     }

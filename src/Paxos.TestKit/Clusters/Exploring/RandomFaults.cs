@@ -1,3 +1,4 @@
+using Paxos.Remoting;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Clusters;
@@ -33,6 +34,7 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
     public void Check(TimeSpan duration)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(duration, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(duration, TimerLimits.Delay);
         if (kinds.Length + appKinds.Length == 0)
             throw new ArgumentException("Name at least one kind of fault.");
         if (cluster.Up.Count == 0)
