@@ -50,6 +50,21 @@ public sealed class TlsSpec : IDisposable
         Assert.Equal(sizes, answers.Select(answer => answer.Length));
     }
 
+    [Theory]
+    [Trait("Tier", "nightly")]
+    [InlineData("30d")]
+    [InlineData("365d")]
+    [InlineData("10675199d")]
+    [InlineData("infinite")]
+    public async Task A_handshake_succeeds_with_a_very_long_timeout(string timeout)
+    {
+        var settings = $"paxos.tls.handshake-timeout = {timeout}";
+        await using var one = new Party($"{files.Settings("a")}\n{settings}");
+        await using var other = new Party($"{files.Settings("b")}\n{settings}");
+        other.Start("echo", message => message);
+        await Party.ReachedAsync(one.System.ActorSelection($"{other.Address}/user/echo"));
+    }
+
     [Fact]
     public async Task Members_written_as_host_and_port_form_a_cluster_with_DotNetty()
     {
