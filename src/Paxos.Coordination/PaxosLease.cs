@@ -122,8 +122,6 @@ public sealed class PaxosLease : Lease
         // The constructor must not throw, because the split brain resolver would then never decide.
         if ((ulong)times.Timeout.TotalMilliseconds is 0 or > LeaseCommand.MaxTimeoutMs)
             throw new ArgumentException("The setting heartbeat-timeout must be 1 ms to 24 hours.");
-        if (times.Interval < TimeSpan.Zero)
-            throw new ArgumentException("The setting heartbeat-interval must not be negative or infinite.");
         if (Settings.TimeoutSettings.OperationTimeout == TimeSpan.Zero)
             throw new ArgumentException("The setting lease-operation-timeout must be longer than 0.");
         if (removal?.RemovedBy() is { } member)

@@ -139,8 +139,6 @@ public sealed record ZooKeeperOptions
         // The sessions are checked eight times per tick, and the tree stores the tick in 32 bits.
         if (Tick.TotalMilliseconds is < 8 or > uint.MaxValue)
             throw Wrong("tick", "must be 8 ms to 49 days");
-        if (CleanEvery < TimeSpan.Zero)
-            throw Wrong("clean-every", "must not be negative or infinite");
         if (TimerLimits.Finite(FirstRequestWithin) <= TimeSpan.Zero)
             throw Wrong("first-request-within", "must be longer than 0");
         var (min, max) = SessionTimeoutsMs;

@@ -26,7 +26,8 @@ public static class RegisterGroups
     internal static IReadOnlyList<LogGroup> Create(PaxosSettings settings) =>
         [.. Enumerable.Range(0, settings.RegisterGroups).Select(index => new LogGroup(NameOf(index), () => new RegisterMachine(), settings))];
 
-    internal static ReplicatedRegisters Open(IReadOnlyList<LogGroup> groups, PaxosSettings settings, StatusBoard node, ILoggingAdapter logger)
+    internal static ReplicatedRegisters Open(
+        IReadOnlyList<LogGroup> groups, PaxosSettings settings, StatusBoard node, ILoggingAdapter logger)
     {
         IRegisterCalls calls = groups.Count == 1
             ? new GroupCalls(groups[0], settings)

@@ -4,6 +4,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
@@ -58,7 +59,7 @@ internal sealed class DecisionCalls(NodeContext node, IActorRef endpoint)
             // Like a watch, a wait may begin before its node does.
             catch (NotAppliedException e) when (e.Reason == NotAppliedReason.Forming)
             {
-                await Task.Delay(node.Settings.Retry.Max, node.Settings.Time, ct).ConfigureAwait(false);
+                await Task.Delay(TimerLimits.Clamp(node.Settings.Retry.Max), node.Settings.Time, ct).ConfigureAwait(false);
             }
         }
     }
