@@ -21,6 +21,7 @@ public sealed class UnreadableTypesSpec
     [InlineData(typeof(Box<FrozenSet<string>>), "Box.Item,", "HashSet")]
     [InlineData(typeof(Box<ReadOnlyDictionary<string, int>>), "Box.Item,", "Use a Dictionary")]
     [InlineData(typeof(Box<FrozenDictionary<string, int>>), "Box.Item,", "Use a Dictionary")]
+    [InlineData(typeof(Box<Dictionary<object, int>>), "Box.Item,", "as its keys")]
     [InlineData(typeof(Box<int[,]>), "Box.Item", "Change the type")]
     [InlineData(typeof(Box<IComparable>), "Box.Item,", "[JsonDerivedType]")]
     [InlineData(typeof(Dictionary<string, Job[]>), "Dictionary[…][…],", "'jobId'")]

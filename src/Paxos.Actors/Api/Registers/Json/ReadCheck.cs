@@ -45,6 +45,7 @@ internal sealed class ReadCheck(JsonSerializerOptions options)
         _ when info is { Type.IsAbstract: true, PolymorphismOptions: not null } => null,
         JsonTypeInfoKind.Enumerable when IsUnsupported("[]", info) => "Use an array, List, HashSet, ImmutableList or ImmutableHashSet.",
         JsonTypeInfoKind.Dictionary when IsUnsupported("{}", info) => "Use a Dictionary or an ImmutableDictionary.",
+        JsonTypeInfoKind.Dictionary when IsUnsupported("""{"0":null}""", info) => "Use strings, numbers, enums or Guids as its keys.",
         JsonTypeInfoKind.None when TypeCheck.IsBuiltIn(info) && IsUnsupported("0", info) => Remedy.OwnCodec,
         JsonTypeInfoKind.Object when info.CreateObject is null => RemedyForConstructor(info),
         _ => null,
