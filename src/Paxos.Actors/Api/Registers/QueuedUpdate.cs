@@ -22,13 +22,17 @@ internal sealed class QueuedUpdate<T>(
         else if (guess is not null && await TryGuessAsync(guess).ConfigureAwait(false) is { } guessed)
             return guessed;
 
-        for (var losses = 0; losses < maxAttempts; losses++)
+        var old = await ReadAsync().ConfigureAwait(false);
+        while (true)
         {
-            var old = await (losses == 0 ? ReadAsync() : ReadWhenQuietAsync(losses)).ConfigureAwait(false);
             if (await TryWriteAsync(old).ConfigureAwait(false) is { } written)
                 return written;
+            // A loss counts for the waiting callers too. Otherwise each caller of a hopeless queue would repeat all attempts.
+            turn.Queue.Losses++;
+            if (turn.Losses >= maxAttempts)
+                return null;
+            old = await ReadWhenQuietAsync((int)turn.Losses).ConfigureAwait(false);
         }
-        return null;
     }
 
     // The last turn's value saves a read, but may be stale. So a loss uses no attempt, and an error that the value has caused is ignored.
@@ -59,6 +63,7 @@ internal sealed class QueuedUpdate<T>(
         seenVersion = written.Version;
         if (!written.Happened)
             return null;
+        turn.Queue.LossesAtLastWrite = turn.Queue.Losses;
         turn.Queue.LastWritten = new RegisterItem(register.Key, written.Version, bytes);
         if (old is not null && register.Codec is JsonCodec<T> json)
             (register.Store as IHasContext)?.ValueWarnings?.CheckUpdate(register.Key, old.Value, json);

@@ -57,7 +57,7 @@ internal sealed class UpdatePace(Platform platform)
         unusedPauses = hasRival ? 0 : (unusedPauses % LongPauseFactor) + 1;
         var factor = hasRival ? RivalPauseFactor : unusedPauses == LongPauseFactor ? LongPauseFactor : 1;
         (writesInRun, hasRival) = (0, false);
-        return Pause * factor;
+        return TimeSpan.FromMilliseconds(Math.Min(Pause.TotalMilliseconds * factor, MaxPauseMs));
     }
 
     /// <summary>Ends the run if the process has left the key alone for long enough.</summary>
@@ -71,8 +71,8 @@ internal sealed class UpdatePace(Platform platform)
     public void OnAnswer(ulong expected, Written written, long sentAt)
     {
         var tookMs = Time.GetElapsedTime(sentAt).TotalMilliseconds;
-        // The limit keeps one slow write, for example in a failover, from prolonging the pauses.
-        writeMs = writeMs == 0 ? tookMs : writeMs + ((Math.Min(tookMs, 2 * writeMs) - writeMs) / 4);
+        // The limits keep one slow write, for example in a failover, from prolonging the pauses.
+        writeMs = writeMs == 0 ? tookMs : Math.Min(4 * tookMs, ((3 * writeMs) + Math.Min(tookMs, 2 * writeMs)) / 4);
         hasRival |= !written.Happened || (lastVersion != 0 && expected != lastVersion);
         if (!written.Happened)
             return;

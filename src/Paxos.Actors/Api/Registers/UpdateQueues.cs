@@ -72,6 +72,11 @@ internal sealed class UpdateQueues(SessionContext context, StatusBoard? node = n
         /// <summary>The value that the last turn has written. It is null if that turn has failed.</summary>
         public RegisterItem? LastWritten { get; set; }
 
+        /// <summary>How many attempts have lost to other writers, in total.</summary>
+        public long Losses { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+        public long LossesAtLastWrite { get; set; }
+
         /// <summary>When the cluster has last answered, or when a deliberate pause ends. The waiting callers time out from here.</summary>
         public long ProgressAtMs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
     }
@@ -81,8 +86,12 @@ internal sealed class UpdateQueues(SessionContext context, StatusBoard? node = n
     {
         private readonly SessionContext context = owner.Context;
         private readonly long enteredAtMs = owner.Context.Platform.NowMs;
+        private readonly long lossesAtEntry = queue.Losses;
 
         public KeyQueue Queue => queue;
+
+        /// <summary>The attempts that the queue has lost in a row since this caller entered it.</summary>
+        public long Losses => queue.Losses - Math.Max(lossesAtEntry, queue.LossesAtLastWrite);
 
         /// <summary>Completes when all earlier callers have left.</summary>
         public Task BeginAsync(CancellationToken ct) => WhileQueueMovesAsync(place.Value.Task, ct);

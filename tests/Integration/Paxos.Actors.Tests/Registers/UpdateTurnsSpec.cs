@@ -48,6 +48,24 @@ public sealed class UpdateTurnsSpec
     });
 
     [Fact]
+    public Task A_queue_that_always_loses_does_not_repeat_all_attempts_for_each_caller() => RunAsync("a", async (cluster, paxos) =>
+    {
+        var (number, runs) = (paxos.Register<int>("n"), 0);
+
+        var refusals = await Task.WhenAll(
+            Enumerable.Range(0, 10).Select(_ => Assert.ThrowsAsync<NotAppliedException>(() => number.UpdateAsync(Lose, maxAttempts: 5))));
+
+        Assert.All(refusals, refusal => Assert.Equal(NotAppliedReason.Contended, refusal.Reason));
+        Assert.Equal(5 + 9, runs);
+
+        int Lose(int old)
+        {
+            _ = number.WriteAsync(++runs);
+            return -1;
+        }
+    });
+
+    [Fact]
     public Task A_queue_that_moves_may_take_longer_than_the_timeout() => RunAsync("a", async (cluster, paxos) =>
     {
         foreach (var node in cluster.Names)
