@@ -77,7 +77,7 @@ internal sealed class UpdateQueues(SessionContext context, StatusBoard? node = n
 
         public long LossesAtLastWrite { get; set; }
 
-        /// <summary>When the cluster has last answered, or when a deliberate pause ends. The waiting callers time out from here.</summary>
+        /// <summary>When the cluster has last answered, plus the deliberate pauses since. The waiting callers time out from here.</summary>
         public long ProgressAtMs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
     }
 
@@ -109,7 +109,7 @@ internal sealed class UpdateQueues(SessionContext context, StatusBoard? node = n
 
         public Task PauseAsync(TimeSpan pause, CancellationToken ct)
         {
-            queue.ProgressAtMs = context.Platform.NowMs + (long)pause.TotalMilliseconds;
+            queue.ProgressAtMs += (long)pause.TotalMilliseconds;
             return Task.Delay(pause, context.Platform.Time, ct);
         }
 

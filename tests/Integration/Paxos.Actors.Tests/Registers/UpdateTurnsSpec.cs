@@ -47,6 +47,22 @@ public sealed class UpdateTurnsSpec
         Assert.Null(await cluster["b"].Register<int>("n").ReadAsync());
     });
 
+    [Theory]
+    [MemberData(nameof(Callers))]
+    [Trait("Tier", "ci")]
+    public Task A_queue_that_loses_its_quorum_midway_fails_within_one_timeout(string caller) => RunAsync(caller, async (cluster, paxos) =>
+    {
+        var calls = Enumerable.Range(0, 40).Select(_ => paxos.Register<int>("n").UpdateAsync(old => old + 1)).ToList();
+        await calls[10];
+
+        foreach (var node in cluster.Others(await cluster.LeaderAsync()))
+            cluster.Network.Isolate(node);
+        await VirtualTime.DelayAsync(Timeout * 1.2);
+
+        Assert.All(calls, call => Assert.True(call.IsCompletedSuccessfully || call.Exception?.InnerException is PaxosException));
+        await Assert.ThrowsAsync<NotAppliedException>(() => calls[^1]);
+    });
+
     [Fact]
     public Task A_queue_that_always_loses_does_not_repeat_all_attempts_for_each_caller() => RunAsync("a", async (cluster, paxos) =>
     {
