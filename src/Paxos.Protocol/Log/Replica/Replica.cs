@@ -1,7 +1,6 @@
-// Only the type Stream is used, and the host decides whether it is a file or memory. A hash function does no I/O.
+// Only the type Stream is used, and the host decides whether it is a file or memory.
 #pragma warning disable RS0030
 using System.Diagnostics.CodeAnalysis;
-using System.IO.Hashing;
 
 namespace Paxos.Protocol.Log;
 
@@ -9,20 +8,18 @@ namespace Paxos.Protocol.Log;
 /// Applies the log to a state machine on one node, and adds sessions, idempotency keys, the log's time, deadlines and a digest. Its state
 /// and all results depend only on the entries.
 /// </summary>
-internal sealed class Replica : ILogConsumer, ISnapshotSource
+internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
 {
     private const int MaxErrorCharacters = 1024;
     private const int MaxConfigurations = 64;
     private const int MaxFailures = 8;
-
-    // The writes of apps get this fraction of the memory for the results of sessions.
-    private const int AppsDivisor = 4;
 
     private readonly IStateMachine machine;
     private readonly Sessions sessions;
     private readonly IdempotencyKeys keys;
     private readonly AppWrites apps = new();
     private readonly Generations generations = new();
+    private readonly ExactlyOnce exactlyOnce;
     private readonly RunningDigest digest;
     private readonly MachineOutput output;
     private readonly StateHashes hashes;
@@ -52,6 +49,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
         this.machine = machine;
         sessions = new Sessions(assumed.Log);
         keys = new IdempotencyKeys(assumed.Log);
+        exactlyOnce = new ExactlyOnce(sessions, keys, apps, generations, this);
         digest = new RunningDigest(assumed.Log.DigestInterval);
         output = new MachineOutput(digest);
         hashes = new StateHashes(machine);
@@ -377,72 +375,22 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource
                 EndSession(m.Session, wallMs, effects);
                 return default;
             case Command.Apply m:
-                if (sessions.Answer(m, TimeMs) is { } answer)
-                    return answer;
-                var result = AnswerOfApp(m) ?? KeepForApp(m, generations.Refuse(m.Generation)
-                    ?? (IsOverQuota(m.Payload) ? OverQuota : Call(m.Payload, NextContext(wallMs, m.Session, m.Sequence), effects)));
-                sessions.Keep(m, result, resultBytes - apps.Bytes);
-                return result;
+                return exactlyOnce.Apply(m, PlaceOfCommand(wallMs, isLate), effects);
             case Command.Keyed m:
-                var payload = XxHash128.HashToUInt128(m.Payload.Bytes.Span);
-                if (keys.Answer(m.Key, payload) is { } known)
-                {
-                    // Another copy of this retry may follow, and must find the key too.
-                    if (known.Kind != ResultKind.KeyConflict && Rules >= LogRules.RetriesRenewKeys)
-                        keys.Renew(m.Key, TimeMs, AppliedSlot);
-                    // The key may be forgotten before the app's next copy arrives.
-                    return AnswerOfApp(m) is null ? KeepForApp(m, known) : known;
-                }
-                // The client may have retried through a later leader, and the log may have forgotten that result. In a batch that is not
-                // late, an unknown key is new or has expired, because no log time has passed since the leader proposed it.
-                if (isLate && Rules >= LogRules.LateKeysAreRefused)
-                    return new Result(ResultKind.TooLate, default);
-                if ((AnswerOfApp(m) ?? Refuse(m, payload)) is { } refusal)
-                    return refusal;
-                var first = Call(m.Payload, NextContext(wallMs, session: 0, sequence: 0), effects);
-                if (Rules >= LogRules.RefusalsLeaveKeysFree && first.Kind == ResultKind.Done && machine.AsksForRetry(first.Value))
-                    return KeepRefusal(m, payload, ResultKind.Busy);
-                keys.Keep(new KeptResult(m.Key, payload, TimeMs, first, AppliedSlot));
-                return KeepForApp(m, first);
+                return exactlyOnce.Apply(m, PlaceOfCommand(wallMs, isLate), effects);
             default:
                 return default;
         }
     }
 
-    private Result? AnswerOfApp(Command command) => command.Origin is { } write ? apps.Answer(write) : null;
+    private CommandPlace PlaceOfCommand(ulong wallMs, bool isLate) => new(AppliedSlot, TimeMs, wallMs, Rules, isLate, resultBytes);
 
-    private Result KeepForApp(Command command, Result result)
-    {
-        if (command.Origin is { } write)
-            apps.Keep(write, result, TimeMs, resultBytes / AppsDivisor);
-        return result;
-    }
+    Result ICommandRunner.Run(Value command, ulong session, ulong sequence, ulong wallMs, Effects effects) =>
+        Call(command, NextContext(wallMs, session, sequence), effects);
 
-    // Returns null if a command with an unknown key is to be applied.
-    private Result? Refuse(Command.Keyed command, UInt128 payload)
-    {
-        if (Rules < LogRules.ResultsHaveByteLimits)
-            return null;
-        if (keys.MayHaveForgotten(command, TimeMs))
-            return new Result(ResultKind.Forgotten, default);
-        if (keys.HasRefusals && keys.Answer(IdempotencyKeys.OfCall(command), payload) is { } earlier)
-            return earlier;
-        if (generations.Refuse(command.Generation) is { } revoked)
-            return revoked;
-        return IsOverQuota(command.Payload) ? KeepRefusal(command, payload, ResultKind.OverQuota) : null;
-    }
+    bool ICommandRunner.AsksForRetry(Value result) => machine.AsksForRetry(result);
 
-    // A refusal holds for all copies of this call, but the caller may use the key again when there is room.
-    private Result KeepRefusal(Command.Keyed command, UInt128 payload, ResultKind kind)
-    {
-        var refusal = new Result(kind, default);
-        keys.Keep(new KeptResult(IdempotencyKeys.OfCall(command), payload, TimeMs, refusal, AppliedSlot));
-        return refusal;
-    }
-
-    private static Result OverQuota => new(ResultKind.OverQuota, default);
-
-    private bool IsOverQuota(Value command)
+    bool ICommandRunner.IsOverQuota(Value command)
     {
         try
         {

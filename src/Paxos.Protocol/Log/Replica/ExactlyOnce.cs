@@ -1,0 +1,113 @@
+// A hash function does no I/O.
+#pragma warning disable RS0030
+
+using System.IO.Hashing;
+
+namespace Paxos.Protocol.Log;
+
+/// <summary>Runs the commands that <see cref="ExactlyOnce"/> lets through.</summary>
+internal interface ICommandRunner
+{
+    bool IsOverQuota(Value command);
+
+    Result Run(Value command, ulong session, ulong sequence, ulong wallMs, Effects effects);
+
+    /// <inheritdoc cref="IStateMachine.AsksForRetry"/>
+    bool AsksForRetry(Value result);
+}
+
+/// <summary>The place of a command in the log.</summary>
+/// <param name="IsLate">True if a deposed leader has proposed the batch, and a later leader's batch precedes it.</param>
+/// <param name="ResultBytes">The memory for the results of sessions and apps.</param>
+internal readonly record struct CommandPlace(ulong Slot, ulong TimeMs, ulong WallMs, ulong Rules, bool IsLate, long ResultBytes);
+
+/// <summary>Decides whether a command runs, or gets the result of an earlier copy. Retries can put it into the log several times.</summary>
+/// <remarks>
+/// The checks run in this order, and the first answer counts. Stored logs depend on the order.
+/// <list type="number">
+/// <item>The command's session, or else its idempotency key, knows a copy.</item>
+/// <item>The client's own number for the write knows a copy, which may have come through another member.</item>
+/// <item>The command's generation is revoked, so its client has given up on it.</item>
+/// <item>The state has reached its quota.</item>
+/// </list>
+/// Invariant: a refusal never hides the result of a copy that has run, because that would report an applied command as not applied.
+/// </remarks>
+internal sealed class ExactlyOnce(Sessions sessions, IdempotencyKeys keys, AppWrites apps, Generations generations, ICommandRunner runner)
+{
+    // The writes of apps get this fraction of the memory for the results of sessions.
+    private const int AppsDivisor = 4;
+
+    public Result Apply(Command.Apply command, in CommandPlace at, Effects effects)
+    {
+        if (sessions.Answer(command, at.TimeMs) is { } known)
+            return known;
+        var result = AnswerOfApp(command) ?? KeepForApp(command, RefuseOrRun(command, at, effects), at);
+        sessions.Keep(command, result, at.ResultBytes - apps.Bytes);
+        return result;
+    }
+
+    public Result Apply(Command.Keyed command, in CommandPlace at, Effects effects)
+    {
+        var payload = XxHash128.HashToUInt128(command.Payload.Bytes.Span);
+        if (keys.Answer(command.Key, payload) is { } known)
+        {
+            // Another copy of this retry may follow, and must find the key too.
+            if (known.Kind != ResultKind.KeyConflict && at.Rules >= LogRules.RetriesRenewKeys)
+                keys.Renew(command.Key, at.TimeMs, at.Slot);
+            // The key may be forgotten before the app's next copy arrives.
+            return AnswerOfApp(command) is null ? KeepForApp(command, known, at) : known;
+        }
+        // The client may have retried through a later leader, and the log may have forgotten that result. In a batch that is not late, an
+        // unknown key is new or has expired, because no log time has passed since the leader proposed it.
+        if (at.IsLate && at.Rules >= LogRules.LateKeysAreRefused)
+            return new Result(ResultKind.TooLate, default);
+        if ((AnswerOfApp(command) ?? Refuse(command, payload, at)) is { } answer)
+            return answer;
+
+        var first = runner.Run(command.Payload, session: 0, sequence: 0, at.WallMs, effects);
+        if (at.Rules >= LogRules.RefusalsLeaveKeysFree && first.Kind == ResultKind.Done && runner.AsksForRetry(first.Value))
+            return KeepRefusal(command, payload, ResultKind.Busy, at);
+        keys.Keep(new KeptResult(command.Key, payload, at.TimeMs, first, at.Slot));
+        return KeepForApp(command, first, at);
+    }
+
+    private Result RefuseOrRun(Command.Apply command, in CommandPlace at, Effects effects)
+    {
+        if (generations.Refuse(command.Generation) is { } revoked)
+            return revoked;
+        return runner.IsOverQuota(command.Payload)
+            ? new Result(ResultKind.OverQuota, default)
+            : runner.Run(command.Payload, command.Session, command.Sequence, at.WallMs, effects);
+    }
+
+    private Result? AnswerOfApp(Command command) => command.Origin is { } write ? apps.Answer(write) : null;
+
+    private Result KeepForApp(Command command, Result result, in CommandPlace at)
+    {
+        if (command.Origin is { } write)
+            apps.Keep(write, result, at.TimeMs, at.ResultBytes / AppsDivisor);
+        return result;
+    }
+
+    // Returns null if a command with an unknown key is to be applied.
+    private Result? Refuse(Command.Keyed command, UInt128 payload, in CommandPlace at)
+    {
+        if (at.Rules < LogRules.ResultsHaveByteLimits)
+            return null;
+        if (keys.MayHaveForgotten(command, at.TimeMs))
+            return new Result(ResultKind.Forgotten, default);
+        if (keys.HasRefusals && keys.Answer(IdempotencyKeys.OfCall(command), payload) is { } earlier)
+            return earlier;
+        if (generations.Refuse(command.Generation) is { } revoked)
+            return revoked;
+        return runner.IsOverQuota(command.Payload) ? KeepRefusal(command, payload, ResultKind.OverQuota, at) : null;
+    }
+
+    // A refusal holds for all copies of this call, but the caller may use the key again when there is room.
+    private Result KeepRefusal(Command.Keyed command, UInt128 payload, ResultKind kind, in CommandPlace at)
+    {
+        var refusal = new Result(kind, default);
+        keys.Keep(new KeptResult(IdempotencyKeys.OfCall(command), payload, at.TimeMs, refusal, at.Slot));
+        return refusal;
+    }
+}
