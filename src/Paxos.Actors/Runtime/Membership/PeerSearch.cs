@@ -34,6 +34,9 @@ internal sealed class PeerSearch(NodeContext node, RecentSenders senders)
         return Last.Addresses;
     }
 
+    /// <summary>Tells the formation whether the search permits a new cluster.</summary>
+    public void Inform(Formation formation) => formation.Search?.HasAskedEveryone = formation.Genesis is null && HasAskedEveryone;
+
     public void OnDiscovered(Discovered found)
     {
         if (found.Problem is null)

@@ -29,7 +29,7 @@ internal sealed record PeerHeartbeat(Member Member, string Address, string? Http
     public Cursor? Stored { get; init; }
 }
 
-/// <summary>The facts from the heartbeats of the other nodes. FormationActor writes all of them, and any thread may read them.</summary>
+/// <summary>The facts from the heartbeats of the other nodes. The formation writes all of them, and any thread may read them.</summary>
 /// <remarks>
 /// A stale value is safe, because a reader cannot tell it from a heartbeat that is still on the network, and the protocols tolerate any
 /// delay of that.
