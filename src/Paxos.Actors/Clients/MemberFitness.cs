@@ -32,7 +32,7 @@ internal sealed class MemberFitness(
         var own = service switch
         {
             Services.Registers => OfRegisters(),
-            Services.Decisions => board.Decisions.Reported.WhyNotReady is null ? Fitness.Serves : Fitness.Delays,
+            Services.Decisions => board.Decisions.WhyNotReady is null ? Fitness.Serves : Fitness.Delays,
             _ => machines.TryGetValue(service, out var machine) ? Of(machine.Group, board) : Fitness.Lacks,
         };
         var delaysAll = !hearsQuorum || (users is not null && Of(users, board) != Fitness.Serves);

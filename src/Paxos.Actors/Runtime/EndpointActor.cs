@@ -49,6 +49,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         // A journal plugin has no parent among the actors of the node.
         Context.System.EventStream.Subscribe(Self, typeof(Damaged));
         decisions = Context.ActorOf(DecisionsActor.Props(node), "decisions");
+        node.Board.Decisions.PublishCallReceiver(decisions);
         Context.ActorOf(QuarantineWatch.Props(node), "quarantine");
         if (node.Journal.IsWatched)
             Context.ActorOf(JournalWatch.Props(node), "journal");
@@ -219,6 +220,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             detector.Tell(delivery);
         else if (LogTraffic.Includes(envelope.Message))
             Open.GetValueOrDefault(envelope.Group)?.Deliver(delivery);
+        else if (DecisionRouter.IsOnlyForProposer(envelope.Message))
+            node.Board.Decisions.Proposer?.Tell(delivery);
         else
             roles.Tell(delivery);
     }
@@ -232,7 +235,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         else if (formed.Genesis is { } genesis && Open.Count == 0 && node.Board.State is not (NodeState.Refused or NodeState.Failed))
         {
             var group = Admission.Decisions = new GroupContext(node, GroupId.Default, genesis);
-            node.Board.Decisions.Reported.HadStore = directory.HasStore;
+            node.Board.Decisions.PublishHadStore(directory.HasStore);
             roles = Context.ActorOf(RoleSupervisor.Props(group, directory), "roles");
             decisions.Tell(new GroupOpened(group, roles));
             OpenLogs(genesis);

@@ -91,15 +91,6 @@ internal sealed class Epochs
         && sources.TryGetValue(page.Source.Id, out var source)
         && source.Member == page.Source && source.IsTaking && source.After == page.After && source.Extent == page.Extent;
 
-    /// <summary>A request for a vote in another epoch becomes a <see cref="Learn"/>, which is answered only with a chosen value.</summary>
-    public static Message Admit(Message message, uint votingEpoch) => message switch
-    {
-        Prepare m when Epoch.Of(m.Ballot) != votingEpoch => new Learn(),
-        Accept m when Epoch.Of(m.Ballot) != votingEpoch => new Learn(),
-        Query m when Epoch.Of(m.Ballot) != votingEpoch => new Learn(),
-        _ => message,
-    };
-
     /// <summary>The journal has been read. This node begins an unfinished move again.</summary>
     public void Start(Effects effects)
     {

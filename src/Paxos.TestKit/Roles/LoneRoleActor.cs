@@ -12,16 +12,15 @@ namespace Paxos.TestKit.Roles;
 
 /// <summary>Takes the place of <see cref="RoleSupervisor"/> for the one role of a <see cref="RoleHarness"/>.</summary>
 #pragma warning disable CA1001 // PostStop closes the store.
-internal sealed class LoneRoleActor(NodeRoles role, GroupContext group, DataDirectory directory, Dictionary<NodeId, IActorRef> peers)
+internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirectory directory, RolePeers peers)
     : UntypedActor, IWithUnboundedStash
 #pragma warning restore CA1001
 {
     private const long MaxBytes = 16 * 1024 * 1024;
 
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromHours(1);
-
     private readonly List<IActorRef> callers = [];
     private ChosenStore? store;
+    private GroupContext group = null!;
     private KnownValues known = null!;
     private IActorRef child = ActorRefs.Nobody;
 
@@ -34,25 +33,29 @@ internal sealed class LoneRoleActor(NodeRoles role, GroupContext group, DataDire
     {
         switch (message)
         {
+            // The role has recovered. That can take seconds, which no expectation of the spec should include.
+            case Relayed { Told: RowsMarked } or TakeInstances or RetryNow when restarter is not null && Sender.Equals(child):
+                OnStarted();
+                break;
+            case InstanceMessage or Decision.Request or RetryNow or Restart when restarter is not null:
+                Stash.Stash();
+                break;
             case Restart:
                 restarter = Sender;
-                Stop();
+                StopAndStart();
                 break;
             case Terminated when restarter is not null:
                 Start();
                 break;
-            case Relayed { Told: RowsMarked } when restarter is not null && Sender.Equals(child):
-                OnStarted();
+            case RetryNow:
+                child.Forward(message);
                 break;
-            case InstanceMessage or Decision.Request when restarter is not null:
-                Stash.Stash();
-                break;
-            case InstanceMessage fromPeer when peers.ContainsValue(Sender):
-                Deliver(peers.First(peer => peer.Value.Equals(Sender)).Key, fromPeer);
+            case InstanceMessage fromPeer when peers.IdOf(Sender) is { } peer:
+                Deliver(peer, fromPeer);
                 break;
             case Decision.Request { Name: RoleHarness.Name } request when role == NodeRoles.Proposer:
                 callers.Add(Sender);
-                child.Tell(new Call((ulong)callers.Count - 1, CallTimeout, request, IsForProposer: true));
+                child.Tell(new Call((ulong)callers.Count - 1, Timeout.InfiniteTimeSpan, request, IsForProposer: true));
                 break;
             case CallEnded ended:
                 callers[(int)ended.Id].Tell(ended.Response);
@@ -79,22 +82,22 @@ internal sealed class LoneRoleActor(NodeRoles role, GroupContext group, DataDire
             group.Send(from, RoleHarness.Name, new Chosen(value));
     }
 
-    private void Stop()
+    private void StopAndStart()
     {
-        // A first actor only recovers and stops. The start of the journal takes seconds, which no expectation of the spec should include.
-        if (child.IsNobody())
-            Spawn().Tell(LetGo.Instance);
+        (var running, child) = (child, ActorRefs.Nobody);
+        if (running.IsNobody())
+            Start();
         else
-            Context.Stop(child);
-        child = ActorRefs.Nobody;
+            Context.Stop(running);
     }
 
     private void Start()
     {
+        group = new GroupContext(node, GroupId.Default, peers.ConfigurationOf(node.Self, isAcceptor: role == NodeRoles.Acceptor));
         child = Spawn();
-        // The other roles keep their messages until they have recovered. The learner opens the store only then.
+        // The role returns this message when it has recovered. The learner reports its first mark instead.
         if (role != NodeRoles.Learner)
-            OnStarted();
+            child.Tell(role == NodeRoles.Proposer ? new RetryNow() : new TakeInstances(Role.Acceptor, []));
     }
 
     private void OnStarted()

@@ -3,11 +3,9 @@ using Akka.Configuration;
 using Paxos.Actors;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Monitoring;
-using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
+using Paxos.Actors.SingleDecree;
 using Paxos.Actors.Storage;
-using Paxos.Actors.Transport;
-using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Remoting;
 using Paxos.TestKit.Clusters;
@@ -15,8 +13,8 @@ using Paxos.TestKit.Clusters;
 namespace Paxos.TestKit.Roles;
 
 /// <summary>
-/// Runs the real actor of one role of the decisions alone, with its real journal, in real time. Probes play its peers, and exchange the
-/// messages of <c>Paxos.Protocol.SingleDecree</c> with <see cref="Ref"/>. All messages are about the decision <see cref="Name"/>.
+/// Runs the real actor of one role of the decisions alone, with its real journal, in real time. Its peers are other harnesses, or probes
+/// that exchange the messages of <c>Paxos.Protocol.SingleDecree</c> with <see cref="Ref"/>. All are about the decision <see cref="Name"/>.
 /// Create them as <c>Promise</c>, <c>Accept</c> and so on. <c>DecisionPromise</c> is abstract, and only selects the messages of a fault.
 /// </summary>
 public sealed class RoleHarness : IAsyncDisposable
@@ -25,50 +23,98 @@ public sealed class RoleHarness : IAsyncDisposable
 
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("paxos-role-");
     private readonly ExtendedActorSystem system;
+    private readonly NodeRoles role;
+    private readonly NodeId id;
+    private readonly RolePeers peers = new();
 
-    private RoleHarness(NodeRoles role, IActorRef[] peers)
+    private RoleHarness(NodeRoles role, NodeId id, IActorRef[] probes)
     {
+        (this.role, this.id) = (role, id);
         // No retry gets between the messages that a spec expects.
         var config = ConfigurationFactory.ParseString($$"""
             akka { loglevel = WARNING, log-dead-letters = off, coordinated-shutdown.run-by-clr-shutdown-hook = off }
-            paxos { node = a, members.a.address = "a:1", data-dir = {{PluginSection.Quoted(folder.FullName)}} }
-            paxos.decisions { retry-base = 1h, retry-max = 1h }
+            paxos { node = "{{id}}", members."{{id}}".address = "a:1", data-dir = {{PluginSection.Quoted(folder.FullName)}} }
+            paxos.decisions { retry-base = 10000d, retry-max = 10000d }
             """);
         system = (ExtendedActorSystem)ActorSystem.Create("role", config);
         system.Settings.InjectTopLevelFallback(PaxosExtension.DefaultConfig());
         var settings = NodeSetup.ReadSettings(system);
         var directory = DataDirectory.Open(settings.DataDirectory, settings.Cluster, settings.Node, bootstrap: true);
-        var byId = peers.Index().ToDictionary(peer => new NodeId($"{(char)('b' + peer.Index)}"), peer => peer.Item);
-        var setup = PaxosSetup.Empty.WithTransport(new ToPeers(this, byId));
+        var names = "bcdefghijklmnopqrstuvwxyza".Select(letter => new NodeId($"{letter}")).Where(name => name != id);
+        foreach (var (name, probe) in names.Zip(probes))
+            peers.Add(new RolePeer(name, Sender: probe, Receiver: probe, IsVoter: true));
+        var setup = PaxosSetup.Empty.WithTransport(peers);
         var node = NodeSetup.Prepare(system, settings, setup, directory, PortCounts.Of(system));
         node.Board.PublishPhase(new(NodeState.Running, Reason: null));
-        List<Member> others = [.. byId.Keys.Select(id => new Member(id, new Incarnation(1)))];
-        var members = role == NodeRoles.Acceptor
-            ? new Configuration(Configuration.FirstEpoch, [node.Self, .. others], []) { HasStore = true }
-            : new Configuration(Configuration.FirstEpoch, others, [node.Self]) { HasStore = true };
-        var group = new GroupContext(node, GroupId.Default, members);
-        Ref = system.ActorOf(Props.Create(() => new LoneRoleActor(role, group, directory, byId)).WithDeploy(Deploy.Local), "a");
+        Ref = system.ActorOf(Props.Create(() => new LoneRoleActor(role, node, directory, peers)).WithDeploy(Deploy.Local), $"{id}");
+        peers.Start(id, Ref);
     }
 
-    /// <summary>The role, which runs on the node "a". A proposer also takes a <see cref="Decision.Request"/> from any sender.</summary>
+    /// <summary>The role. A proposer also takes a <see cref="Decision.Request"/> from any sender.</summary>
     public IActorRef Ref { get; }
 
+    /// <summary>Starts a role on the node "a".</summary>
     /// <param name="role">One role.</param>
     /// <param name="peers">The nodes "b", "c" and so on, 1 to 25. For a proposer, they are all voters.</param>
     /// <exception cref="ArgumentException">There is not exactly one role, or no peer.</exception>
     /// <exception cref="InvalidOperationException">The caller runs in virtual time.</exception>
-    public static async Task<RoleHarness> StartAsync(NodeRoles role, params IActorRef[] peers)
+    public static async Task<RoleHarness> StartAsync(NodeRoles role, params IActorRef[] peers) => peers.Length == 0
+        ? throw WrongPeers(nameof(peers))
+        : await StartAsync(role, "a", peers).ConfigureAwait(false);
+
+    /// <summary>Starts a role on a node with this id. A ballot names its node, so each proposer of a spec needs an id of its own.</summary>
+    /// <param name="role">One role.</param>
+    /// <param name="node">The id, of letters, digits, '-' and '_'.</param>
+    /// <param name="peers">Up to 25 probes. They play the voters "b", "c" and so on, without the role's own id.</param>
+    /// <exception cref="ArgumentException">There is not exactly one role, or the id is invalid.</exception>
+    /// <exception cref="InvalidOperationException">The caller runs in virtual time.</exception>
+    public static async Task<RoleHarness> StartAsync(NodeRoles role, string node, params IActorRef[] peers)
     {
+        if (!NodeId.IsValid(node) || node.Contains('.', StringComparison.Ordinal))
+            throw new ArgumentException($"The id is '{node}'. Use 1 to {NodeId.MaxLength} letters, digits, '-' and '_'.", nameof(node));
         if (role is not (NodeRoles.Proposer or NodeRoles.Acceptor or NodeRoles.Learner))
             throw new ArgumentException("Name one of Proposer, Acceptor and Learner.", nameof(role));
-        if (peers.Length is 0 or >= PaxosCluster.MaxNodes || peers.Distinct().Count() < peers.Length)
-            throw new ArgumentException($"Give 1 to {PaxosCluster.MaxNodes - 1} different peers.", nameof(peers));
+        if (peers.Length >= PaxosCluster.MaxNodes || peers.Distinct().Count() < peers.Length)
+            throw WrongPeers(nameof(peers));
         if (VirtualTime.IsRunning)
             throw new InvalidOperationException("A RoleHarness runs in real time. Start it outside of VirtualTime.RunAsync.");
-        var harness = new RoleHarness(role, peers);
+        var harness = new RoleHarness(role, new NodeId(node), peers);
         await harness.RestartAsync().ConfigureAwait(false);
         return harness;
     }
+
+    /// <summary>
+    /// Makes two harnesses peers of each other. A proposer needs a majority of its probes and connected acceptors, so connect each proposer
+    /// to all acceptors. Both roles restart, so connect them before the first message.
+    /// </summary>
+    /// <param name="other">A harness with another id.</param>
+    /// <param name="via">
+    /// A probe that gets the messages of both directions instead. A message arrives only if the probe forwards it to the receiver's
+    /// <see cref="Ref"/>, with its original sender. Without a probe, all messages arrive.
+    /// </param>
+    /// <exception cref="ArgumentException">One of the two already knows a node with the other's id.</exception>
+    public Task ConnectAsync(RoleHarness other, IActorRef? via = null)
+    {
+        if (other.id == id || peers.Contains(other.id) || other.peers.Contains(id))
+        {
+            throw new ArgumentException(
+                $"The nodes '{id}' and '{other.id}' are connected already, or one of these ids is used twice. Give each harness an id of "
+                + "its own. The probes of StartAsync have the ids 'b', 'c' and so on.",
+                nameof(other));
+        }
+        peers.Add(other.AsPeer(via));
+        other.peers.Add(AsPeer(via));
+        return Task.WhenAll(RestartAsync(), other.RestartAsync());
+    }
+
+    /// <summary>
+    /// Fires the proposer's retry timer, which never fires by itself. After a Nack, the proposer prepares a higher ballot. Otherwise it
+    /// repeats its request to the voters that have not answered.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The role is no proposer.</exception>
+    public Task RetryAsync() => role == NodeRoles.Proposer
+        ? Ref.Ask(new RetryNow(), TimeSpan.FromMinutes(1))
+        : throw new InvalidOperationException("Only a proposer retries.");
 
     /// <summary>Stops the actor, and starts another one that knows only what is on the disk.</summary>
     public Task RestartAsync() => Ref.Ask(new LoneRoleActor.Restart(), TimeSpan.FromMinutes(1));
@@ -81,18 +127,8 @@ public sealed class RoleHarness : IAsyncDisposable
             folder.Delete(recursive: true);
     }
 
-    private sealed class ToPeers(RoleHarness harness, Dictionary<NodeId, IActorRef> peers) : ITransport
-    {
-        public void Send(NodeEnvelope envelope) => peers.GetValueOrDefault(envelope.To.Id)?.Tell(envelope.Message, harness.Ref);
+    private static ArgumentException WrongPeers(string parameter) =>
+        new($"Give 1 to {PaxosCluster.MaxNodes - 1} different peers.", parameter);
 
-        public void Start(NodeId self, IActorRef endpoint)
-        {
-            // The peers answer to the sender.
-        }
-
-        public void Reach(NodeId node, string address, bool isItsWord)
-        {
-            // This transport finds peers by their names.
-        }
-    }
+    private RolePeer AsPeer(IActorRef? via) => new(id, Sender: Ref, Receiver: via ?? Ref, IsVoter: role == NodeRoles.Acceptor);
 }

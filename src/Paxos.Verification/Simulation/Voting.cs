@@ -1,6 +1,5 @@
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
-using Paxos.TestKit.Protocols;
 using Timer = Paxos.Protocol.Timer;
 
 namespace Paxos.TestKit.Simulation;
@@ -24,9 +23,7 @@ internal sealed class Voting : IRunning
     // The decisions for which this node has a value, in the order of the journal.
     private readonly List<string> names = [];
 
-    // The acceptors begin to vote when the epoch is durably open, and stop at once when the node seals it. 0: they do not vote.
-    private uint votingEpoch;
-
+    private readonly VoteGate gate;
     private readonly List<(NodeId From, OfInstance Vote)> held = [];
     private readonly List<CopiesArrived> taking = [];
     private bool isImported;
@@ -40,14 +37,16 @@ internal sealed class Voting : IRunning
         this.remember = remember;
         this.world = world;
         epochs = new Epochs(role.Member, first, RetryDelays.Default);
-        isImported = first.HasStore;
+        gate = role.Node.Gate;
+        if (first.HasStore)
+            OnImported();
     }
 
     private SimulatedStore? Store => role.Node.Decisions!.Store;
 
     public uint OpenEpoch => epochs.OpenEpoch;
 
-    public uint VotingEpoch => votingEpoch;
+    public uint VotingEpoch => gate.OpenEpoch;
 
     public void Start(Effects effects) => epochs.Start(effects);
 
@@ -58,7 +57,7 @@ internal sealed class Voting : IRunning
         if (message is OfInstance vote && (isImported || epochs.HasStore))
             Vote(from, vote);
         else if (message is OfInstance { Name: var name, Message: var inner })
-            Find(name).On(from, Epochs.Admit(inner, votingEpoch));
+            Find(name).On(from, VoteGate.Admit(inner, gate.OpenEpoch));
         else
             epochs.On(from, message, effects);
         Seal();
@@ -87,7 +86,7 @@ internal sealed class Voting : IRunning
         {
             if (role.Life != life || isImported)
                 return;
-            isImported = true;
+            OnImported();
             Act(effects => effects.Persist(new OldFormatImported()));
             BeginToVote();
         });
@@ -95,17 +94,27 @@ internal sealed class Voting : IRunning
 
     private void Vote(NodeId from, OfInstance vote)
     {
-        var epoch = isImported ? votingEpoch : 0;
-        if (vote.Message.BallotOf() is { } ballot && Epoch.Of(ballot) > epoch && held.Count < MaxHeldVotes)
+        // A message that asks for no vote passes.
+        var verdict = VoteGate.EpochOf(vote.Message) is { } epoch
+            ? gate.Judge(epoch, role.Node.Decisions!.InForce.VoterEpoch)
+            : VoteVerdict.Vote;
+        if (verdict == VoteVerdict.Hold && held.Count < MaxHeldVotes)
             held.Add((from, vote));
-        Store!.Acceptor.Take(from, vote with { Message = (InstanceMessage)Epochs.Admit(vote.Message, epoch) });
+        Store!.Acceptor.Take(from, verdict == VoteVerdict.Vote ? vote : vote with { Message = new Learn() });
     }
 
-    private void BeginToVote()
+    private void OnImported()
     {
-        if (!isImported || votingEpoch == 0)
+        isImported = true;
+        gate.OnImported();
+    }
+
+    /// <summary>Judges the held requests again if the gate has opened.</summary>
+    public void BeginToVote()
+    {
+        if (gate.VotingEpoch == 0)
             return;
-        Store!.CheckOpened(votingEpoch);
+        Store!.CheckOpened(gate.VotingEpoch);
         var votes = held.ToList();
         held.Clear();
         world.Marks.Hit(votes.Count > 0, StoreMarks.VoteHeld);
@@ -120,7 +129,8 @@ internal sealed class Voting : IRunning
             epochs.Recover(@event);
         if (@event is EpochOpened { Configuration: var opened })
             remember(opened);
-        isImported |= @event is OldFormatImported;
+        if (@event is OldFormatImported)
+            OnImported();
     }
 
     public void Told(Effect.Told told)
@@ -128,7 +138,7 @@ internal sealed class Voting : IRunning
         switch (told)
         {
             case EpochIsOpen m when m.Epoch == epochs.VotingEpoch:
-                votingEpoch = m.Epoch;
+                gate.Open(m.Epoch, epochs.HasStore);
                 importEpoch = epochs.HasStore ? m.Epoch : 0;
                 BeginToVote();
                 break;
@@ -164,7 +174,7 @@ internal sealed class Voting : IRunning
     private void Seal()
     {
         if (epochs.VotingEpoch == 0)
-            votingEpoch = 0;
+            gate.Close();
     }
 
     // These effects come in the middle of a step, so the host acts later. Sometimes it acts much later, as a real host does while a role is

@@ -29,6 +29,11 @@ public sealed partial class BoardTests
     public void A_board_has_no_other_way_to_change_a_fact(string board) =>
         Assert.Empty(OtherWriter().Matches(SourceOf(board)).Select(match => match.Value));
 
+    [Theory]
+    [MemberData(nameof(Boards))]
+    public void No_fact_of_a_board_depends_on_what_is_only_reported(string board) =>
+        Assert.DoesNotContain("Reported.", SourceOf(board), StringComparison.Ordinal);
+
     private static string SourceOf(string board) => Sources.Single(file => Path.GetFileName(file.Key) == $"{board}.cs").Value;
 
     [GeneratedRegex(@"public \w+ (Publish\w+)\(")]

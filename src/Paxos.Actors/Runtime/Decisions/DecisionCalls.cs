@@ -8,7 +8,7 @@ using Paxos.Remoting;
 
 namespace Paxos.Actors.SingleDecree;
 
-/// <summary>Sends the requests for decisions to this node's endpoint, and turns failures into exceptions.</summary>
+/// <summary>Sends the requests for decisions to <see cref="DecisionsActor"/>, and turns failures into exceptions.</summary>
 internal sealed class DecisionCalls(NodeContext node, IActorRef endpoint)
 {
     public Task<Decision.Response> AskAsync(Decision.Request request, CancellationToken ct) =>
@@ -23,15 +23,16 @@ internal sealed class DecisionCalls(NodeContext node, IActorRef endpoint)
             throw new ArgumentException(problem);
         ct.ThrowIfCancellationRequested();
         NodeEnd.ThrowIfEnded(node.Board.Ended);
-        // The actor has a deadline of its own. This timeout matters only if it is stuck.
+        // The actor owns the deadline. But it reads the store, so a disk that hangs would keep it from ending the call.
         using var limit = new CancellationTokenSource(node.Settings.OperationTimeout * 2, node.Settings.Time);
         using var link = ct.UnsafeRegister(static limit => ((CancellationTokenSource)limit!).Cancel(), limit);
         using var ending = node.Board.Ended.UnsafeRegister(static limit => ((CancellationTokenSource)limit!).Cancel(), limit);
         try
         {
             var since = node.Settings.Time.GetTimestamp();
+            var receiver = node.Board.Decisions.CallReceiver ?? endpoint;
 #pragma warning disable RS0030 // Without a timeout, Ask starts no timer.
-            var response = await endpoint.Ask<Decision.Response>(request, Timeout.InfiniteTimeSpan, limit.Token).ConfigureAwait(false);
+            var response = await receiver.Ask<Decision.Response>(request, Timeout.InfiniteTimeSpan, limit.Token).ConfigureAwait(false);
 #pragma warning restore RS0030
             if (response is Decision.Failed failed)
                 throw ToException(failed);

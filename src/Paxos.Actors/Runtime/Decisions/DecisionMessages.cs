@@ -11,6 +11,12 @@ namespace Paxos.Actors.SingleDecree;
 /// <param name="HasStore">False: the epoch has the old format.</param>
 internal sealed record VotesIn(uint Epoch, bool HasStore = false) : INoSerializationVerificationNeeded;
 
+/// <summary>Takes a call from the proposer, because its deadline has passed or another role has answered it.</summary>
+internal sealed record CallWithdrawn(ulong Id) : INoSerializationVerificationNeeded;
+
+/// <summary>Makes the proposer act as if its retry timers had fired. The test kit sends it, and gets it back afterwards.</summary>
+internal sealed record RetryNow : INoSerializationVerificationNeeded;
+
 /// <summary>Carries what one role has told its host to the role that must act on it.</summary>
 internal sealed record Relayed(Effect.Told Told) : INoSerializationVerificationNeeded;
 

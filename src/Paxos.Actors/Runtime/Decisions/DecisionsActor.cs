@@ -20,7 +20,7 @@ internal sealed record GroupOpened(GroupContext Group, IActorRef Roles) : INoSer
 /// </summary>
 internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTimers
 {
-    // The proposer answers at the deadline. If there is still no answer this long after the deadline, the proposer has lost the call.
+    // At the deadline, the proposer is asked whether the value may be chosen. If it is silent for this long, it has lost the call.
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(500);
 
     // A value is on the disk three times until compaction: in the journal, in the store, and in its write-ahead log.
@@ -95,7 +95,8 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
                 OnEnded(ended, call);
                 break;
             // The grace period begins only now. Otherwise a pause of the process could use it up before the proposer has run.
-            case Due due when pending.ContainsKey(due.Call):
+            case Due due when pending.TryGetValue(due.Call, out var call):
+                Withdraw(due.Call, call);
                 Timers.StartSingleTimer(due.Call, new Overdue(due.Call), Grace);
                 break;
             case Overdue overdue when pending.TryGetValue(overdue.Call, out var late):
@@ -156,7 +157,10 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
     {
         var id = unchecked(++lastCall);
         var hasProposer = Proposers.IncludesSelf;
-        var call = new Pending(request, caller, Now + timeout, new DecisionCall(hasProposer, turn++), ifUndecided);
+        var call = new Pending(request, caller, Now + timeout, new DecisionCall(hasProposer, turn++), ifUndecided)
+        {
+            IsWithProposer = hasProposer,
+        };
         pending.Add(id, call);
         pendingBytes += SizeOf(request);
         Timers.StartSingleTimer(id, new Due(id), timeout);
@@ -194,6 +198,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
 
     private void OnEnded(CallEnded ended, Pending call)
     {
+        call.IsWithProposer &= !ended.IsFromProposer;
         if (ended.Response is Decision.Failed { Failure: var failure, Range: null })
         {
             var outcome = failure == Decision.Failure.OutcomeUnknown ? CallOutcome.Unknown : CallOutcome.NotProposed;
@@ -201,6 +206,14 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
                 return;
         }
         End(ended.Id, ended.Response);
+    }
+
+    // The proposer has no deadline and no limit of its own, so it must keep no call that has ended here.
+    private void Withdraw(ulong id, Pending call)
+    {
+        if (call.IsWithProposer && node.Board.Refusal is null)
+            open!.Roles.Tell(new CallWithdrawn(id));
+        call.IsWithProposer = false;
     }
 
     private Decision.Failed? Refusal(Decision.Request request)
@@ -246,6 +259,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         if (!pending.Remove(call, out var ended))
             return;
         pendingBytes -= SizeOf(ended.Request);
+        Withdraw(call, ended);
         Timers.Cancel(call);
         Timers.Cancel((call, nameof(Again)));
         // The learner of such a node may still ask for the value.
@@ -307,7 +321,10 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
     }
 
     private sealed record Pending(
-        Decision.Request Request, Caller Caller, TimeSpan Deadline, DecisionCall Judge, Decision.Failed? IfUndecided);
+        Decision.Request Request, Caller Caller, TimeSpan Deadline, DecisionCall Judge, Decision.Failed? IfUndecided)
+    {
+        public bool IsWithProposer { get; set; }
+    }
 
     private sealed record Again(ulong Call) : INoSerializationVerificationNeeded;
 

@@ -124,7 +124,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
         board.Peers.Preferred.Notices(Logs.All.Count > 0 ? Logs.Membership.State.InForce?.Configuration : null);
 
     // The first group stands for the whole node.
-    private string? Awaited(GroupId group) => group == GroupId.Default ? board.Decisions.Reported.WhyNotReady ?? Votes.WhyNotReady() : null;
+    private string? Awaited(GroupId group) => group == GroupId.Default ? board.Decisions.WhyNotReady ?? Votes.WhyNotReady() : null;
 
     public ConfigurationStatus Describe(Configuration configuration, ulong slot)
     {

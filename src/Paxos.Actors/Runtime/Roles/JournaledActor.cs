@@ -23,6 +23,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     // The number of the last record that the journal has confirmed.
     private long durable;
     private long writing;
+    private bool hasDeletionMetDamage;
 
     protected JournaledActor(NodeContext node, string persistenceId)
     {
@@ -51,21 +52,26 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
 
     protected virtual void Recovered() { }
 
-    /// <summary>The oldest write in progress is durable.</summary>
-    protected abstract void Written(Event @event);
+    /// <summary>Called when an event of <see cref="Write(Event)"/> is durable.</summary>
+    protected virtual void Written(Event @event) { }
 
     protected bool IsWriting => writing > 0;
 
     protected ulong FirstRecord => (ulong)records.First;
 
     /// <summary>Records before this number may be missing.</summary>
-    protected ulong KeptFrom => records.KeptFrom;
+    public ulong KeptFrom => records.KeptFrom;
 
-    /// <summary>The number that the next <see cref="Write"/> gets.</summary>
-    protected ulong NextRecord => (ulong)(durable + writing + 1);
+    /// <summary>The number that the next record gets.</summary>
+    public ulong NextRecord => (ulong)(durable + writing + 1);
 
-    // Encodes the event first. Otherwise a serializer could reject it after the state has changed.
-    protected void Write(Event @event)
+    private Action<Event> OnWritten => field ??= Written;
+
+    protected void Write(Event @event) => Write(@event, OnWritten);
+
+    /// <summary>Persists the event with Akka.Persistence. The actor handles further messages during the write.</summary>
+    /// <param name="onDurable">Runs in the actor when the journal has confirmed the event, in the order of the writes.</param>
+    public void Write(Event @event, Action<Event> onDurable)
     {
         // The node is refused, and is about to stop its roles.
         if (!journal.TryBeginWrite())
@@ -75,13 +81,28 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         // Even a write that fails may reach the journal, and the next actor then deletes these records.
         if (@event is JournalKept kept)
             journal.KeepFrom(kept.First);
+        // The event is encoded first. Otherwise a serializer could reject it after the state has changed.
         PersistAsync(EventFormat.Encode(PersistenceId, @event), _ =>
         {
             Node.Meter.Persisted(since, role);
             journal.OnConfirmed(++durable);
             writing--;
-            Written(@event);
+            onDurable(@event);
         });
+    }
+
+    /// <summary>Stops the node if two deletions of old records meet damage, because no retry cures that.</summary>
+    public void OnDeletionEnded(Exception? failure)
+    {
+        var isDamage = StorageFault.IsDamage(failure);
+        if (isDamage && hasDeletionMetDamage)
+        {
+            Context.Parent.Tell(new Damaged(
+                $"The journal {JournalName} is damaged: {failure!.Message.TrimEnd('.')}. Two deletions of old records of {PersistenceId} "
+                + $"have found this. The node may not know what it promised. {StorageFault.WayBack("the journal")}"));
+        }
+        // An open circuit breaker fails the deletions in between for another reason.
+        hasDeletionMetDamage = failure is not null && (hasDeletionMetDamage || isDamage);
     }
 
     // paxos/{cluster}/{group}/{node}/{incarnation}/{role}, then the name of a decision.

@@ -1,6 +1,4 @@
-using Akka.Actor;
 using Akka.Persistence;
-using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 
@@ -14,7 +12,6 @@ internal abstract class RoleActor(NodeContext node, string persistenceId) : Jour
 {
     private readonly Outbox outbox = new();
     private bool lettingGo;
-    private bool hasDeletionMetDamage;
 
     protected abstract void Handle(object message);
 
@@ -29,7 +26,7 @@ internal abstract class RoleActor(NodeContext node, string persistenceId) : Jour
     protected sealed override void Written(Event @event)
     {
         // The host has written a JournalKept, so no effect of the role waits for it.
-        for (var events = @event switch { JournalKept => 0, AcceptorBatch batch => batch.Events.Count, _ => 1 }; events > 0; events--)
+        if (@event is not JournalKept)
             outbox.Persisted();
         Noted(@event);
         LetGoWhenIdle();
@@ -51,20 +48,6 @@ internal abstract class RoleActor(NodeContext node, string persistenceId) : Jour
                 OnDeletionEnded((message as DeleteMessagesFailure)?.Cause);
             Handle(message);
         }
-    }
-
-    // No retry cures damage, so the journal would grow for ever.
-    private void OnDeletionEnded(Exception? failure)
-    {
-        var isDamage = StorageFault.IsDamage(failure);
-        if (isDamage && hasDeletionMetDamage)
-        {
-            Context.Parent.Tell(new Damaged(
-                $"The journal {JournalName} is damaged: {failure!.Message.TrimEnd('.')}. Two deletions of old records of {PersistenceId} "
-                + $"have found this. The node may not know what it promised. {StorageFault.WayBack("the journal")}"));
-        }
-        // An open circuit breaker fails the deletions in between for another reason.
-        hasDeletionMetDamage = failure is not null && (hasDeletionMetDamage || isDamage);
     }
 
     private void LetGoWhenIdle()

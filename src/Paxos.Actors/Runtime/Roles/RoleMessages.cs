@@ -19,7 +19,7 @@ internal sealed record Delivery(NodeId From, string Name, Message Message, Incar
 /// <summary>A client's call for the proposer, or for the learner if the node has no proposer.</summary>
 internal sealed record Call(ulong Id, TimeSpan Timeout, Decision.Request Request, bool IsForProposer) : INoSerializationVerificationNeeded;
 
-internal sealed record CallEnded(ulong Id, Decision.Response Response) : INoSerializationVerificationNeeded;
+internal sealed record CallEnded(ulong Id, Decision.Response Response, bool IsFromProposer = false) : INoSerializationVerificationNeeded;
 
 /// <summary>Asks a role to stop when none of its writes is in progress.</summary>
 internal sealed record LetGo : INoSerializationVerificationNeeded

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
@@ -11,6 +12,9 @@ internal sealed class DecisionBoard
     private volatile StoreFacts store = new();
     private volatile OpenedEpoch opened = new(0, HasStore: false);
     private volatile bool isMostlyImported;
+    private volatile bool hadStore;
+    private volatile IActorRef? callReceiver;
+    private volatile IActorRef? proposer;
     private long openBytes;
 
     public DecisionBoard() => Reported = new ReportedDecisionState(this);
@@ -25,7 +29,7 @@ internal sealed class DecisionBoard
     /// </remarks>
     public RoleFacts Roles => roles;
 
-    /// <summary>LearnerActor writes it after each turn.</summary>
+    /// <summary>StoreReport writes it after each turn of the learner.</summary>
     /// <remarks>
     /// A stale value can begin a change of the voters early or late. An early change cannot lose a decision, because a voter copies what it
     /// lacks before it votes. It only pauses decisions until then. An acceptor with a stale value opens a few more instances, for which
@@ -33,7 +37,7 @@ internal sealed class DecisionBoard
     /// </remarks>
     public StoreFacts Store => store;
 
-    /// <summary>The bytes of the open instances. AcceptorActor writes it.</summary>
+    /// <summary>The bytes of the open instances. InstanceSweeps writes it, in the acceptor.</summary>
     /// <remarks>With a stale value, the node admits or refuses a few calls too many. The acceptor enforces its own limit.</remarks>
     public long OpenBytes => Volatile.Read(ref openBytes);
 
@@ -56,6 +60,24 @@ internal sealed class DecisionBoard
 
     /// <inheritdoc cref="StoreCondition.Obstacle"/>
     public string? Obstacle => roles.HasStore ? store.Obstacle : null;
+
+    /// <summary>Why the store cannot serve, or null. A node with such a reason is not ready, and is not handed a leadership.</summary>
+    /// <remarks>A stale value delays a handover, or lets one pass. The log does not depend on the store, so both are safe.</remarks>
+    public string? WhyNotReady => store.Trouble ?? (hadStore && Known is null ? "This node is opening its store of decisions." : null);
+
+    /// <summary>The node's DecisionsActor. EndpointActor writes it, and forwards the calls of readers that still see null.</summary>
+    public IActorRef? CallReceiver => callReceiver;
+
+    /// <summary>The proposer, or null while it is down. RoleSupervisor writes it.</summary>
+    /// <remarks>A reply that goes to a stale reference is a lost message, which Paxos tolerates.</remarks>
+    public IActorRef? Proposer => proposer;
+
+    public void PublishCallReceiver(IActorRef actor) => callReceiver = actor;
+
+    public void PublishProposer(IActorRef? actor) => proposer = actor;
+
+    /// <summary>EndpointActor says whether the data directory has a store, before the node begins to run.</summary>
+    public void PublishHadStore(bool value) => hadStore = value;
 
     public void PublishRoles(RoleFacts facts) => roles = facts;
 

@@ -137,7 +137,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
         : null;
 
     /// <summary>True if a problem of this node keeps it from serving writes. A group without a leader is no such problem.</summary>
-    public bool IsUnready => State != NodeState.Running || Decisions.Reported.WhyNotReady is not null
+    public bool IsUnready => State != NodeState.Running || Decisions.WhyNotReady is not null
         || logs.Open.Any(log => !log.Board.Readiness.HasRestored || log.Board.WhyNotReady(Self) is not null)
         || logs.Open.Any(log => Memory.LogOf(log.Group).IsFull);
 

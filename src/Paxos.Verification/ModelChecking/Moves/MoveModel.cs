@@ -110,8 +110,7 @@ internal sealed class MoveModel(MoveCast cast, MoveFacts facts)
         return step.Letters.Length == 0 && step.Facts.Length == 0 && step.Broken is null && nodes[step.After].Equals(node);
     }
 
-    private static bool IsOver(Epochs epochs, Ballot ballot) =>
-        epochs.OpenEpoch > Epoch.Of(ballot) || (epochs.OpenEpoch == Epoch.Of(ballot) && epochs.VotingEpoch == 0);
+    private static bool IsOver(Epochs epochs, Ballot ballot) => MoveTurn.Judge(epochs, Epoch.Of(ballot)) == VoteVerdict.Refuse;
 
     private Ballot BallotOf(MoveNode node)
     {

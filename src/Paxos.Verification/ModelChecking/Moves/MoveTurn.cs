@@ -32,6 +32,19 @@ internal sealed class MoveTurn(MoveCast cast, MoveNode before, int writes)
 
     public BrokenInvariant? Broken { get; private set; }
 
+    /// <summary>Asks the gate of a node with these epochs. A held request needs no queue, because it stays in the network.</summary>
+    public static VoteVerdict Judge(Epochs epochs, uint epoch)
+    {
+        var gate = new VoteGate();
+        gate.OnImported();
+        gate.OnStoreChecked();
+        var isSealed = epochs.VotingEpoch == 0;
+        gate.Open(isSealed ? epochs.OpenEpoch : epochs.VotingEpoch, hasStore: true);
+        if (isSealed)
+            gate.Close();
+        return gate.Judge(epoch, newestEpoch: isSealed ? epochs.OpenEpoch + 1 : epochs.OpenEpoch);
+    }
+
     public void Run(NodeId from, Message message, bool isChosen)
     {
         Take(from, message, isChosen);
@@ -57,7 +70,7 @@ internal sealed class MoveTurn(MoveCast cast, MoveNode before, int writes)
                 epochs.On(from, message, effects);
                 break;
             case Prepare or Accept or Query:
-                acceptor.On(from, Epochs.Admit(message, epochs.VotingEpoch), effects);
+                acceptor.On(from, Judge(epochs, VoteGate.EpochOf(message)!.Value) == VoteVerdict.Vote ? message : new Learn(), effects);
                 break;
             case Chosen:
                 acceptor.On(from, message, effects);

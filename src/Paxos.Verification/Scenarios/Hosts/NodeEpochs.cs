@@ -28,7 +28,7 @@ internal sealed class NodeEpochs
         if (message is EpochMessage)
             epochs.On(from, message, effects);
         else
-            acceptor.On(from, Epochs.Admit(message, epochs.VotingEpoch), effects);
+            acceptor.On(from, VoteGate.Admit(message, epochs.VotingEpoch), effects);
         CarryOut(yields);
     }
 

@@ -95,7 +95,10 @@ internal sealed class SimulatedDecisions
     {
         Store?.Crashed(role);
         if (role == Acceptors)
+        {
             voting = null;
+            node.Gate.Close();
+        }
         if (role != Proposers)
             return;
         retirers.Clear();

@@ -129,6 +129,7 @@ internal sealed class SimulatedNode
         if (IsUp || IsGone)
             return;
         life++;
+        Gate = new();
         clockUs = world.Random.Next(1_000_000_000);
         ClockRate = 1 - world.Random.NextDouble() * world.Options.ClockDrift;
         Rules = world.Options.NewVersionFrom is { } from && (joins || world.Schedule.NowUs >= from.TotalMicroseconds) ? LogRules.Newest : 0;
@@ -171,6 +172,7 @@ internal sealed class SimulatedNode
         foreach (var log in Logs)
             log.Crash();
         life++;
+        Gate = new();
         Resume();
         if (world.Options.EndsAreSeen)
             ShowEnd();
@@ -264,6 +266,9 @@ internal sealed class SimulatedNode
 
     /// <summary>Changes at each start and crash, so that a new process gets no old messages.</summary>
     public int Life => life;
+
+    /// <summary>Admits the votes on decisions. Each process of the node has its own.</summary>
+    public Protocol.SingleDecree.VoteGate Gate { get; private set; } = new();
 
     public bool Listens(Member sender, Message message)
     {

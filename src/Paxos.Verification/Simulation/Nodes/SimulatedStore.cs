@@ -22,9 +22,6 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
 
     // An earlier commit, to which a crash may set the store back if no mark forbids it.
     private StoreContents synced = StoreContents.Empty;
-
-    // The process in which the learner has last reported a mark.
-    private int markedLife = -1;
     private bool isAcceptorDue;
 
     // The number of events before the last checkpoint. Null: a checkpoint is being written.
@@ -60,7 +57,7 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
             role.Start(new OfStoreLearner(learner, store, world), learner.Start);
             return;
         }
-        isAcceptorDue = markedLife != node.Life;
+        isAcceptorDue = !node.Gate.MayStartAcceptor;
         if (isAcceptorDue)
             return;
         instances = new OpenInstances(store, world.Options.Blocks);
@@ -111,9 +108,9 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
         inbox.Clear();
         if (world.Options.Rots && learner is not null)
             Rot();
-        if (world.Options.Retires && learner is not null && markedLife == node.Life)
+        if (world.Options.Retires && learner is not null && node.Gate.IsStoreChecked)
             DeleteRow();
-        if (InForce.HasStore && markedLife == node.Life && InForce.Voters.Contains(node.Self))
+        if (InForce.HasStore && node.Gate.IsStoreChecked && InForce.Voters.Contains(node.Self))
         {
             foreach (var other in InForce.Everyone.Where(other => other != node.Id))
                 world.Send(Learner, other, new StoreHeartbeat(node.Self, store.Marked));
@@ -212,7 +209,7 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
                 Later(() => node.Decisions!.Voting?.On(m));
                 break;
             case RangeMarked m:
-                Later(Learner, effects => effects.Send(m.Asker, new RangeStored(m.Id, node.Decisions!.Voting?.VotingEpoch ?? 0)));
+                Later(Learner, effects => effects.Send(m.Asker, new RangeStored(m.Id, node.Gate.VotingEpoch)));
                 break;
             case WhenDurable m:
                 m.Continue();
@@ -224,13 +221,20 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
 
     private void OnMarked(RowsMarked marked)
     {
-        (store.Marked, store.MarkedRanges, markedLife) = (marked.Through, marked.Retired, node.Life);
+        (store.Marked, store.MarkedRanges) = (marked.Through, marked.Retired);
+        node.Gate.OnStoreChecked();
         if (store.State.Head == marked.Through)
             synced = store.Contents;
         if (isAcceptorDue)
-            Later(() => node.Start(Acceptor));
+            Later(StartAcceptor);
         if (marked.Items.Count > 0)
             Later(Acceptor, _ => instances!.OnMarked(marked));
+    }
+
+    private void StartAcceptor()
+    {
+        node.Start(Acceptor);
+        node.Decisions!.Voting?.BeginToVote();
     }
 
     // A row rots only while all voters have it, because nothing can repair the last copy.

@@ -45,15 +45,15 @@ public sealed class EpochsTests
     {
         var ofOne = new Prepare(new Ballot(1, Three.A));
         var ofTwo = new Accept(new Ballot(Epoch.Floor(2) + 1, D), Three.Blue);
-        Assert.Equal(ofOne, Epochs.Admit(ofOne, 1));
-        Assert.Equal(new Learn(), Epochs.Admit(ofOne, 2));
-        Assert.Equal(new Learn(), Epochs.Admit(ofOne, 0));
-        Assert.Equal(ofTwo, Epochs.Admit(ofTwo, 2));
-        Assert.Equal(new Learn(), Epochs.Admit(ofTwo, 1));
+        Assert.Equal(ofOne, VoteGate.Admit(ofOne, 1));
+        Assert.Equal(new Learn(), VoteGate.Admit(ofOne, 2));
+        Assert.Equal(new Learn(), VoteGate.Admit(ofOne, 0));
+        Assert.Equal(ofTwo, VoteGate.Admit(ofTwo, 2));
+        Assert.Equal(new Learn(), VoteGate.Admit(ofTwo, 1));
         var question = new Query(new Ballot(Epoch.Floor(2) + 1, D));
-        Assert.Equal(question, Epochs.Admit(question, 2));
-        Assert.Equal(new Learn(), Epochs.Admit(question, 1));
-        Assert.Equal(new Chosen(Three.Blue), Epochs.Admit(new Chosen(Three.Blue), 0));
+        Assert.Equal(question, VoteGate.Admit(question, 2));
+        Assert.Equal(new Learn(), VoteGate.Admit(question, 1));
+        Assert.Equal(new Chosen(Three.Blue), VoteGate.Admit(new Chosen(Three.Blue), 0));
     }
 
     [Fact]

@@ -78,7 +78,7 @@ internal sealed class OldFormat(GroupContext group, KnownValues known, IActorCon
                 return true;
             case Prepare or Accept or Query when isAcceptor && (votingEpoch != 0 || !group.Configuration.HasStore):
                 roles.Tell(new ForInstance(RoleNames.Acceptor, delivery.Name, delivery));
-                return Epochs.Admit(delivery.Message, votingEpoch) is not Learn;
+                return VoteGate.Admit(delivery.Message, votingEpoch) is not Learn;
             case Learn or Chosen when !group.Configuration.HasStore:
                 roles.Tell(new ForInstance(isAcceptor ? RoleNames.Acceptor : RoleNames.Learner, delivery.Name, delivery));
                 return false;

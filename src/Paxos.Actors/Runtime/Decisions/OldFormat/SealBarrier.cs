@@ -36,5 +36,5 @@ internal sealed class SealBarrier
 
     /// <summary>Checks a message against the current epoch, which may have changed while the message waited.</summary>
     public object Admit(object message) =>
-        message is Delivery delivery ? delivery with { Message = Epochs.Admit(delivery.Message, VotingEpoch) } : message;
+        message is Delivery delivery ? delivery with { Message = VoteGate.Admit(delivery.Message, VotingEpoch) } : message;
 }
