@@ -11,6 +11,7 @@ public sealed class DocumentTests
     [Theory]
     [InlineData("LostMessagesSpec.cs")]
     [InlineData("AcceptorSpec.cs")]
+    [InlineData("LearnerSpec.cs")]
     [InlineData("BoxOffice.cs")]
     [InlineData("BoxOfficeSpec.cs")]
     [InlineData("ReportWriter.cs")]

@@ -60,7 +60,9 @@ internal sealed record SeededBug(
         var spec = Find(lines, "Spec");
         var scenario = Find(lines, "Scenario");
         var campaign = Find(lines, "Campaign");
-        var options = (simulator, spec, scenario, campaign) is (null, null, null, null) ? Header(lines, "Options") : "";
+        var options = (simulator, spec, scenario, campaign) is (null, null, null, null)
+            ? Header(lines, "Options")
+            : Find(lines, "Options") ?? "";
         return new SeededBug(
             name,
             Edit.ParseAll(lines),

@@ -20,7 +20,8 @@ public sealed class SeededBugTests(ITestOutputHelper output)
 
     public static TheoryData<string> StoreBugs => [.. Names("store")];
 
-    private static IEnumerable<SeededBug> All => SeededBug.All.Where(bug => bug is { Spec: null, Scenario: null, IsForCampaign: false });
+    private static IEnumerable<SeededBug> All =>
+        SeededBug.All.Where(bug => bug is { Spec: null, Scenario: null, IsForCampaign: false } or { Options.Count: > 0 });
 
     private static IEnumerable<string> Names(string? kind) => All
         .Where(bug => bug.Simulator is null)
