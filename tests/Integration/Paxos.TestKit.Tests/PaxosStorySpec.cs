@@ -33,7 +33,7 @@ public sealed class PaxosStorySpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
         Exchange<Prepare, Promise>(proposer, c);
 
         Exchange<Accept, Accepted>(proposer, a, c);
-        ExpectDecision("blue");
+        await ExpectDecisionAsync("blue");
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class PaxosStorySpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
         Lose<Accept>(proposer, c);
         Exchange<Accept, Accepted>(proposer, c);
 
-        ExpectDecision("blue");
+        await ExpectDecisionAsync("blue");
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class PaxosStorySpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
         Exchange<Prepare, Promise>(second, a, b);
         Exchange<Accept, Accepted>(second, a, b);
 
-        ExpectDecision("red");
+        await ExpectDecisionAsync("red");
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class PaxosStorySpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
         Exchange<Prepare, Promise>(second, b, c);
         Exchange<Accept, Accepted>(second, b, c);
 
-        ExpectDecision("blue");
+        await ExpectDecisionAsync("blue");
     }
 
     [Fact]
@@ -98,11 +98,11 @@ public sealed class PaxosStorySpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
         Lose<Prepare>(low, a);
         Exchange<Prepare, Nack>(low, b);
 
-        // Only a has voted, so a higher ballot can learn of blue only from its journal.
+        // Only acceptor a has voted, so the proposer can learn of blue only from the journal of a.
         await low.RetryAsync();
         Exchange<Prepare, Promise>(low, a, b);
         Exchange<Accept, Accepted>(low, a, b);
-        ExpectDecision("blue");
+        await ExpectDecisionAsync("blue");
     }
 
     public async Task InitializeAsync()
@@ -145,10 +145,11 @@ public sealed class PaxosStorySpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
         }
     }
 
-    // The caller gets the value, and the learner tells it to a peer that asks.
-    private void ExpectDecision(string value)
+    // The caller gets the value, and the learner still knows it after a restart.
+    private async Task ExpectDecisionAsync(string value)
     {
         ExpectMsg(new Decision.Decided(RoleHarness.Name, value));
+        await learner.RestartAsync();
         learner.Ref.Tell(new Learn(), TestActor);
         ExpectMsg(new Chosen(Value.FromUtf8(value)));
     }

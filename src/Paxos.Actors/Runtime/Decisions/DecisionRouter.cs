@@ -32,7 +32,7 @@ internal sealed class DecisionRouter(
 
     public bool NeedsStore => old?.NeedsStore != false;
 
-    /// <summary>Returns true for an acceptor's reply. No rule applies to it, so the endpoint gives it straight to the proposer.</summary>
+    /// <summary>Returns true for an acceptor's reply. It needs no gate, so the endpoint gives it straight to the proposer.</summary>
     public static bool IsOnlyForProposer(Message message) => message is Promise or Accepted or Nack or Report;
 
     public void Start()

@@ -79,7 +79,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
                 && pendingBytes <= node.Settings.Buffers.DecisionsInFlight / 2:
                 Propose(new Decision.Decide(instance.Name, instance.Value.ToString()), node.Settings.OperationTimeout, new Caller.Nobody());
                 break;
-            case Relayed { Told: ReadWanted hole } when repairing.Add(hole.Name):
+            case Relayed { Told: ReadWanted hole } when pending.Count < node.Settings.MaxInFlight && repairing.Add(hole.Name):
                 Propose(new Decision.Read(hole.Name), node.Settings.OperationTimeout, new Caller.Nobody());
                 break;
             case Delivery { Message: Forward forward } delivery:
@@ -208,7 +208,8 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         End(ended.Id, ended.Response);
     }
 
-    // The proposer has no deadline and no limit of its own, so it must keep no call that has ended here.
+    // The proposer has no deadline and no limit of its own, so it must keep no call that has ended here. The withdrawal takes
+    // the same way as the call, so that it cannot overtake the call.
     private void Withdraw(ulong id, Pending call)
     {
         if (call.IsWithProposer && node.Board.Refusal is null)

@@ -26,11 +26,13 @@ internal readonly record struct CommandPlace(ulong Slot, ulong TimeMs, ulong Wal
 /// The checks run in this order, and the first answer counts. Stored logs depend on the order.
 /// <list type="number">
 /// <item>The command's session, or else its idempotency key, knows a copy.</item>
+/// <item>A command with a key is in a late batch, so the log may have forgotten its result.</item>
 /// <item>The client's own number for the write knows a copy, which may have come through another member.</item>
+/// <item>The command's key may have been forgotten, or the log has refused a copy of the same call.</item>
 /// <item>The command's generation is revoked, so its client has given up on it.</item>
 /// <item>The state has reached its quota.</item>
 /// </list>
-/// Invariant: a refusal never hides the result of a copy that has run, because that would report an applied command as not applied.
+/// The last two checks report "not applied". So they must follow all checks that can find a copy which has run.
 /// </remarks>
 internal sealed class ExactlyOnce(Sessions sessions, IdempotencyKeys keys, AppWrites apps, Generations generations, ICommandRunner runner)
 {

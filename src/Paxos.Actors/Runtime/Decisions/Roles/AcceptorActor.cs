@@ -13,10 +13,14 @@ namespace Paxos.Actors.SingleDecree;
 /// not in the learner's store yet.
 /// </summary>
 /// <remarks>
-/// <para>Takes: Prepare, Accept and Query, once the <see cref="VoteGate"/> has admitted them, and Chosen.</para>
 /// <para>
-/// Writes: <see cref="Promised"/> and <see cref="ValueAccepted"/> for a name, and <see cref="FloorRaised"/>, which covers the promises of
-/// a whole block of rounds for all names. Concurrent events share one <see cref="AcceptorBatch"/>.
+/// Takes: Prepare, Accept and Query, once the <see cref="VoteGate"/> has admitted them, and Chosen. The learner's
+/// <see cref="RowsMarked"/> says that values are durable in the store, which then answers for these names instead of the votes.
+/// </para>
+/// <para>
+/// Writes: <see cref="ValueAccepted"/> for each vote, and <see cref="Promised"/> for the first few promises. One
+/// <see cref="FloorRaised"/> covers the later promises of a whole block of rounds, so most Prepares need no write. A change of the voters
+/// adds <see cref="ValueCopied"/> and <see cref="ValueChosen"/>. Concurrent events share one <see cref="AcceptorBatch"/>.
 /// </para>
 /// <para>Invariant: the acceptor never forgets, because a Promise or an Accepted leaves only when all earlier events are durable.</para>
 /// </remarks>

@@ -15,9 +15,9 @@ namespace Paxos.Actors.SingleDecree;
 /// <remarks>
 /// <para>
 /// Takes: the value of each Chosen, which waits in <see cref="KnownValues"/> so that reads find it at once, and the other learners'
-/// FetchRows and Rows. No caller of a decision waits for the learner.
+/// FetchRows and Rows. The router answers a Learn from there or from the store. No caller of a decision waits for the learner.
 /// </para>
-/// <para>Writes: the values to the store, and then <see cref="StoreMarked"/>, with the store's last position, to the journal.</para>
+/// <para>Writes: the values to the store, and then a mark to the journal: <see cref="StoreMarked"/> names the store's last row.</para>
 /// <para>
 /// Invariant: the acceptor may drop its vote only after <see cref="RowsMarked"/>, which leaves when the mark is durable. A store that ends
 /// before its mark has lost values, and stops the node.

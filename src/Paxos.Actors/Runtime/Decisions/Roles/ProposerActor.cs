@@ -12,7 +12,7 @@ namespace Paxos.Actors.SingleDecree;
 /// Accept, and counts the majority.
 /// </summary>
 /// <remarks>
-/// <para>Takes: a <see cref="Call"/> from this node, and Promise, Accepted, Nack, Report, Chosen and Retired from the acceptors.</para>
+/// <para>Takes: a <see cref="Call"/> from this node, the acceptors' Promise, Accepted, Nack, Report and Retired, and any Chosen.</para>
 /// <para>Writes: <see cref="RoundsReserved"/>, once for each block of rounds. A crash loses the calls, but not the rounds.</para>
 /// <para>Invariant: no ballot is used twice, because a Prepare leaves only when the reservation of its round is durable.</para>
 /// </remarks>
