@@ -35,7 +35,16 @@ public abstract record GatewayCall(object? Request) : GatewayRequest(Request)
 /// </summary>
 public abstract record GatewaySubscription(IActorRef Subscriber, object? Request) : GatewayRequest(Request)
 {
+    /// <summary>
+    /// If true, the gateway opens a failed watch again, and the subscriber gets a reset. The subscription still ends if the request is
+    /// invalid, a permission is missing, or the node or the gateway has stopped.
+    /// </summary>
+    public bool AutoResume { get; init; }
+
     internal abstract (string? Machine, string Key) Target { get; }
+
+    /// <summary>Returns the same subscription, but one that begins with a reset.</summary>
+    internal virtual GatewaySubscription FromReset() => this;
 
     internal abstract IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, CancellationToken ct);
 }

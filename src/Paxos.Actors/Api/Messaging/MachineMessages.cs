@@ -53,6 +53,8 @@ public sealed record Subscribe<TCommand, TResult>(string Machine, string Key, IA
 
     internal override (string? Machine, string Key) Target => (Machine, Key);
 
+    internal override GatewaySubscription FromReset() => this with { After = null };
+
     internal override async IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, [EnumeratorCancellation] CancellationToken ct)
     {
         var machine = paxos.StateMachine<TCommand, TResult>(Machine);

@@ -24,9 +24,12 @@ public sealed class PaxosGateway
 
 internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor, IDrainable
 {
+    private const int MaxShownCharacters = 600;
+
     // The queued calls of each sender. Only the first one runs, because the log may reorder calls that are in flight together.
     private readonly Dictionary<IActorRef, Queue<GatewayCall>> calls = [];
 
+    private readonly ILoggingAdapter log = Context.GetLogger();
     private readonly OrderedCalls ordered = new(paxos);
 
     // The open watches of each subscriber.
@@ -152,16 +155,36 @@ internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor,
 
     private async Task FollowAsync(Watch watch, IActorRef self)
     {
-        try
+        var (subscription, ct) = (watch.Subscription, watch.Ending.Token);
+        var (needsReset, isFailing) = (false, false);
+        while (!ct.IsCancellationRequested)
         {
-            await foreach (var @event in watch.Subscription.WatchAsync(paxos, watch.Ending.Token).ConfigureAwait(false))
-                self.Tell(new Observed(watch, @event), ActorRefs.NoSender);
-            throw new NotAppliedException(NotAppliedReason.NoQuorum, "The watch has ended.");
+            try
+            {
+                var events = (needsReset ? subscription.FromReset() : subscription).WatchAsync(paxos, ct);
+                await foreach (var @event in events.ConfigureAwait(false))
+                {
+                    (needsReset, isFailing) = (true, false);
+                    self.Tell(new Observed(watch, @event), ActorRefs.NoSender);
+                }
+                throw new NotAppliedException(NotAppliedReason.NoQuorum, "The watch has ended.");
+            }
+            catch (Exception e) when (subscription.AutoResume && (e is FormatException || Outages.MayPass(paxos, e)))
+            {
+                if (!isFailing)
+                    log.Warning("The watch of '{0}' failed, and is opened again. {1}", Shown(subscription.Target.Key), Shown(e.Message));
+                // An unreadable value stays in the history, so only a reset can get past it.
+                (needsReset, isFailing) = (needsReset || e is FormatException, true);
+                await Outages.PauseAsync(paxos, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            catch (Exception e)
+            {
+                self.Tell(new Observed(watch, new RequestFailed(subscription, e)), ActorRefs.NoSender);
+                return;
+            }
         }
-        catch (Exception e)
-        {
-            self.Tell(new Observed(watch, new RequestFailed(watch.Subscription, e)), ActorRefs.NoSender);
-        }
+
+        static string Shown(string text) => UntrustedText.Printable(text, MaxShownCharacters);
     }
 
     private void End(IActorRef subscriber, Predicate<Watch> matches)

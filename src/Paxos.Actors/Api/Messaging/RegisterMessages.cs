@@ -79,7 +79,7 @@ public sealed record Transact(RegisterTransaction Transaction, object? Request =
         new Transacted(await RegistersOf(paxos, options).TransactAsync(Transaction, IdempotencyKey).ConfigureAwait(false));
 }
 
-/// <summary>Subscribes to <see cref="Changed{T}"/>. A value that the codec refuses ends the subscription.</summary>
+/// <summary>Subscribes to <see cref="Changed{T}"/>. A value that the codec refuses is a failure of the watch.</summary>
 public sealed record Subscribe<T>(string Key, IActorRef Subscriber, object? Request = null) : GatewaySubscription(Subscriber, Request)
 {
     /// <summary>True: <see cref="Key"/> is a prefix.</summary>
@@ -95,6 +95,8 @@ public sealed record Subscribe<T>(string Key, IActorRef Subscriber, object? Requ
     public Consistency Consistency { get; init; }
 
     internal override (string? Machine, string Key) Target => (null, Key);
+
+    internal override GatewaySubscription FromReset() => this with { After = null };
 
     internal override async IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, [EnumeratorCancellation] CancellationToken ct)
     {

@@ -1,0 +1,22 @@
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Registers;
+
+namespace Paxos.Actors.Messaging;
+
+/// <summary>Decides which failures the gateways wait out for an actor that has asked once.</summary>
+internal static class Outages
+{
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Returns false if a retry cannot help: the request is wrong, a permission is missing, or the node has ended.</summary>
+    public static bool MayPass(IPaxos paxos, Exception failure) => ((paxos.Registers as IHasContext)?.Context, failure) switch
+    {
+        ({ Stopped.IsCancellationRequested: true }, _) => false,
+        ({ IsMember: true }, NotAppliedException { Reason: NotAppliedReason.NotMember }) => false,
+        (_, NotAppliedException refusal) => refusal.Reason != NotAppliedReason.Forbidden,
+        _ => failure is OutcomeUnknownException or SessionExpiredException,
+    };
+
+    public static Task PauseAsync(IPaxos paxos, CancellationToken ct) =>
+        Task.Delay(RetryAfter, IHasContext.PlatformOf(paxos.Registers).Time, ct);
+}
