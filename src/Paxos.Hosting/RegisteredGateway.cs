@@ -2,15 +2,20 @@ using Akka.Actor;
 using Akka.Hosting;
 using Paxos.Actors;
 using Paxos.Actors.Messaging;
+using Paxos.Coordination.Messaging;
 
 namespace Paxos.Hosting;
 
-/// <summary>Puts a gateway into the <see cref="ActorRegistry"/>. As an extension, it does so before any actor or service asks.</summary>
+/// <summary>Puts both gateways into the <see cref="ActorRegistry"/>. As an extension, it does so before anything asks for them.</summary>
 internal sealed class RegisteredGateway : IExtension
 {
-    // A system actor, because the app may have an actor of this name.
-    private RegisteredGateway(ExtendedActorSystem system) =>
-        ActorRegistry.For(system).Register<PaxosGateway>(system.SystemActorOf(PaxosGateway.Props(PaxosOf(system)!), "paxos-gateway"));
+    // System actors, because the app may have actors of these names.
+    private RegisteredGateway(ExtendedActorSystem system)
+    {
+        var (registry, paxos) = (ActorRegistry.For(system), PaxosOf(system)!);
+        registry.Register<PaxosGateway>(system.SystemActorOf(PaxosGateway.Props(paxos), "paxos-gateway"));
+        registry.Register<CoordinationGateway>(system.SystemActorOf(CoordinationGateway.Props(paxos), "paxos-coordination"));
+    }
 
     /// <summary>Returns what the app calls. Null: the system has no Paxos.</summary>
     public static IPaxos? PaxosOf(ActorSystem system) =>

@@ -1,0 +1,78 @@
+using System.Diagnostics.CodeAnalysis;
+using Paxos.Actors.Registers;
+
+namespace Paxos.Coordination.Messaging;
+
+/// <summary>A register in a session of its own. It counts as lost if the session ends, the key is deleted, or a change fails.</summary>
+[SuppressMessage("Usage", "CA2213", Justification = "The source ends with the session, and background work may still cancel it.")]
+internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession session, string key, byte[] value) : IHeldLock
+{
+    private static readonly TimeSpan WatchAgainAfter = TimeSpan.FromSeconds(1);
+
+    private readonly CancellationTokenSource lost = CancellationTokenSource.CreateLinkedTokenSource(session.Ended);
+    private Task lastChange = Task.CompletedTask;
+
+    public ulong Token => 0;
+
+    public CancellationToken Lost => lost.Token;
+
+    public bool IsHeld => !lost.IsCancellationRequested;
+
+    public static async Task<IHeldLock> CreateAsync(IRegisterStore store, string key, byte[] value, TimeSpan timeout, CancellationToken ct)
+    {
+        var created = new EphemeralKey(store, await store.OpenSessionAsync(timeout, ct).ConfigureAwait(false), key, value);
+        try
+        {
+            await created.WriteAsync(ct).ConfigureAwait(false);
+        }
+        catch
+        {
+            await created.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+        _ = created.AwaitDeletionAsync();
+        return created;
+    }
+
+    /// <summary>Writes another value after the earlier changes. Only the gateway's actor calls it.</summary>
+    public void Change(Func<IRegisterStore, byte[]> encode) => lastChange = ChangeAsync(lastChange, encode);
+
+    public ValueTask DisposeAsync()
+    {
+        lost.Cancel();
+        return session.DisposeAsync();
+    }
+
+    private Task<Written> WriteAsync(CancellationToken ct) => store.PutAsync(key, value, new() { Session = session.Id }, ct);
+
+    private async Task ChangeAsync(Task earlier, Func<IRegisterStore, byte[]> encode)
+    {
+        await earlier.ConfigureAwait(false);
+        try
+        {
+            (var before, value) = (value, encode(store));
+            if (!before.AsSpan().SequenceEqual(value))
+                await WriteAsync(Lost).ConfigureAwait(false);
+        }
+        // The write may still arrive after a later one, so its session must end. The next session reports a value that is invalid.
+        catch (Exception)
+        {
+            lost.Cancel();
+        }
+    }
+
+    // A late write of an earlier holder attaches the key to that holder's session, and the key is then deleted with that session.
+    private async Task AwaitDeletionAsync()
+    {
+        while (IsHeld)
+        {
+            var deletion = store.WatchAsync(key, isPrefix: false, ct: Lost)
+                .FirstAsync(change => change is { Kind: not RegisterEventKind.Progress, Value: null }, Lost).AsTask();
+            await ((Task)deletion).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (deletion.IsCompletedSuccessfully)
+                lost.Cancel();
+            await Task.Delay(WatchAgainAfter, IHasContext.PlatformOf(store).Time, Lost)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}

@@ -1,0 +1,244 @@
+using Akka.Actor;
+using Paxos.Actors;
+using Paxos.Actors.Messaging;
+using Paxos.Coordination.Messaging;
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.Coordination.Tests;
+
+public sealed class CoordinationGatewaySpec
+{
+    private const string Name = "job";
+
+    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(1), AfterOutage = TimeSpan.FromSeconds(40);
+
+    public static TheoryData<string, string> KindsAndCallers => new()
+    {
+        { "lock", "a" }, { "election", "a" }, { "key", "a" }, { "lock", "app" }, { "election", "app" }, { "key", "app" },
+    };
+
+    [Theory]
+    [MemberData(nameof(KindsAndCallers))]
+    [Trait("Tier", "ci")]
+    public Task A_request_outlasts_an_outage_until_it_is_released(string kind, string caller) => RunAsync(caller, async app =>
+    {
+        var first = await app.HoldAsync(kind);
+
+        app.Cluster.Network.Isolate(caller);
+        await app.Cluster.UntilAsync(async () => !await app.IsTakenAsync(kind), "the cluster has ended the grant");
+        Assert.False(first.IsHeld);
+        await app.Probe.ExpectMsgAsync(new GrantLost(Name, first.Token));
+        app.Cluster.Network.Heal();
+
+        var second = await app.Probe.ExpectMsgAsync<Granted>(AfterOutage);
+        Assert.True(second.IsHeld && !first.IsHeld && (kind == "key" || second.Token > first.Token) && await app.IsTakenAsync(kind));
+        app.Probe.Send(app.Gateway, new Release(Name, app.Probe.Ref));
+        await app.Probe.ExpectMsgAsync(new Released(Name));
+        Assert.False(second.IsHeld);
+        await app.Probe.ExpectNoMsgAsync(Soon);
+        Assert.False(await app.IsTakenAsync(kind));
+    });
+
+    [Theory]
+    [InlineData("lock")]
+    [InlineData("election")]
+    [InlineData("key")]
+    public Task A_restarted_holder_keeps_its_grant_and_a_stopped_one_releases_it(string kind) => RunAsync("a", async app =>
+    {
+        var holder = app.System.ActorOf(Props.Create(() => new Holder(app.Gateway, kind, app.Probe.Ref)));
+        var first = await app.Probe.ExpectMsgAsync<Granted>();
+
+        holder.Tell("fail");
+
+        Assert.Equal((first.Token, true), ((await app.Probe.ExpectMsgAsync<Granted>(Soon)).Token, first.IsHeld));
+        app.System.Stop(holder);
+        await VirtualTime.DelayAsync(Soon);
+        Assert.False(first.IsHeld || await app.IsTakenAsync(kind));
+    });
+
+    [Theory]
+    [MemberData(nameof(KindsAndCallers))]
+    [Trait("Tier", "ci")]
+    public Task If_the_gateway_fails_the_holder_is_told_before_another_gets_the_lock(string kind, string caller) =>
+        RunAsync(caller, async app =>
+        {
+            var grant = await app.HoldAsync(kind);
+
+            app.Gateway.Tell(Kill.Instance);
+
+            await app.Probe.ExpectMsgAsync<GrantLost>(Soon);
+            await app.Probe.ExpectMsgAsync<RequestFailed>(Soon);
+            Assert.False(grant.IsHeld);
+            await VirtualTime.DelayAsync(Soon);
+            Assert.Equal(kind != "key", await app.IsTakenAsync(kind));
+            await VirtualTime.DelayAsync(Soon * 3);
+            Assert.False(await app.IsTakenAsync(kind));
+        });
+
+    // In real time, because a simulated node lacks the shutdown phases of remoting.conf.
+    [Fact]
+    [Trait("Tier", "ci")]
+    public async Task An_orderly_stop_releases_what_the_actors_hold()
+    {
+        var (port, patience) = (FreePorts.Take(1)[0], TimeSpan.FromSeconds(60));
+        using var directory = new TemporaryDirectory();
+        var member = LossWithoutPoolSpec.Start(
+            port, $$"""paxos { node = a, bootstrap = on, data-dir = "{{directory.Path.Replace('\\', '/')}}" }""");
+        var app = LossWithoutPoolSpec.Start(
+            0, $"paxos.client.contacts = [\"127.0.0.1:{port}\"]\nakka.coordinated-shutdown.phases.paxos-releases.timeout = 60s");
+        try
+        {
+            var paxos = PaxosExtension.For(member);
+            await paxos.ReadyAsync().WaitAsync(patience);
+            var (gateway, inbox) = (app.ActorOf(CoordinationGateway.Props(PaxosClient.For(app))), Inbox.Create(app));
+            foreach (var kind in (string[])["election", "key"])
+            {
+                app.ActorOf(Props.Create(() => new Holder(gateway, kind, inbox.Receiver)));
+                Assert.IsType<Granted>(await inbox.ReceiveAsync(patience));
+            }
+
+            await app.Terminate();
+
+            Assert.Null(await paxos.Election(Name).GetLeaderAsync());
+            Assert.Null(await paxos.Registers.ReadAsync(Name));
+        }
+        finally
+        {
+            await Task.WhenAll(app.Terminate(), member.Terminate());
+        }
+    }
+
+    [Fact]
+    public Task A_subscriber_follows_the_leaders_and_a_stopped_candidate_leaves_the_queue() => RunAsync("a", async app =>
+    {
+        var leader = await app.Cluster["b"].Election(Name).CampaignAsync("b");
+        var follower = app.Cluster.CreateTestProbe("a");
+        app.Gateway.Tell(new SubscribeLeader(Name, follower.Ref), ActorRefs.Nobody);
+        await follower.ExpectMsgAsync(new CurrentLeader(Name, new("b", leader.Token)));
+        var quitter = app.System.ActorOf(Props.Create(() => new Holder(app.Gateway, "election", app.Probe.Ref)));
+        await VirtualTime.DelayAsync(Soon);
+        app.Gateway.Tell(new Campaign(Name, "next", app.Probe.Ref, Request: 7), ActorRefs.Nobody);
+        app.System.Stop(quitter);
+        await app.Probe.ExpectNoMsgAsync(Soon);
+
+        await leader.ResignAsync();
+
+        var grant = await app.Probe.ExpectMsgAsync<Granted>(Soon);
+        Assert.Equal(7, grant.Request);
+        await follower.ExpectMsgAsync(new CurrentLeader(Name, new("next", grant.Token)));
+    });
+
+    [Fact]
+    public Task A_key_takes_a_new_value_and_comes_back_with_it_after_a_deletion() => RunAsync("a", async app =>
+    {
+        var (grant, register) = (await app.HoldAsync("key"), app.Cluster["b"].Register<string>(Name));
+        app.Gateway.Tell(new PutEphemeral<string>(Name, "changed", app.Probe.Ref), ActorRefs.Nobody);
+        await app.Probe.ExpectMsgAsync<Granted>();
+        await VirtualTime.DelayAsync(Soon);
+        Assert.Equal(("changed", true), ((await register.ReadAsync())!.Value, grant.IsHeld));
+
+        await register.DeleteAsync();
+
+        await app.Probe.ExpectMsgAsync<GrantLost>();
+        await app.Probe.ExpectMsgAsync<Granted>();
+        Assert.Equal("changed", (await register.ReadAsync())!.Value);
+    });
+
+    [Fact]
+    public Task An_invalid_request_fails_and_leaves_the_other_grants_alone() => RunAsync("a", async app =>
+    {
+        var (grant, self) = (await app.HoldAsync("lock"), app.Probe.Ref);
+        GatewayRequest[] invalid =
+        [
+            new AcquireLock("x", null!), new AcquireLock("x", ActorRefs.Nobody), new AcquireLock(null!, self), new Release("x", null!),
+            new AcquireLock("x", self) { Options = new() { Timeout = TimeSpan.Zero } }, new Campaign("x", new string('x', 5000), self),
+            new PutEphemeral<string>("", "x", self), new PutEphemeral<(int, int)>("x", (1, 2), self),
+        ];
+
+        foreach (var request in invalid)
+        {
+            app.Probe.Send(app.Gateway, request);
+            var failed = await app.Probe.FishForMessageAsync<RequestFailed>(each => each.Original == request);
+            Assert.IsType<ArgumentException>(failed.Cause, exactMatch: false);
+        }
+
+        Assert.IsType<RequestFailed>(await app.Gateway.Ask<GatewayReply>(asker => new AcquireLock("x", asker), null, default));
+        Assert.True(grant.IsHeld);
+    });
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("app")]
+    public Task A_subscription_that_resumes_gets_a_reset_and_warns_once(string caller) => RunAsync(caller, async app =>
+    {
+        var text = app.Cluster["b"].Register<string>(Name);
+        var start = await text.WriteAsync("1");
+        app.Gateway.Tell(new Subscribe<int>(Name, app.Probe.Ref) { AutoResume = true, After = start.Version }, ActorRefs.Nobody);
+        await text.WriteAsync("no number");
+        await app.Probe.ExpectNoMsgAsync(Soon * 3);
+
+        await text.WriteAsync("2");
+
+        Assert.True(await app.Probe.ExpectMsgAsync<Changed<int>>() is { IsReset: true, Changes: [{ Value.Value: 2 }] });
+        Assert.Single(app.Cluster.LogOf(caller), line => $"{line.Message}".Contains("is opened again", StringComparison.Ordinal));
+    });
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task On_a_node_that_has_failed_requests_and_subscriptions_end() => RunAsync("a", async app =>
+    {
+        var grant = await app.HoldAsync("election");
+        app.Gateway.Tell(new Subscribe<int>("key", app.Probe.Ref) { AutoResume = true }, ActorRefs.Nobody);
+
+        File.Delete(Path.Combine(app.Cluster.DirectoryOf("a"), "identity"));
+
+        await app.Probe.FishForMessageAsync<RequestFailed>(failed => failed.Original is Subscribe<int>, AfterOutage);
+        await app.Probe.FishForMessageAsync<RequestFailed>(failed => failed.Original is Campaign, AfterOutage);
+        Assert.False(grant.IsHeld);
+    });
+
+    private static HoldRequest RequestOf(string kind, IActorRef holder) => kind switch
+    {
+        "lock" => new AcquireLock(Name, holder),
+        "election" => new Campaign(Name, "me", holder),
+        _ => new PutEphemeral<string>(Name, "me", holder),
+    };
+
+    private static Task RunAsync(string caller, Func<App, Task> spec) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        IPaxos paxos = caller == "app" ? cluster.StartApp() : cluster[caller];
+        var system = cluster.System(caller);
+        await spec(new App(cluster, system, system.ActorOf(CoordinationGateway.Props(paxos)), cluster.CreateTestProbe(caller)));
+    });
+
+    private sealed record App(SimulatedCluster Cluster, ActorSystem System, IActorRef Gateway, SimulatedProbe Probe)
+    {
+        public async Task<Granted> HoldAsync(string kind)
+        {
+            Probe.Send(Gateway, RequestOf(kind, Probe.Ref));
+            await Probe.ExpectMsgAsync(new HoldRequested(Name));
+            return await Probe.ExpectMsgAsync<Granted>();
+        }
+
+        public async Task<bool> IsTakenAsync(string kind) => kind switch
+        {
+            "lock" => (await Cluster["b"].ListLocksAsync()).Items.Count > 0,
+            "election" => await Cluster["b"].Election(Name).GetLeaderAsync() is not null,
+            _ => await Cluster["b"].Registers.ReadAsync(Name) is not null,
+        };
+    }
+
+    private sealed class Holder(IActorRef gateway, string kind, IActorRef probe) : UntypedActor
+    {
+        protected override void PreStart() => gateway.Tell(RequestOf(kind, Self));
+
+        protected override void OnReceive(object message)
+        {
+            if (message is "fail")
+                throw new InvalidOperationException("The supervisor restarts this actor.");
+            if (message is not HoldRequested)
+                probe.Tell(message);
+        }
+    }
+}
