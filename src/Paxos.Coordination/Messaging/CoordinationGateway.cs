@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Messaging;
@@ -25,6 +26,7 @@ public sealed class CoordinationGateway
 internal sealed class CoordinationGatewayActor(IPaxos paxos) : UntypedActor, IDrainable
 {
     private readonly Dictionary<IActorRef, List<Hold>> holds = [];
+    private readonly ILoggingAdapter log = Context.GetLogger();
     private IActorRef? calls;
 
     protected override void OnReceive(object message)
@@ -64,7 +66,8 @@ internal sealed class CoordinationGatewayActor(IPaxos paxos) : UntypedActor, IDr
                 drain.Done.TrySetResult();
                 break;
             case GatewayRequest or Drain:
-                (calls ??= Context.ActorOf(PaxosGateway.Props(paxos), "calls")).Forward(message);
+                calls ??= Context.ActorOf(LocalProps.Create(() => new GatewayActor(paxos, GatewayActor.DefaultMaxWaiting, Self)), "calls");
+                calls.Forward(message);
                 break;
             default:
                 Unhandled(message);
@@ -97,7 +100,7 @@ internal sealed class CoordinationGatewayActor(IPaxos paxos) : UntypedActor, IDr
             earlier.Repeat(request);
             return;
         }
-        var hold = new Hold(paxos, request, Self);
+        var hold = new Hold(paxos, request, Self, log);
         ofHolder.Add(hold);
         hold.Start();
     }

@@ -16,7 +16,7 @@ internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession sessio
 
     public CancellationToken Lost => lost.Token;
 
-    public bool IsHeld => !lost.IsCancellationRequested;
+    public bool IsHeld => !lost.IsCancellationRequested && session is not RegisterSession { IsOverdue: true };
 
     public static async Task<IHeldLock> CreateAsync(IRegisterStore store, string key, byte[] value, TimeSpan timeout, CancellationToken ct)
     {
@@ -64,7 +64,7 @@ internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession sessio
     // A late write of an earlier holder attaches the key to that holder's session, and the key is then deleted with that session.
     private async Task AwaitDeletionAsync()
     {
-        while (IsHeld)
+        while (!lost.IsCancellationRequested)
         {
             var deletion = store.WatchAsync(key, isPrefix: false, ct: Lost)
                 .FirstAsync(change => change is { Kind: not RegisterEventKind.Progress, Value: null }, Lost).AsTask();

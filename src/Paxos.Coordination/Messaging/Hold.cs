@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Messaging;
 using Paxos.Actors.Registers;
 
@@ -10,11 +11,11 @@ namespace Paxos.Coordination.Messaging;
 /// <summary>Pursues one <see cref="HoldRequest"/>: it acquires, waits for the loss, and acquires again until it is ended.</summary>
 /// <remarks>The gateway's actor calls the public members. The loop runs outside the actor, and reports to it by messages.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The source of the token holds nothing that must be released.")]
-internal sealed class Hold(IPaxos paxos, HoldRequest first, IActorRef gateway)
+internal sealed class Hold(IPaxos paxos, HoldRequest first, IActorRef gateway, ILoggingAdapter log)
 {
     private readonly CancellationTokenSource ended = new();
+    private readonly CancellationTokenSource released = new();
     private volatile HoldRequest request = first;
-    private volatile bool isHolderDone;
 
     // What the holder has been told that it holds.
     private IHeldLock? granted;
@@ -50,7 +51,7 @@ internal sealed class Hold(IPaxos paxos, HoldRequest first, IActorRef gateway)
     /// <summary>Ends the request, because the holder has asked for that or has stopped.</summary>
     public void Release()
     {
-        isHolderDone = true;
+        released.Cancel();
         ended.Cancel();
     }
 
@@ -66,14 +67,22 @@ internal sealed class Hold(IPaxos paxos, HoldRequest first, IActorRef gateway)
 
     private async Task RunAsync()
     {
+        var hasWarned = false;
         while (!HasEnded)
         {
             try
             {
                 await HoldUntilLostAsync().ConfigureAwait(false);
+                hasWarned = false;
             }
             catch (Exception e) when (Outages.MayPass(paxos, e))
             {
+                // Actors usually ask before their node has formed.
+                if (!hasWarned && e is not NotAppliedException { Reason: NotAppliedReason.Forming })
+                {
+                    Outages.Warn(log, $"The request for '{request.Name}' failed, and is repeated.", e);
+                    hasWarned = true;
+                }
                 await Outages.PauseAsync(paxos, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception e)
@@ -99,11 +108,12 @@ internal sealed class Hold(IPaxos paxos, HoldRequest first, IActorRef gateway)
             over.SetResult();
         });
         await over.Task.ConfigureAwait(false);
-        if (isHolderDone || held is EphemeralKey)
+        if (released.IsCancellationRequested || held is EphemeralKey)
             return;
         // The holder may still be working. It gets the same time to stop as if its lock expired.
         using var margin = new CancellationTokenSource(asked.Options.Times.Interval, time);
-        await ((Task)asked.Holder.WatchAsync(margin.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(margin.Token, released.Token);
+        await ((Task)asked.Holder.WatchAsync(waiting.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public abstract record Report(Hold Hold) : INoSerializationVerificationNeeded, IDeadLetterSuppression;

@@ -115,6 +115,7 @@ public sealed class CoordinationGatewaySpec
         var follower = app.Cluster.CreateTestProbe("a");
         app.Gateway.Tell(new SubscribeLeader(Name, follower.Ref), ActorRefs.Nobody);
         await follower.ExpectMsgAsync(new CurrentLeader(Name, new("b", leader.Token)));
+        Assert.Equal(app.Gateway, follower.LastSender);
         var quitter = app.System.ActorOf(Props.Create(() => new Holder(app.Gateway, "election", app.Probe.Ref)));
         await VirtualTime.DelayAsync(Soon);
         app.Gateway.Tell(new Campaign(Name, "next", app.Probe.Ref, Request: 7), ActorRefs.Nobody);
@@ -126,6 +127,21 @@ public sealed class CoordinationGatewaySpec
         var grant = await app.Probe.ExpectMsgAsync<Granted>(Soon);
         Assert.Equal(7, grant.Request);
         await follower.ExpectMsgAsync(new CurrentLeader(Name, new("next", grant.Token)));
+    });
+
+    [Theory]
+    [InlineData("lock")]
+    [InlineData("key")]
+    [Trait("Tier", "ci")]
+    public Task After_a_pause_a_grant_is_not_held_although_no_timer_has_fired(string kind) => RunAsync("a", async app =>
+    {
+        var grant = await app.HoldAsync(kind);
+
+        app.Cluster.Pause("a");
+        await VirtualTime.DelayAsync(new LockOptions().Timeout);
+
+        Assert.False(grant.IsHeld);
+        app.Cluster.Resume("a");
     });
 
     [Fact]

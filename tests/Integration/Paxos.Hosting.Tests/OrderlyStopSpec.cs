@@ -1,10 +1,12 @@
 using Akka.Actor;
+using Akka.Actor.Dsl;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Paxos.Actors;
 using Paxos.Actors.Messaging;
 using Paxos.Coordination;
+using Paxos.Coordination.Messaging;
 
 namespace Paxos.Hosting.Tests;
 
@@ -54,6 +56,11 @@ public sealed class OrderlyStopSpec : IAsyncLifetime
         system.ActorOf(Props.Create(() => new HoldingActor(held, gateway, stopped)));
         await Task.WhenAll(app.Services.GetServices<IHostedService>().OfType<Holder>().Select(it => it.Holds.Task)).WaitAsync(Bound, Ct);
         Assert.Equal(3, (await paxos.ListLocksAsync(ct: Ct)).Items.Count);
+        var coordination = app.Services.GetRequiredService<IRequiredActor<CoordinationGateway>>();
+        var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var holder = system.ActorOf(actor => actor.Receive<Granted>((_, _) => granted.TrySetResult()));
+        coordination.ActorRef.Tell(new AcquireLock("by message", holder) { Options = Long }, ActorRefs.Nobody);
+        await granted.Task.WaitAsync(Bound, Ct);
 
         var running = app.WaitForShutdownAsync(Ct);
         if (first == "actor system")

@@ -36,7 +36,7 @@ public abstract record GatewayCall(object? Request) : GatewayRequest(Request)
 public abstract record GatewaySubscription(IActorRef Subscriber, object? Request) : GatewayRequest(Request)
 {
     /// <summary>
-    /// If true, the gateway opens a failed watch again, and the subscriber gets a reset. The subscription still ends if the request is
+    /// If true, the gateway opens a failed watch again, and the subscriber may get a reset. The subscription still ends if the request is
     /// invalid, a permission is missing, or the node or the gateway has stopped.
     /// </summary>
     public bool AutoResume { get; init; }

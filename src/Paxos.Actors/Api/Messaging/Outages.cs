@@ -1,11 +1,15 @@
+using Akka.Event;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Messaging;
 
 /// <summary>Decides which failures the gateways wait out for an actor that has asked once.</summary>
 internal static class Outages
 {
+    private const int MaxLoggedCharacters = 1500;
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Returns false if a retry cannot help: the request is wrong, a permission is missing, or the node has ended.</summary>
@@ -16,6 +20,10 @@ internal static class Outages
         (_, NotAppliedException refusal) => refusal.Reason != NotAppliedReason.Forbidden,
         _ => failure is OutcomeUnknownException or SessionExpiredException,
     };
+
+    /// <summary>Logs the first failure of an outage, of which the actor is not told.</summary>
+    public static void Warn(ILoggingAdapter log, string what, Exception failure) =>
+        log.Warning("{0}", UntrustedText.Printable($"{what} {failure.Message}", MaxLoggedCharacters));
 
     public static Task PauseAsync(IPaxos paxos, CancellationToken ct) =>
         Task.Delay(RetryAfter, IHasContext.PlatformOf(paxos.Registers).Time, ct);

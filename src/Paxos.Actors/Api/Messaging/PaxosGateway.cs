@@ -15,16 +15,17 @@ public sealed class PaxosGateway
 
     /// <summary>Returns the props of an actor that answers each <see cref="GatewayRequest"/>. The calls of one sender run in their order.</summary>
     /// <param name="maxWaiting">How many calls of one sender may be unanswered. Further ones fail as overloaded.</param>
-    public static Props Props(IPaxos paxos, int maxWaiting = 1000)
+    public static Props Props(IPaxos paxos, int maxWaiting = GatewayActor.DefaultMaxWaiting)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxWaiting, 1);
-        return LocalProps.Create(() => new GatewayActor(paxos, maxWaiting));
+        return LocalProps.Create(() => new GatewayActor(paxos, maxWaiting, null));
     }
 }
 
-internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor, IDrainable
+/// <param name="front">The sender of the replies if another gateway forwards to this one, or null.</param>
+internal sealed class GatewayActor(IPaxos paxos, int maxWaiting, IActorRef? front) : UntypedActor, IDrainable
 {
-    private const int MaxShownCharacters = 600;
+    public const int DefaultMaxWaiting = 1000;
 
     // The queued calls of each sender. Only the first one runs, because the log may reorder calls that are in flight together.
     private readonly Dictionary<IActorRef, Queue<GatewayCall>> calls = [];
@@ -94,9 +95,10 @@ internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor,
         }
     }
 
-    private static void Reply(IActorRef to, GatewayRequest request, GatewayReply reply) => to.Tell(reply with { Request = request.Request }, Context.Self);
+    private void Reply(IActorRef to, GatewayRequest request, GatewayReply reply) =>
+        to.Tell(reply with { Request = request.Request }, front ?? Self);
 
-    private static void Fail(IActorRef to, GatewayRequest request, Exception cause) => Reply(to, request, new RequestFailed(request, cause));
+    private void Fail(IActorRef to, GatewayRequest request, Exception cause) => Reply(to, request, new RequestFailed(request, cause));
 
     private void Enqueue(GatewayCall call)
     {
@@ -172,7 +174,7 @@ internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor,
             catch (Exception e) when (subscription.AutoResume && (e is FormatException || Outages.MayPass(paxos, e)))
             {
                 if (!isFailing)
-                    log.Warning("The watch of '{0}' failed, and is opened again. {1}", Shown(subscription.Target.Key), Shown(e.Message));
+                    Outages.Warn(log, $"The watch of '{subscription.Target.Key}' failed, and is opened again.", e);
                 // An unreadable value stays in the history, so only a reset can get past it.
                 (needsReset, isFailing) = (needsReset || e is FormatException, true);
                 await Outages.PauseAsync(paxos, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -183,8 +185,6 @@ internal sealed class GatewayActor(IPaxos paxos, int maxWaiting) : UntypedActor,
                 return;
             }
         }
-
-        static string Shown(string text) => UntrustedText.Printable(text, MaxShownCharacters);
     }
 
     private void End(IActorRef subscriber, Predicate<Watch> matches)

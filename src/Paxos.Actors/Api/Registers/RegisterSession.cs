@@ -26,6 +26,9 @@ internal sealed class RegisterSession(ReplicatedRegisters store, LogSession sess
 
     public CancellationToken Ended => session.Ended;
 
+    /// <inheritdoc cref="LogSession.IsOverdue"/>
+    public bool IsOverdue => session.IsOverdue;
+
     public static async Task<IRegisterSession> OpenAsync(ReplicatedRegisters store, TimeSpan timeout, CancellationToken ct)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(timeout, TimeSpan.FromMilliseconds(RegisterCommand.OpenSession.MinTimeoutMs));

@@ -52,6 +52,9 @@ internal sealed class LogSession
     /// <summary>True if the log has ended the session, or cannot be reached. The owner need not wait for a close then.</summary>
     public bool IsLost => Ended.IsCancellationRequested && !isEndedByStop;
 
+    /// <summary>True if the session may have expired. Unlike <see cref="Ended"/>, it does not wait for a timer.</summary>
+    public bool IsOverdue => MayHaveEnded(Silence, timeout);
+
     /// <summary>The time since the last renewal that the log has confirmed, measured from when the renewal was sent.</summary>
     public TimeSpan Silence
     {
