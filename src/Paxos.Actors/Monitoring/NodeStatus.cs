@@ -24,16 +24,17 @@ public enum NodeState
 }
 
 /// <summary>What a node knows about itself and the others. Reading it sends no messages.</summary>
+/// <remarks><c>ToString</c> prints the items of the lists. System.Text.Json writes the node ids as strings.</remarks>
 /// <param name="Incarnation">Null until it is known.</param>
 /// <param name="Reason">Why the node takes no part, and what to do, or null.</param>
 public sealed record NodeStatus(
     string Cluster,
-    NodeId Node,
+    [property: NodeIdsAsText] NodeId Node,
     Incarnation? Incarnation,
     NodeState State,
     string? Reason,
-    IReadOnlyList<GroupStatus> Groups,
-    IReadOnlyList<PeerStatus> Peers)
+    [property: NodeIdsAsText] IReadOnlyList<GroupStatus> Groups,
+    [property: NodeIdsAsText] IReadOnlyList<PeerStatus> Peers)
 {
     /// <summary>
     /// True if the node is running, and in every group has a leader, a quorum and no problem, and has caught up with the log. An
@@ -51,6 +52,7 @@ public sealed record NodeStatus(
     public HealingStatus? Healing { get; init; }
 
     /// <summary>The value of <c>paxos.election.preferred-leaders</c> on this node.</summary>
+    [NodeIdsAsText]
     public IReadOnlyList<NodeId> PreferredLeaders { get; init; } = [];
 
     /// <summary>Problems and their remedies, such as a damaged file, two nodes with one id, or a majority without its disks.</summary>
@@ -65,7 +67,8 @@ public sealed record NodeStatus(
     /// </summary>
     public NodeStatus WithoutPendingGroups() => this with { Groups = [.. Groups.Where(group => !group.IsPending)] };
 
-    private string? Obstacle => State switch
+    /// <summary><see cref="Missing"/> without the notices.</summary>
+    internal string? Obstacle => State switch
     {
         NodeState.Running when IsReady => null,
         NodeState.Running when Groups.FirstOrDefault(group => group.Reason is not null) is { Reason: { } reason } => reason,
@@ -86,6 +89,8 @@ public sealed record NodeStatus(
         peer.Conflict is not null ? $" {peer.Conflict}"
         : peer.Problem is not null ? $" Node {peer.Id} at {peer.Problem}."
         : ""));
+
+    public override string ToString() => StatusText.Of(this);
 }
 
 /// <param name="QuorumConnected">True if the node hears a quorum of the voters. A voter counts itself.</param>
@@ -138,15 +143,21 @@ public sealed record GroupStatus(
     public bool IsStopped { get; init; }
 
     /// <summary>On the leader: the number of chosen slots that each other node still lacks.</summary>
+    [NodeIdsAsText]
     public IReadOnlyDictionary<NodeId, ulong> Lags { get; init; } = ImmutableDictionary<NodeId, ulong>.Empty;
 
     /// <summary>The size of the journal file in bytes, for all groups. Null: the journal is not a file.</summary>
     public long? JournalBytes { get; init; }
+
+    public override string ToString() => StatusText.Of(this);
 }
 
 /// <param name="Epoch">From 1.</param>
 /// <param name="Slot">The slot of the configuration, or 0 for the first one.</param>
-public sealed record ConfigurationStatus(uint Epoch, ulong Slot, IReadOnlyList<MemberStatus> Voters, IReadOnlyList<MemberStatus> Learners);
+public sealed record ConfigurationStatus(uint Epoch, ulong Slot, IReadOnlyList<MemberStatus> Voters, IReadOnlyList<MemberStatus> Learners)
+{
+    public override string ToString() => StatusText.Of(this);
+}
 
 /// <param name="Incarnation">Null: the node has not been heard yet.</param>
 /// <param name="Address">Host and port of its remoting.</param>
@@ -167,13 +178,18 @@ public sealed record PeerStatus(NodeId Id, TimeSpan? HeardAgo)
 
     /// <summary>The nodes that the node hears, as far as this node has been told. Null: it has not been told.</summary>
     public IReadOnlyList<NodeId>? Hears { get; init; }
+
+    public override string ToString() => StatusText.Of(this);
 }
 
 /// <summary>What self-healing has done and waits for, as one member sees it.</summary>
 /// <param name="WantedVoters">The value of <c>paxos.healing.voters</c> on this node.</param>
 /// <param name="Waits">Why a change is not made yet, and what an operator can do. Empty: there is nothing to wait for.</param>
 /// <param name="Changes">The last ten changes, the oldest first. They come from the log, so all members have the same.</param>
-public sealed record HealingStatus(int WantedVoters, bool IsPaused, IReadOnlyList<string> Waits, IReadOnlyList<HealingChange> Changes);
+public sealed record HealingStatus(int WantedVoters, bool IsPaused, IReadOnlyList<string> Waits, IReadOnlyList<HealingChange> Changes)
+{
+    public override string ToString() => StatusText.Of(this);
+}
 
 /// <param name="Epoch">The number of the configuration that the change has made.</param>
 /// <param name="Reason">What was changed, and why.</param>
