@@ -207,7 +207,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     internal bool StartsOver => node.Board.StartsOver;
 
     /// <summary>
-    /// Completes when this node serves calls (<see cref="NodeStatus.IsReady"/>). What the node waits for is logged at INFO.
+    /// Completes when this node serves calls (<see cref="NodeStatus.IsReady"/>). The node logs at INFO what it waits for, also
+    /// without this call.
     /// </summary>
     /// <exception cref="OperationCanceledException">The wait was canceled. The message says what is missing.</exception>
     /// <exception cref="NotAppliedException">The node was refused or has failed, so it will never be ready.</exception>
@@ -226,13 +227,10 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     private async Task WaitUntilReadyAsync(Func<string?> whatIsMissing, CancellationToken ct)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50), Settings.Time);
-        var told = "";
         while (whatIsMissing() is { } missing)
         {
             if (node.Board is { State: NodeState.Refused or NodeState.Failed, Refusal: var (reason, message) })
                 throw new NotAppliedException(reason, message);
-            if (missing != told)
-                Logger.Info("Not ready yet. {0}", told = missing);
             try
             {
                 await timer.WaitForNextTickAsync(ct).ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Paxos.Actors.Monitoring.Reports;
 
 namespace Paxos.Node.Hosting;
 
@@ -27,9 +28,12 @@ internal sealed class ConsoleLogger : ReceiveActor
     public static bool Shows(LogEvent entry) =>
         (entry is not (Info or Debug) || IsOurs(entry.LogClass)) && !IsAboutConnections(entry);
 
+    /// <summary>Also false for the node's readiness, which <see cref="NodeNarrator"/> prints in the form that scripts wait for.</summary>
+    public static bool Prints(LogEvent entry) => Shows(entry) && entry.LogClass != typeof(ReadinessLog);
+
     private void Print(LogEvent entry)
     {
-        if (Shows(entry))
+        if (Prints(entry))
             log.Write(entry);
     }
 

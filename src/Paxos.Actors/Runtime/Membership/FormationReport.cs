@@ -23,11 +23,8 @@ internal sealed class FormationReport(
     public void Publish(ILoggingAdapter log)
     {
         List<Notice> notices = [.. Problems().Select(Lasting)];
-        // The status gets the next two kinds from their owners.
+        // The status gets the next kind from its owner.
         notices.AddRange(node.Board.Peers.Preferred.Notices(formation.Newest).Select(line => Lasting(line) with { IsInStatus = false }));
-        // An app may have nothing but its log to show why no cluster forms.
-        if (node.Settings.AutoJoin && node.Board.Current is { State: NodeState.Forming, Reason: { } reason })
-            notices.Add(Lasting(reason) with { IsInStatus = false, Level = LogLevel.InfoLevel });
         node.Board.Reported.Notices.Replace(NoticeTopic.Peers, notices, log);
         PublishStandby();
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Monitoring;
+using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Platforms;
 using Paxos.Actors.Roles;
 using Paxos.Protocol;
@@ -8,7 +9,7 @@ using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
-/// <summary>Logs which nodes fall silent and which come back.</summary>
+/// <summary>Logs what this node waits for, which nodes fall silent, and which come back.</summary>
 internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -16,6 +17,7 @@ internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers
     private readonly ILoggingAdapter log = Context.GetLogger();
     private readonly LogThrottle outages = new(LogThrottle.TenMinutes, Context.GetLogger(), () => node.Platform.Time.GetElapsedTime(0));
     private readonly Dictionary<NodeId, TimeSpan> knownSince = [];
+    private readonly ReadinessLog readiness = new(Logging.GetLogger(Context.System, typeof(ReadinessLog)));
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -25,10 +27,19 @@ internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
-        // Until the node is running, its log says which nodes it waits for.
-        if (message is not Tick || node.Board.State != NodeState.Running)
+        if (message is not Tick)
             return;
-        var current = node.Status.Read().Peers;
+        // Until the node is running, its phase says which nodes it waits for. So the groups need not be read.
+        var status = node.Board.Current is { State: not NodeState.Running } phase
+            ? new NodeStatus(node.Settings.Cluster, node.Self.Id, node.Self.Incarnation, phase.State, phase.Reason, Groups: [], Peers: [])
+            : node.Status.Read();
+        readiness.Observe(status);
+        if (status.State == NodeState.Running)
+            LogPeers(status.Peers);
+    }
+
+    private void LogPeers(IReadOnlyList<PeerStatus> current)
+    {
         foreach (var removed in knownSince.Keys.Except(current.Select(peer => peer.Id)).ToList())
         {
             knownSince.Remove(removed);

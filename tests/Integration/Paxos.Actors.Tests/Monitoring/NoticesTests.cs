@@ -42,7 +42,7 @@ public sealed class NoticesTests
         Assert.Equal(["both", "shown"], notices.InStatus());
     }
 
-    private sealed class Lines() : LoggingAdapterBase(DefaultLogMessageFormatter.Instance)
+    internal sealed class Lines() : LoggingAdapterBase(DefaultLogMessageFormatter.Instance)
     {
         public List<string> All { get; } = [];
 
