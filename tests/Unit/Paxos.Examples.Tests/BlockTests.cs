@@ -60,6 +60,7 @@ public sealed partial class BlockTests
         "docs/guide/changes.md" => ["global using Xunit;", Manual.Read("tests/Integration/Paxos.TestKit.Tests/Changes/Old/Stock.cs")],
         "docs/guide/testkit.md" => ["global using Xunit;", .. OrderService],
         "docs/guide/test-akka-cluster.md" or "src/Paxos.TestKit/README.md" => ["global using Xunit;"],
+        "docs/operations/app.md" => ["global using Paxos.Samples.Orders;", Manual.Read("src/Samples/Orders/OperatorToken.cs")],
         "src/Paxos.TestKit.Hosting/README.md" => ["global using Paxos.Samples.Orders;", .. OrderService],
         "src/Paxos.Coordination/README.md" =>
             ["partial class Program { static Task WriteReportsAsync(ulong token, CancellationToken lost) => Task.CompletedTask; }"],
