@@ -149,6 +149,27 @@ export function cutsOf(cluster) {
 }
 
 /**
+ * Returns a sentence for each reason why the page cannot say that all nodes that are up hear each other.
+ * @param {ClusterModel} cluster
+ */
+export function hearingProblemsOf(cluster) {
+  const cuts = cutsOf(cluster);
+  const problems = cuts.map(({ from, to, isOneWay }) =>
+    isOneWay ? `${from} does not hear ${to}.` : `${from} and ${to} do not hear each other.`);
+  for (const { id, state } of cluster.members.filter((member) => member.state !== 'away')) {
+    const own = cluster.hearing.filter((pair) => pair.from === id);
+    const isNamed = cuts.some((cut) => cut.from === id || cut.to === id);
+    if (state === 'stopped')
+      problems.push(`${id} takes no part.`);
+    else if (own.some((pair) => pair.hears === null))
+      problems.push(`It is unknown whom ${id} hears.`);
+    else if (own.length > 0 && !own.some((pair) => pair.hears) && !isNamed)
+      problems.push(`${id} hears nobody.`);
+  }
+  return problems;
+}
+
+/**
  * Says in some words what a node does.
  * @param {Member} member
  */

@@ -39,6 +39,19 @@ export function preview({ text, bytes }) {
 }
 
 /**
+ * Returns a remaining time in its two largest units, such as "4m 59s".
+ * @param {number} ms
+ */
+export function timeLeft(ms) {
+  const seconds = Math.max(0, Math.ceil(ms / 1000));
+  const [minutes, hours, days] = [60, 3600, 86_400].map((unit) => Math.floor(seconds / unit));
+  return days > 0 ? `${days}d ${hours % 24}h`
+    : hours > 0 ? `${hours}h ${minutes % 60}m`
+    : minutes > 0 ? `${minutes}m ${seconds % 60}s`
+    : `${seconds}s`;
+}
+
+/**
  * Returns the path of a name, such as the key of a register.
  * @param {string} name
  */

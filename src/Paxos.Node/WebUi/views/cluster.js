@@ -3,7 +3,7 @@
 import { chart, format, sumOf } from '../chart.js';
 import { h, svg, update } from '../dom.js';
 import { mergeEvents } from '../events.js';
-import { clusterOf, cutsOf, listOf, stateOf, summaryOf } from '../model.js';
+import { clusterOf, cutsOf, hearingProblemsOf, listOf, stateOf, summaryOf } from '../model.js';
 
 export const title = 'Cluster';
 
@@ -93,11 +93,10 @@ function wordOf(member) {
 
 /** @param {ClusterModel} cluster */
 function cutsText(cluster) {
-  const cuts = cutsOf(cluster);
-  if (cuts.length === 0)
-    return h('p', { class: 'muted' }, 'All nodes that are up hear each other.');
-  return h('ul', { class: 'problem' }, ...cuts.map(({ from, to, isOneWay }) =>
-    h('li', {}, isOneWay ? `${from} does not hear ${to}.` : `${from} and ${to} do not hear each other.`)));
+  const problems = hearingProblemsOf(cluster);
+  if (problems.length > 0)
+    return h('ul', { class: 'problem' }, ...problems.map((problem) => h('li', {}, problem)));
+  return h('p', { class: 'muted' }, cluster.members.length === 1 ? 'The cluster has one node.' : 'All nodes that are up hear each other.');
 }
 
 /**
@@ -109,10 +108,11 @@ function membersTable(cluster, app) {
     const last = app.nodes.known.get(member.id)?.samples.at(-1);
     const isHere = member.state === 'up' || member.state === 'stopped';
     const hears = cluster.hearing.filter((pair) => pair.from === member.id && pair.hears).map((pair) => pair.to);
+    const isUnknown = cluster.hearing.some((pair) => pair.from === member.id && pair.hears === null);
     return h('tr', { class: member.state },
       h('th', { scope: 'row' }, member.address ? h('a', { href: `${member.address}/` }, member.id) : member.id),
       h('td', {}, h('span', { class: `state ${member.isLeader ? 'leads' : member.state}` }, stateOf(member))),
-      h('td', { 'data-name': 'Hears' }, member.state === 'away' ? '–' : listOf(hears) || 'nobody'),
+      h('td', { 'data-name': 'Hears' }, member.state === 'away' ? '–' : listOf(hears) || (isUnknown ? 'unknown' : 'nobody')),
       h('td', { 'data-name': 'Applied', class: 'number' }, format(member.applied)),
       h('td', { 'data-name': 'Behind', class: 'number' }, format(member.behind)),
       h('td', { 'data-name': 'Journal', class: 'number' }, member.journalBytes === null ? '–' : `${format(member.journalBytes / 1e6)} MB`),

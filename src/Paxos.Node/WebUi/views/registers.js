@@ -3,7 +3,7 @@
 import { ApiError } from '../app.js';
 import { h, update } from '../dom.js';
 import { eventsIn } from '../sse.js';
-import { preview, valueOf } from '../values.js';
+import { preview, timeLeft, valueOf } from '../values.js';
 import { editor } from './editor.js';
 import { confirmPurge } from './purge.js';
 
@@ -12,8 +12,10 @@ export const title = 'Registers';
 const pageSize = 50;
 const maxChanges = 20;
 const retryMs = 1000;
+const tickMs = 1000;
 
-/** @typedef {{ key: string, version: number, value: Value }} Register */
+/** @typedef {{ expiresAt?: number, session?: number }} Lifetime expiresAt: in the time of Date.now(). */
+/** @typedef {{ key: string, version: number, value: Value, lifetime?: Lifetime }} Register lifetime: undefined until it is read. */
 /** @typedef {{ name: string, key: string, version: number, value: Value | null }} Change value: null if the register was deleted. */
 
 /**
@@ -34,6 +36,9 @@ export function mount(root, app) {
 
   /** Changes that are not shown yet. @type {Change[]} */
   let waiting = [];
+
+  /** The events of a watch have no time to live, so it must be read after a write. */
+  let areLifetimesStale = false;
 
   let reading = new AbortController();
   const prefix = h('input', { id: 'prefix', type: 'search', autocomplete: 'off', spellcheck: 'false', class: 'mono', placeholder: 'all keys', oninput: () => open(['']) });
@@ -59,14 +64,13 @@ export function mount(root, app) {
     reading.abort();
     const { signal } = reading = new AbortController();
     try {
-      const query = new URLSearchParams({ prefix: prefix.value.trim(), limit: String(pageSize) });
-      if (pages.length > 1)
-        query.set('after', /** @type {string} */ (pages.at(-1)));
-      const page = await (await app.api(`/v1/registers?${query}`, { signal })).json();
-      shown = new Map(page.items.map((/** @type {any} */ item) => [item.key, { ...item, value: valueOf(item.value) }]));
+      const page = await readPage(pages.at(-1), signal);
+      shown = new Map(page.items.map((/** @type {any} */ item) =>
+        [item.key, { ...item, value: valueOf(item.value), lifetime: lifetimeOf(item) }]));
       next = page.next;
+      areLifetimesStale = false;
       problem.textContent = '';
-      show();
+      tick(signal);
       await follow(page.revision, signal);
     } catch (error) {
       if (signal.aborted)
@@ -76,6 +80,46 @@ export function mount(root, app) {
       if (!(error instanceof ApiError) || error.status === 0 || error.status >= 500)
         setTimeout(() => signal.aborted || open(pages), retryMs);
     }
+  }
+
+  /**
+   * @param {string | undefined} after
+   * @param {AbortSignal} signal
+   */
+  async function readPage(after, signal) {
+    const query = new URLSearchParams({ prefix: prefix.value.trim(), limit: String(pageSize) });
+    if (after)
+      query.set('after', after);
+    return (await app.api(`/v1/registers?${query}`, { signal })).json();
+  }
+
+  /**
+   * Counts the times to live down, and reads them at most once per tick.
+   * @param {AbortSignal} signal
+   */
+  async function tick(signal) {
+    if (signal.aborted)
+      return;
+    if (areLifetimesStale)
+      await readLifetimes(signal).catch(() => areLifetimesStale = true);
+    show();
+    setTimeout(() => tick(signal), tickMs);
+  }
+
+  /** @param {AbortSignal} signal */
+  async function readLifetimes(signal) {
+    areLifetimesStale = false;
+    // New registers can make the table longer than one page.
+    let after = pages.at(-1);
+    do {
+      const page = await readPage(after, signal);
+      for (const item of page.items) {
+        const register = shown.get(item.key);
+        if (register)
+          register.lifetime = lifetimeOf(item);
+      }
+      after = page.next;
+    } while (after && after !== next && shown.has(after));
   }
 
   /**
@@ -122,7 +166,8 @@ export function mount(root, app) {
       if (value === null)
         shown.delete(key);
       else if (shown.has(key) || (key > /** @type {string} */ (pages.at(-1)) && (!next || key <= next)))
-        shown.set(key, { key, version, value });
+        shown.set(key, { ...shown.get(key), key, version, value });
+      areLifetimesStale ||= shown.has(key);
     }
     // The editor reads its register again, so only the last change of each key matters.
     new Map(batch.map((item) => [item.key, item])).forEach((item) => side.changed(item));
@@ -144,6 +189,7 @@ export function mount(root, app) {
     update(rows, h('tbody', {}, ...items.map((item) => h('tr', { 'data-key': item.key },
       h('th', { scope: 'row' }, h('button', { class: 'link mono', 'data-key': item.key }, item.key)),
       h('td', { class: 'value' }, preview(item.value)),
+      h('td', { 'data-name': 'Time to live', class: 'number' }, item.lifetime ? lifetimeText(item.lifetime) : '…'),
       h('td', { 'data-name': 'Version', class: 'number' }, item.version)))));
     count.textContent = items.length > 0 ? '' : prefix.value.trim().startsWith('/') ? 'No key begins with a slash. Remove it.'
       : prefix.value.trim() ? 'No key begins with this.' : 'There are no registers yet.';
@@ -158,10 +204,22 @@ export function mount(root, app) {
         h('button', { class: 'primary', onclick: () => side.create(prefix.value.trim()) }, 'New register'), purge),
       problem,
       h('table', { class: 'registers' },
-        h('thead', {}, h('tr', {}, h('th', {}, 'Key'), h('th', {}, 'Value'), h('th', { class: 'number' }, 'Version'))), rows),
+        h('thead', {}, h('tr', {}, h('th', {}, 'Key'), h('th', {}, 'Value'),
+          ...['Time to live', 'Version'].map((name) => h('th', { class: 'number' }, name)))), rows),
       count,
       h('div', { class: 'inline pages' }, back, forth)),
     h('section', { class: 'panel' }, h('h2', {}, 'Changes while you watch'), changes)), side.element));
   open(['']);
   return () => reading.abort();
+}
+
+/** @param {{ ttl?: number, session?: number }} item */
+function lifetimeOf({ ttl, session }) {
+  return { expiresAt: ttl === undefined ? undefined : Date.now() + ttl * 1000, session };
+}
+
+/** @param {Lifetime} lifetime */
+function lifetimeText({ expiresAt, session }) {
+  const ends = [expiresAt && timeLeft(expiresAt - Date.now()), session && `session ${session}`];
+  return ends.filter(Boolean).join(', ') || '–';
 }

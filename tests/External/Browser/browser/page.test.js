@@ -64,6 +64,7 @@ test('a saved key stays in its session, which an operator can end', async () => 
   const { id } = await (await fetch(`${cluster.urls[0]}/v1/sessions?timeout=1h`, { method: 'POST' })).json();
   await fetch(`${url}?session=${id}`, { method: 'PUT', body: 'first' });
   const { page } = await browser.open(`${cluster.urls[0]}/#data`);
+  await page.getByRole('cell', { name: `session ${id}` }).waitFor();
   await page.getByRole('button', { name: 'workers/a' }).click();
   assert.ok(await page.getByLabel(`Delete it when session ${id} ends`).isChecked());
   assert.equal(await page.getByLabel('Delete it after').getAttribute('placeholder'), 'when its session ends');
@@ -115,6 +116,20 @@ test('Saving a register changes only what the visitor has changed', async () => 
   assert.deepEqual(saved.bytes, binary);
   assert.ok(saved.ttl > 3600);
   await Promise.all(['text', 'binary'].map((key) => fetch(url(key), { method: 'DELETE' })));
+});
+
+test('The table shows the time to live of a register, also after a write', async () => {
+  const url = `${cluster.urls[0]}/v1/registers/expiring`;
+  await fetch(`${url}?ttl=60h`, { method: 'PUT', body: 'first' });
+  const { page, errors } = await browser.open(`${cluster.urls[0]}/#data`);
+  const cell = page.getByRole('row', { name: 'expiring' }).locator('[data-name="Time to live"]');
+  await cell.getByText('2d 11h').waitFor();
+  await fetch(`${url}?ttl=84h`, { method: 'PUT', body: 'second' });
+  await cell.getByText('3d').waitFor();
+  await fetch(url, { method: 'PUT', body: 'third' });
+  await cell.getByText('–').waitFor();
+  await fetch(url, { method: 'DELETE' });
+  assert.deepEqual(errors, []);
 });
 
 test('The first proposal of a name wins', async () => {

@@ -1,7 +1,7 @@
 /** @import { Status } from '../../../../src/Paxos.Node/WebUi/nodes.js' */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { clusterOf, cutsOf, summaryOf } from '../../../../src/Paxos.Node/WebUi/model.js';
+import { clusterOf, cutsOf, hearingProblemsOf, summaryOf } from '../../../../src/Paxos.Node/WebUi/model.js';
 
 const ids = ['a', 'b', 'c'];
 
@@ -47,6 +47,19 @@ test('A cut link is named, in one direction or in both', () => {
     assert.equal(title, 'Node a is the leader, but not all nodes hear each other');
     assert.match(text, new RegExp(`connected to ${connected} of 3 voters`));
   }
+});
+
+test('A node that hears nobody is always named as a problem', () => {
+  assert.deepEqual(hearingProblemsOf(cluster()), []);
+  assert.deepEqual(hearingProblemsOf(cluster({ up: ['a', 'b'] })), []);
+  assert.deepEqual(hearingProblemsOf(cluster({ up: ['a'] })), ['a hears nobody.']);
+  const model = cluster({ deaf: { c: ['a', 'b'] } });
+  assert.deepEqual(hearingProblemsOf(model), ['c does not hear a.', 'c does not hear b.']);
+  model.members[2].state = 'stopped';
+  assert.deepEqual(hearingProblemsOf(model), ['c takes no part.']);
+  model.members[2].state = 'elsewhere';
+  model.hearing.filter((pair) => pair.from === 'c').forEach((pair) => pair.hears = null);
+  assert.deepEqual(hearingProblemsOf(model), ['It is unknown whom c hears.']);
 });
 
 test('A cut link is seen through another node if the browser cannot reach its ends', () => {

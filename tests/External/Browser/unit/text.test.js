@@ -6,7 +6,7 @@ import { ceilingOf, sumOf } from '../../../../src/Paxos.Node/WebUi/chart.js';
 import { editable, withEdits } from '../../../../src/Paxos.Node/WebUi/edits.js';
 import { mergeEvents } from '../../../../src/Paxos.Node/WebUi/events.js';
 import { eventsIn } from '../../../../src/Paxos.Node/WebUi/sse.js';
-import { encodePath, preview, valueOf } from '../../../../src/Paxos.Node/WebUi/values.js';
+import { encodePath, preview, timeLeft, valueOf } from '../../../../src/Paxos.Node/WebUi/values.js';
 
 /** @param {number} voters */
 const clusterWith = (voters) => /** @type {Parameters<typeof effectOf>[2]} */ (/** @type {unknown} */ (
@@ -119,4 +119,8 @@ test('Text has enough contrast on every ground, in light and in dark', () => {
       assert.ok(contrast >= 4.5, `${text} on ${ground} has a contrast of only ${contrast.toFixed(1)}`);
     }
   }
+});
+
+test('A remaining time has its two largest units, and is never negative', () => {
+  assert.deepEqual([-5000, 1, 59_001, 299_000, 3_660_000, 90_000_000].map(timeLeft), ['0s', '1s', '1m 0s', '4m 59s', '1h 1m', '1d 1h']);
 });
