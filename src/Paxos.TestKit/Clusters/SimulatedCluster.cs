@@ -38,6 +38,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
     // The nodes whose directories the spec may have changed.
     private readonly HashSet<string> exposed = [];
     private string systemName = "paxos";
+    private Action<string, ActorSystem, IPaxos>? startActors;
 
     private SimulatedCluster(int count, string settings, PaxosSetup setup, TimeSpan patience)
     {
@@ -135,6 +136,22 @@ public sealed class SimulatedCluster : IAsyncDisposable
     /// </summary>
     public ActorSystem System(string name) => Running(name).System;
 
+    /// <summary>
+    /// Starts your app's actors on each node and app that is up, and again at each later start or restart. As in production, the node may
+    /// not be ready yet. A further call adds to the earlier ones.
+    /// </summary>
+    /// <param name="start">
+    /// Gets the name of the node or app, its actor system, and its <see cref="PaxosExtension"/> or <see cref="PaxosClient"/>. Its tasks and
+    /// timers pause and die with that process. Its exceptions reach the caller that starts the process.
+    /// </param>
+    public void StartActors(Action<string, ActorSystem, IPaxos> start)
+    {
+        ArgumentNullException.ThrowIfNull(start);
+        startActors += start;
+        foreach (var machine in Machines.Values.Where(machine => machine.Running is not null).ToList())
+            StartActorsOn(machine, start);
+    }
+
     /// <summary>The clock of the running process, for your own code there. Its timers wait during a pause, and die in a crash.</summary>
     public TimeProvider ClockOf(string name) => Running(name).Process.AppClock;
 
@@ -199,6 +216,7 @@ public sealed class SimulatedCluster : IAsyncDisposable
         machine.NewApp ??= NewApp;
         var started = cluster.StartNode(machine, Settings(more, isFounder ? "" : address), machine.Setup ?? setup);
         systemName = System(node).Name;
+        StartActorsOn(machine, startActors);
         return started;
     }
 
@@ -221,7 +239,9 @@ public sealed class SimulatedCluster : IAsyncDisposable
         Network.KnowApp(name);
         var contacts = $"paxos.client.contacts = [{string.Join(", ", Names.Select(node => $"\"{VirtualCluster.AddressOf(node)}\""))}]";
         var settings = Settings(more, $"{contacts}\npaxos.client.system = {systemName}");
-        return cluster.StartApp(machine, settings, setup ?? machine.Setup ?? this.setup);
+        var started = cluster.StartApp(machine, settings, setup ?? machine.Setup ?? this.setup);
+        StartActorsOn(machine, startActors);
+        return started;
     }
 
     /// <summary>
@@ -394,6 +414,14 @@ public sealed class SimulatedCluster : IAsyncDisposable
         Facts.End();
         removed.End();
         return new(cluster.EndAsync());
+    }
+
+    private static void StartActorsOn(Machine machine, Action<string, ActorSystem, IPaxos>? start)
+    {
+        if (start is null || machine.Running is not { } running)
+            return;
+        var paxos = machine.Node ?? (IPaxos)PaxosClient.For(running.System);
+        running.Process.RunApp(() => start(machine.Name, running.System, paxos));
     }
 
     private Config Settings(string more, string own) => ConfigurationFactory.ParseString(more)

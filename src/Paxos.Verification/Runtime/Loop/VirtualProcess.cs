@@ -86,6 +86,23 @@ internal sealed class VirtualProcess
         return code();
     });
 
+    /// <summary>Like <see cref="RunAppAsync"/>, but runs the code at once, within the caller's step.</summary>
+    public void RunApp(Action code)
+    {
+        var (step, app, callerContext) = (Step.Current, OfApp.Value, SynchronizationContext.Current);
+        try
+        {
+            Step.Current = new Step(this, code);
+            OfApp.Value = this;
+            code();
+        }
+        finally
+        {
+            (Step.Current, OfApp.Value) = (step, app);
+            SynchronizationContext.SetSynchronizationContext(callerContext);
+        }
+    }
+
     private sealed class MortalClock(VirtualProcess process) : TimeProvider
     {
         public override long TimestampFrequency => process.Clock.TimestampFrequency;
