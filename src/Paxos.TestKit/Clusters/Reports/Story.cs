@@ -91,8 +91,8 @@ internal sealed partial class Story
     private static IEnumerable<int> Choose(List<StoryLine> all, string failure)
     {
         var faults = Find(line => line.Kind == LineKind.Fault && line.Event.At > TimeSpan.Zero);
-        var mentions = Names().Matches(failure.Split('\n')[0])
-            .Select(name => Find(line => line.Kind != LineKind.Fault && Mentions($"{line.Event.What}", name)))
+        var mentions = SearchesFor(failure.Split('\n')[0])
+            .Select(matches => Find(line => line.Kind != LineKind.Fault && matches($"{line.Event.What}")))
             .Where(found => found.Count > 0)
             .MinBy(found => found.Count > MaxMentions) ?? [];
         if (mentions.Count > MaxMentions)
@@ -136,6 +136,15 @@ internal sealed partial class Story
     // Of a call, only the outcome counts.
     private static string WordingOf(StoryLine line) => Wording.Of($"{line.Event.What}".Split('→')[^1]);
 
+    // Any other word may be a key too. It matches only in quotes, as the chart writes keys, because it may also be plain English.
+    private static IEnumerable<Predicate<string>> SearchesFor(string failure)
+    {
+        foreach (Match name in Names().Matches(failure))
+            yield return text => Mentions(text, name);
+        foreach (var quoted in Words().Matches(failure).Select(word => $"'{word.Value}'").Distinct())
+            yield return text => text.Contains(quoted, StringComparison.Ordinal);
+    }
+
     // A small number occurs everywhere, so "order 17" matches only lines that also say "order".
     private static bool Mentions(string text, Match name) =>
         name.Groups["id"].Value is var id && text.Contains(id, StringComparison.Ordinal)
@@ -143,7 +152,10 @@ internal sealed partial class Story
         && (id.Length > 3 || id.Any(char.IsLetter)
             || (name.Groups["noun"].Success && text.Contains(name.Groups["noun"].Value, StringComparison.OrdinalIgnoreCase)));
 
-    // A word with a digit, such as "order-17", and the word before it.
-    [GeneratedRegex(@"((?<noun>\p{L}{4,}) )?(?<id>(\w+[-/])*\w*\d\w*([-/]\w+)*)")]
+    // A word with a digit or a slash, such as "order-17" or "workers/c", and the word before it.
+    [GeneratedRegex(@"((?<noun>\p{L}{4,}) )?(?<id>(\w+[-/])*(\w*\d\w*|\w+/\w+)([-/]\w+)*)")]
     private static partial Regex Names();
+
+    [GeneratedRegex(@"/?\w+([-/.:]\w+)*")]
+    private static partial Regex Words();
 }
