@@ -30,6 +30,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     private readonly CallSender sender;
     private readonly CallRetries retries;
     private readonly ILoggingAdapter log = Context.GetLogger();
+    private readonly IAppObserver? observer = Platform.Of(Context.System).Observer;
     private readonly ClientOutages outages;
     private readonly LogThrottle strangers = new(LogThrottle.TenMinutes, line => Context.GetLogger().Error("{0}", line), () => Monotonic);
 
@@ -121,7 +122,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 
     private void OnCall(PendingCall call)
     {
-        if (pending.TryAdd(call, Monotonic))
+        if (observer is not { IsOverloaded: true } && pending.TryAdd(call, Monotonic))
         {
             call.Route = routes.Use(Services.Of(call.Call), Monotonic);
             sender.Enqueue(call);

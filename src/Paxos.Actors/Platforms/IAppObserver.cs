@@ -1,3 +1,5 @@
+using Paxos.Protocol.Registers;
+
 namespace Paxos.Actors.Platforms;
 
 /// <summary>
@@ -5,11 +7,28 @@ namespace Paxos.Actors.Platforms;
 /// </summary>
 internal interface IAppObserver
 {
+    /// <summary>True while a fault lets this process refuse calls, as at its limit of calls in progress.</summary>
+    bool IsOverloaded { get; }
+
+    /// <summary>True while a fault leaves the state no room to grow.</summary>
+    bool IsQuotaFull { get; }
+
+    /// <summary>Returns a task that ends when the write may be sent, or null if no fault holds it back.</summary>
+    Task? BeforeWrite(RegisterCommand command);
+
     /// <summary>Returns the outcome for the app. A fault may hold the answer back, or end the process before the app gets it.</summary>
     Task<T> OnCallAsync<T>(AppCall call, Task<T> outcome);
 
     /// <param name="name">With its kind, such as "lock/reports".</param>
     void OnLock(LockEvent what, string name, ulong token, TimeSpan timeout);
+
+    /// <summary>Returns the events for the app. A fault may end them, or replace some of them with a reset.</summary>
+    /// <param name="reopen">Begins the same watch again, with a reset.</param>
+    IAsyncEnumerable<T> OnWatch<T>(string name, IAsyncEnumerable<T> events, Func<IAsyncEnumerable<T>> reopen);
+
+    void OnSessionOpened(TimeSpan timeout, CancellationToken ended);
+
+    void OnSessionExpired(ulong number);
 
     /// <summary>Called when this node has become the leader of a group.</summary>
     void OnLeading(string group);

@@ -27,6 +27,15 @@ public enum FaultKinds
     /// <summary>Each write to a disk takes up to half a second.</summary>
     SlowDisk = 64,
 
-    /// <summary>All of these. By default, it also turns on <see cref="SimulatedCluster.AppFaults"/>.</summary>
+    /// <summary>
+    /// All of the above. It also resets watches and loses answers, as these faults do in production. By default, it turns on
+    /// <see cref="SimulatedCluster.AppFaults"/>.
+    /// </summary>
     All = Crash | PowerLoss | Stop | Pause | Partition | MessageLoss | SlowDisk,
+
+    /// <summary>A process refuses calls as overloaded, and ends watches. <see cref="All"/> does not include it.</summary>
+    Overload = 128,
+
+    /// <summary>The cluster refuses commands that would grow its state. <see cref="All"/> does not include it.</summary>
+    FullQuota = 256,
 }

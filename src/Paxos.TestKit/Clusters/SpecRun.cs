@@ -37,6 +37,9 @@ internal sealed class SpecRun
 
     public HashSet<CoveredEvent> Required { get; } = [];
 
+    /// <summary>Has an entry, perhaps 0, for each event that has happened or whose feature the app uses.</summary>
+    public Dictionary<ApiEvent, int> ApiEvents { get; } = [];
+
     /// <summary>Null: the run has no Akka.Cluster.</summary>
     public Dictionary<ClusterChange, int>? ClusterChanges { get; set; }
 

@@ -128,7 +128,8 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
             CheckPrefix(keyOrPrefix);
         else
             CheckKey(keyOrPrefix);
-        return calls.WatchAsync(keyOrPrefix, isPrefix, after, mode, ct);
+        var events = calls.WatchAsync(keyOrPrefix, isPrefix, after, mode, ct);
+        return Observer?.OnWatch(keyOrPrefix, events, () => calls.WatchAsync(keyOrPrefix, isPrefix, after: null, mode, ct)) ?? events;
     }
 
     private async Task<long> CountAsync(RegisterCommand.OfManyKeys command, string? idempotencyKey, CancellationToken ct) =>
@@ -140,7 +141,19 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     // Puts and deletes call it directly, which saves a task.
     private Task<Value> SendAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) => command.Problem is { } problem
         ? throw new ArgumentException(problem)
-        : Observed(command, idempotencyKey, calls.ApplyAsync(authorize?.Invoke(command) ?? command, idempotencyKey, ct, CallOptions));
+        : Observer?.BeforeWrite(command) is { } pause ? SendAfterAsync(pause, command, idempotencyKey, ct)
+        : SendNowAsync(command, idempotencyKey, ct);
+
+    private async Task<Value> SendAfterAsync(Task pause, RegisterCommand command, string? idempotencyKey, CancellationToken ct)
+    {
+        // The caller may reuse its buffers meanwhile.
+        var copy = RegisterCommand.Decode(command.Encode());
+        await pause.ConfigureAwait(false);
+        return await SendNowAsync(copy, idempotencyKey, ct).ConfigureAwait(false);
+    }
+
+    private Task<Value> SendNowAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) =>
+        Observed(command, idempotencyKey, calls.ApplyAsync(authorize?.Invoke(command) ?? command, idempotencyKey, ct, CallOptions));
 
     private Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct) =>
         Observed(query, key: null, calls.QueryAsync(query, consistency, ct));

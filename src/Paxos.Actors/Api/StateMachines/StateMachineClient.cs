@@ -45,7 +45,10 @@ internal class StateMachineClient<TCommand, TResult>(
     private async IAsyncEnumerable<MachineEvent<TResult>> WatchAsync(
         string topic, bool isPrefix, ulong? after, WatchMode mode, [EnumeratorCancellation] CancellationToken ct)
     {
-        await foreach (var @event in calls.WatchAsync(topic, isPrefix, after, ct, mode).ConfigureAwait(false))
+        var events = calls.WatchAsync(topic, isPrefix, after, ct, mode);
+        if (calls.Sessions.Platform.Observer is { } observer)
+            events = observer.OnWatch(topic, events, () => calls.WatchAsync(topic, isPrefix, after: null, ct, mode));
+        await foreach (var @event in events.ConfigureAwait(false))
         {
             if (@event.Kind == TopicEventKind.Notification)
                 yield return new MachineEvent<TResult>(@event.Index, @event.Topic, IsReset: false, Decode(@event.Notification));

@@ -79,7 +79,8 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
         {
             var board = Group.Node.Board;
             var (keyBytes, resultBytes) = board.Memory.OfBatches(log.Group, new MemoryBudget(board.Peers.MemoryOfVoters.Bytes));
-            return new BatchLimits(board.Quota.LimitOf(Board.StateBytes), keyBytes, resultBytes);
+            var stateBytes = Group.Node.Platform.Observer is { IsQuotaFull: true } ? 1 : board.Quota.LimitOf(Board.StateBytes);
+            return new BatchLimits(stateBytes, keyBytes, resultBytes);
         }
     }
 

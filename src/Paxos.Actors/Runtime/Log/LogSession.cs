@@ -41,6 +41,7 @@ internal sealed class LogSession
         alarm = Alarm.Create(context.Platform.Time, OnAlarm);
         alarm.Set(IntervalOf(timeout));
         _ = context.Platform.Time.Detached(AwaitEndAsync);
+        context.Platform.Observer?.OnSessionOpened(timeout, Ended);
     }
 
     /// <summary>The session's number in the log.</summary>
@@ -121,6 +122,7 @@ internal sealed class LogSession
         }
         catch (SessionExpiredException)
         {
+            ReportExpiry();
             End();
             throw;
         }
@@ -209,6 +211,7 @@ internal sealed class LogSession
         var silence = Silence;
         if (MayHaveEnded(silence, timeout))
         {
+            ReportExpiry();
             AlarmThreads.CancelHere(ended);
             _ = CloseAsync();
             return;
@@ -244,12 +247,19 @@ internal sealed class LogSession
         }
         catch (SessionExpiredException)
         {
+            ReportExpiry();
             End();
         }
         catch (Exception e) when (e is PaxosException or ArgumentException or OperationCanceledException)
         {
             // The next sign of life may arrive.
         }
+    }
+
+    private void ReportExpiry()
+    {
+        if (!Ended.IsCancellationRequested)
+            context.Platform.Observer?.OnSessionExpired(Number);
     }
 
     private void OnStop()

@@ -36,6 +36,7 @@ internal sealed class DrawnFaults : IFaultSource
     // The moments of a lock's holder. Its mistake is a write after a check, or after a read that the check has guarded.
     private static readonly Dictionary<Moment, int> AtLock = new()
     {
+        [Moment.BeforeWrite] = 24,
         [Moment.Waiting] = 12,
         [Moment.LockChecked] = 5,
         [Moment.Logged] = 5,
@@ -68,15 +69,23 @@ internal sealed class DrawnFaults : IFaultSource
         sparse = new Series(MaxSparseGap, Now + random.Between(2 * MaxFirstGap, MaxSparseGap));
     }
 
+    /// <summary>True: pauses also aim at sessions, and at the writes of a lock's holder.</summary>
+    public bool HasAllKinds { get; init; }
+
     private static TimeSpan Now => VirtualTime.Elapsed;
 
     private TimeSpan Remaining => end - Now;
+
+    // Usually only one long pause fits. It goes to a lock if the app has one, and that holder's sessions then expire too.
+    private List<HeldLease> Held => HasAllKinds && facts.LockTimeouts.Count == 0 ? facts.Sessions : facts.Locks;
 
     /// <summary>The least length of a fault after which this timeout has passed, and the other nodes have acted on it.</summary>
     public static TimeSpan Outlasting(TimeSpan timeout) => (timeout * 1.1) + TimeSpan.FromMilliseconds(500);
 
     public RandomFault? Take(AppEvent? seen)
     {
+        if (seen?.Moment is Moment.Answered or Moment.Changed || (seen?.Moment == Moment.BeforeWrite && !HasAllKinds))
+            return null;
         if (seen is not null)
             recent.Enqueue((Now, seen));
         while (recent.TryPeek(out var oldest) && Now - oldest.At > Recent)
@@ -119,6 +128,7 @@ internal sealed class DrawnFaults : IFaultSource
             from moment in Enum.GetValues<Moment>()
             where moment == Moment.AnyTime || seen.Exists(each => each.Moment == moment)
                 || (isAtLock && moment == Moment.LockChecked && facts.HasCheckedLock)
+                || (isAtLock && moment == Moment.BeforeWrite && facts.HasWrittenUnderLock && HasAllKinds)
             from kind in isAtLock ? [RandomKind.Pause] : kinds
             from _ in Enumerable.Range(0, isAtLock ? AtLock.GetValueOrDefault(moment) : Favorites.GetValueOrDefault((moment, kind), 1))
             select (Kind: kind, Moment: moment);
@@ -139,7 +149,7 @@ internal sealed class DrawnFaults : IFaultSource
         var isDue = seen is null
             ? aim.Moment == Moment.AnyTime || Now >= aim.GiveUpAt
             : seen.Moment == aim.Moment && (aim.Verb is null || aim.Verb == seen.Verb)
-                && (!aim.IsAtLock || facts.Locks.Exists(held => held.Holder.Name == seen.Process)) && aim.Skips-- <= 0;
+                && (!aim.IsAtLock || Held.Exists(held => held.Holder.Name == seen.Process)) && aim.Skips-- <= 0;
         if (!isDue)
             return null;
         if (seen is not null && targets.CanGet(seen.Process, aim.Kind))
@@ -168,7 +178,7 @@ internal sealed class DrawnFaults : IFaultSource
 
     private TimeSpan ShortLength() => random.Between(Short.Min, Short.Max);
 
-    private List<HeldLease> LocksThatFit() => facts.Locks.FindAll(held => !held.Holder.IsDead && Outlasting(held.Timeout) <= Remaining);
+    private List<HeldLease> LocksThatFit() => Held.FindAll(held => !held.Holder.IsDead && Outlasting(held.Timeout) <= Remaining);
 
     /// <summary>The next fault of a series, which waits for its moment.</summary>
     private sealed record Aim(RandomKind Kind, Moment Moment, string? Verb, bool IsAtLock, TimeSpan GiveUpAt)

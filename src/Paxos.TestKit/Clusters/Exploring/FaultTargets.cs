@@ -58,6 +58,8 @@ internal sealed class FaultTargets(SimulatedCluster cluster, SeededRandom random
                 return cluster.Store.BeginRandom(machine, latency: null) + Note(name, "reaches the store again");
             case RandomKind.BrokenConnection:
                 return ((IAppRemoting)cluster.Remoting!).BreakConnection(name);
+            case var kind when kind.IsApiFault():
+                return cluster.Facts.ApiFaults.Begin(kind, machine.Running.Process);
             default:
                 await (fault.Kind == RandomKind.Crash ? cluster.CrashAsync(name)
                     : fault.Kind == RandomKind.Stop ? cluster.StopAsync(name)

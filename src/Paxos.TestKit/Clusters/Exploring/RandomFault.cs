@@ -40,6 +40,9 @@ internal sealed record RandomFault(RandomKind Kind, string Target, TimeSpan At, 
         Moment.Persisted => $", after a write of {Source} was stored, but before the app learned of it",
         Moment.Querying => $", during a query of {Source}",
         Moment.MessageSent => $", as the app on {Source} sent a message",
+        Moment.BeforeWrite => $", before {Source} sent a write while it held a lock",
+        Moment.Answered => $", as a write of {Source} was answered",
+        Moment.Changed => $", before a watch of {Source} got a change",
         _ => "",
     };
 

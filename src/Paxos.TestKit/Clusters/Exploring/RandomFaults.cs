@@ -21,7 +21,11 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
     private readonly VirtualLoop loop = VirtualTime.Run.Loop;
     private readonly SpecRun run = cluster.Spec;
     private readonly FaultTargets targets = new(cluster, VirtualTime.Run.Loop.Random.Fork());
-    private readonly RandomKind[] kinds = RandomKinds.In(allowed);
+    private readonly RandomKind[] kinds = RandomKinds.In(allowed & FaultKinds.All);
+
+    private readonly RandomKind[] apiKinds = allowed.HasFlag(FaultKinds.All)
+        ? [.. RandomKinds.In(allowed & ~FaultKinds.All), RandomKind.WatchReset, RandomKind.LostAnswer]
+        : RandomKinds.In(allowed & ~FaultKinds.All);
 
     private readonly RandomKind[] appKinds = RandomKinds.In(
         cluster.AppFaults ?? (cluster.Remoting is not null && allowed.HasFlag(FaultKinds.All) ? AppFaults.All : AppFaults.None));
@@ -35,7 +39,7 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(duration, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(duration, TimerLimits.Delay);
-        if (kinds.Length + appKinds.Length == 0)
+        if (kinds.Length + appKinds.Length + apiKinds.Length == 0)
             throw new ArgumentException("Name at least one kind of fault.");
         if (cluster.Up.Count == 0)
             throw new ArgumentException("No node is up.");
@@ -69,6 +73,9 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
         if (appKinds.Length > 0)
             await VirtualTime.DelayAsync(Backoff);
         await (cluster.Facts.Takeover() > TimeSpan.Zero ? RestartStraysAsync() : cluster.ReadyAsync());
+        // A reset needs a quorum, and the spec's final check must not find a watch that the kit still keeps behind.
+        if (cluster.Facts.ApiFaults.HasPendingResets)
+            await cluster.UntilAsync(() => !cluster.Facts.ApiFaults.HasPendingResets, "all watches have got their resets");
         return happened.ConvertAll(fault => fault.Line);
 
         void Offer(AppEvent? seen)
@@ -92,13 +99,16 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
     {
         if (run.Given is { } given)
         {
-            yield return new GivenFaults(given.Where(it => it.At >= loop.Now && kinds.Concat(appKinds).Contains(it.Kind)), targets);
+            RandomKind[] all = [.. kinds, .. appKinds, .. apiKinds];
+            yield return new GivenFaults(given.Where(it => it.At >= loop.Now && all.Contains(it.Kind)), targets);
             yield break;
         }
         if (kinds.Length > 0)
-            yield return new DrawnFaults(kinds, end, targets, cluster.Facts, random);
+            yield return new DrawnFaults(kinds, end, targets, cluster.Facts, random) { HasAllKinds = allowed.HasFlag(FaultKinds.All) };
         if (appKinds.Length > 0)
             yield return new DrawnAppFaults(appKinds, targets, random);
+        if (apiKinds.Length > 0)
+            yield return new DrawnApiFaults(apiKinds, end, targets, random);
     }
 
     // In whole milliseconds, and at least one, so that the time advances.
@@ -112,15 +122,17 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
         run.Faults.Add(fault);
         if (!fault.Kind.IsAppFault())
             targets.Busy.Add(fault.Target);
-        var frozen = fault.Moment is Moment.AnyTime or Moment.CallSent ? null : cluster.Machines[fault.Source].Running?.Process;
+        var frozen = fault.Moment == Moment.AnyTime || LetsCallLeave(fault) ? null : cluster.Machines[fault.Source].Running?.Process;
         frozen = frozen?.IsPaused == false ? frozen : null;
         frozen?.Pause();
         running.Add(loop.Outside.RunAsync(() => RunAsync(fault, frozen)));
     }
 
+    private static bool LetsCallLeave(RandomFault fault) => fault.Moment == Moment.CallSent && !fault.Kind.IsApiFault();
+
     private async Task RunAsync(RandomFault fault, VirtualProcess? frozen)
     {
-        if (fault.Moment == Moment.CallSent)
+        if (LetsCallLeave(fault))
             await loop.Outside.Clock.DelayAsync(InFlight);
         frozen?.Resume();
         var text = FormattableString.Invariant($"random fault: {fault.Kind} for {fault.Length.TotalSeconds:F3} s{fault.When}");

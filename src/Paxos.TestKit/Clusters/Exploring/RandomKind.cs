@@ -14,6 +14,12 @@ internal enum RandomKind
     SlowStore,
     StoreOutage,
     BrokenConnection,
+    Overload,
+    FullQuota,
+
+    // These have no flags of their own, and come with FaultKinds.All.
+    WatchReset,
+    LostAnswer,
 }
 
 internal static class RandomKinds
@@ -24,5 +30,9 @@ internal static class RandomKinds
 
     public static bool IsRestart(this RandomKind kind) => kind is RandomKind.Crash or RandomKind.PowerLoss or RandomKind.Stop;
 
+    /// <summary>True if the process keeps running and stays in the quorum, so that it can have another fault too.</summary>
     public static bool IsAppFault(this RandomKind kind) => kind >= RandomKind.SlowStore;
+
+    /// <summary>True if the fault acts through the <see cref="ProcessObserver"/>.</summary>
+    public static bool IsApiFault(this RandomKind kind) => kind >= RandomKind.Overload;
 }

@@ -18,6 +18,11 @@ internal enum Moment
     Persisted,
     Querying,
     MessageSent,
+    BeforeWrite,
+
+    // Only DrawnApiFaults uses these.
+    Answered,
+    Changed,
 }
 
 /// <param name="Text">What the app did, without the outcome.</param>

@@ -17,6 +17,10 @@ internal sealed class ClusterFacts(SpecRun run)
 
     public List<HeldLease> Locks { get; } = [];
 
+    public List<HeldLease> Sessions { get; } = [];
+
+    public ApiFaults ApiFaults { get; } = new();
+
     /// <summary>The operation timeouts of the processes that have made a call.</summary>
     public SortedSet<TimeSpan> CallTimeouts { get; } = [];
 
@@ -35,6 +39,8 @@ internal sealed class ClusterFacts(SpecRun run)
     public Func<TimeSpan> Takeover { get; init; } = () => TimeSpan.Zero;
 
     public bool HasCheckedLock { get; set; }
+
+    public bool HasWrittenUnderLock { get; set; }
 
     /// <summary>The timeouts of the app's sessions, and the times to live of its keys.</summary>
     public SortedSet<TimeSpan> Lifetimes { get; } = [];

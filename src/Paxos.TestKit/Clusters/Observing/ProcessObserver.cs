@@ -22,6 +22,24 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
     // The version of each key that the process has read last, and how many of these reads no write has followed yet.
     private readonly Dictionary<string, (ulong Version, int Open)> reads = [];
 
+    public bool IsOverloaded => facts.ApiFaults.EndOf(RandomKind.Overload, process) is not null;
+
+    public bool IsQuotaFull => facts.ApiFaults.IsQuotaFull;
+
+    private bool IsInLoad => facts.HasWritten.Value is not null;
+
+    // The load also writes on the holder's node, but mostly without relying on the lock.
+    public Task? BeforeWrite(RegisterCommand command)
+    {
+        var isFenced = command.Fence > 0 || (command is RegisterCommand.Transaction all && all.Then.Any(step => step.Fence > 0));
+        if (isFenced)
+            run.ApiEvents.TryAdd(ApiEvent.StaleToken, 0);
+        if (command.Session != 0 || (IsInLoad && !isFenced) || !facts.Locks.Exists(held => held.Holder == process))
+            return null;
+        facts.HasWrittenUnderLock = true;
+        return Offer(Moment.BeforeWrite, $"write '{command.Key}'") ? ResumedAsync() : null;
+    }
+
     public Task<T> OnCallAsync<T>(AppCall call, Task<T> outcome) =>
         call.Request is RegisterCommand.RenewSession || (call.Request is Decision.Request && !openDecisions.Add(call.Request))
             ? outcome
@@ -59,6 +77,41 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
             facts.Count(CoveredEvent.LeaderChange);
     }
 
+    public IAsyncEnumerable<T> OnWatch<T>(string name, IAsyncEnumerable<T> events, Func<IAsyncEnumerable<T>> reopen)
+    {
+        run.ApiEvents.TryAdd(ApiEvent.WatchReset, 0);
+        run.ApiEvents.TryAdd(ApiEvent.EndedWatch, 0);
+        return new ObservedWatch<T>(name, process, this, facts.ApiFaults).ReadAsync(events, reopen);
+    }
+
+    public void OnSessionOpened(TimeSpan timeout, CancellationToken ended)
+    {
+        run.ApiEvents.TryAdd(ApiEvent.ExpiredSession, 0);
+        var session = new HeldLease(process, "session", timeout);
+        facts.Sessions.Add(session);
+        ended.UnsafeRegister(_ => facts.Sessions.Remove(session), null);
+    }
+
+    public void OnSessionExpired(ulong number)
+    {
+        Count(ApiEvent.ExpiredSession);
+        Tell($"loses its session {number}", isNotable: true);
+    }
+
+    public void Count(ApiEvent what)
+    {
+        if (!process.IsDead)
+            run.ApiEvents[what] = run.ApiEvents.GetValueOrDefault(what) + 1;
+    }
+
+    /// <summary>Ends in a step of the process, because a pause does not hold tasks back.</summary>
+    public Task ResumedAsync()
+    {
+        var resumed = new TaskCompletionSource();
+        process.Loop.Post(new Step(process, () => resumed.SetResult()));
+        return resumed.Task;
+    }
+
     private async Task<T> FollowAsync<T>(AppCall call, Task<T> outcome)
     {
         var (text, began) = (CallWords.Of(call), process.Loop.Now);
@@ -71,6 +124,8 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
         {
             var answer = await outcome.ConfigureAwait(false);
             facts.HasWritten.Value?.Value |= call.IsWrite;
+            await MayLoseAnswerAsync(call, text).ConfigureAwait(false);
+            CountRefusal(call.Request is RegisterCommand && answer is Value result ? RegisterRefusal.In(result) : answer);
             var isUnknown = answer is Decision.Failed { Failure: Decision.Failure.OutcomeUnknown };
             if (isUnknown)
                 facts.Count(CoveredEvent.UnknownOutcome);
@@ -85,6 +140,7 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
             facts.HasWritten.Value?.Value |= call.IsWrite && e is OutcomeUnknownException or OperationCanceledException;
             if (e is OutcomeUnknownException)
                 facts.Count(CoveredEvent.UnknownOutcome);
+            CountRefusal(e);
             End(CallWords.Failure(e), isNotable: true);
             throw;
         }
@@ -100,12 +156,38 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
         }
     }
 
-    // A pause does not hold tasks back, so the answer waits in a step of the process.
+    private void CountRefusal(object? outcome)
+    {
+        ApiEvent? refusal = outcome switch
+        {
+            Decision.Failed { Failure: Decision.Failure.NoQuorum } => ApiEvent.NoQuorum,
+            Decision.Failed { Failure: Decision.Failure.Overloaded } => ApiEvent.Overloaded,
+            NotAppliedException { Reason: NotAppliedReason.NoQuorum } => ApiEvent.NoQuorum,
+            NotAppliedException { Reason: NotAppliedReason.Overloaded } => ApiEvent.Overloaded,
+            NotAppliedException { Reason: NotAppliedReason.QuotaExceeded } => ApiEvent.QuotaExceeded,
+            RegisterRefusal { Kind: RefusalKind.StaleToken } => ApiEvent.StaleToken,
+            _ => null,
+        };
+        if (refusal is { } what)
+            Count(what);
+    }
+
+    // Partitions take enough answers from the load, but would seldom hit the rare writes of an actor.
+    private async Task MayLoseAnswerAsync(AppCall call, string text)
+    {
+        if (!call.IsWrite || IsInLoad || call.Request is Decision.Request or RegisterCommand.OfSession || !Offer(Moment.Answered, text))
+            return;
+        await HoldAnswerAsync(call).ConfigureAwait(false);
+        if (facts.ApiFaults.EndOf(RandomKind.LostAnswer, process) is not { } end)
+            return;
+        await end.ConfigureAwait(false);
+        await HoldAnswerAsync(call).ConfigureAwait(false);
+        throw new OutcomeUnknownException("The command was sent, but its answer was lost. It may have been applied.");
+    }
+
     private async Task HoldAnswerAsync(AppCall call)
     {
-        var resumed = new TaskCompletionSource();
-        process.Loop.Post(new Step(process, () => resumed.SetResult()));
-        await resumed.Task.ConfigureAwait(false);
+        await ResumedAsync().ConfigureAwait(false);
         if (process.IsDead)
             throw call.IsWrite ? NodeEnd.Unknown() : NodeEnd.Unanswered();
     }
@@ -132,11 +214,11 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
             : null;
     }
 
-    private StoryLine? Tell(string text, bool isNotable) =>
+    public StoryLine? Tell(string text, bool isNotable) =>
         process.IsDead ? null : run.OnCall(new RunEvent(process.Loop.Now, process.Name, null, text), isNotable);
 
-    // Returns true if a fault has stopped the process.
-    private bool Offer(Moment moment, string text)
+    /// <summary>Returns true if a fault has stopped the process.</summary>
+    public bool Offer(Moment moment, string text)
     {
         if (process.IsDead || process.IsPaused)
             return false;

@@ -8,6 +8,18 @@ internal enum ClusterChange
     ShardMove,
 }
 
+/// <summary>Not in <see cref="CoveredEvent"/> either, because only some apps can have them.</summary>
+internal enum ApiEvent
+{
+    WatchReset,
+    EndedWatch,
+    ExpiredSession,
+    StaleToken,
+    NoQuorum,
+    Overloaded,
+    QuotaExceeded,
+}
+
 /// <summary>Adds up what the passed runs of a spec have covered.</summary>
 internal sealed class Coverage
 {
@@ -22,6 +34,18 @@ internal sealed class Coverage
         (ClusterChange.Downing, "downings"), (ClusterChange.SingletonMove, "singleton moves"), (ClusterChange.ShardMove, "shard moves"),
     ];
 
+    private static readonly Dictionary<ApiEvent, string> ApiNames = new()
+    {
+        [ApiEvent.WatchReset] = "watch resets",
+        [ApiEvent.EndedWatch] = "ended watches",
+        [ApiEvent.ExpiredSession] = "expired sessions",
+        [ApiEvent.StaleToken] = "stale tokens",
+        [ApiEvent.NoQuorum] = "calls without a quorum",
+        [ApiEvent.Overloaded] = "overloaded calls",
+        [ApiEvent.QuotaExceeded] = "calls over the quota",
+    };
+
+    private readonly SortedDictionary<ApiEvent, int> apiCounts = [];
     private readonly List<Dictionary<ClusterChange, int>> clusterRuns = [];
     private readonly Dictionary<CoveredEvent, int> counts = Names.ToDictionary(each => each.Event, _ => 0);
     private readonly SortedSet<CoveredEvent> required = [];
@@ -35,7 +59,10 @@ internal sealed class Coverage
 
     public IEnumerable<string> Lines => warnings.Select(warning => $"Warning: {warning}").Prepend(
         $"Seeds passed: {seeds}. Random faults: {faults}{string.Concat(Names.Select(it => $", {it.Name}: {counts[it.Event]}"))}."
+        + (HasExplored && apiCounts.Count > 0 ? $" The app's {string.Join(", ", ApiCounts)}." : "")
         + (clusterRuns.Count == 0 ? "" : $" Akka.Cluster's {string.Join(", ", ClusterCounts)}."));
+
+    private IEnumerable<string> ApiCounts => apiCounts.Select(it => $"{ApiNames[it.Key]}: {it.Value}");
 
     private IEnumerable<string> ClusterCounts =>
         ClusterNames.Select(it => $"{it.Name}: {clusterRuns.Sum(run => run.GetValueOrDefault(it.Change))}");
@@ -45,6 +72,8 @@ internal sealed class Coverage
         (seeds, faults, HasExplored) = (seeds + 1, faults + run.Faults.Count, HasExplored || run.HasExplored);
         foreach (var (what, _) in Names)
             counts[what] += run.CountOf(what);
+        foreach (var (what, count) in run.ApiEvents)
+            apiCounts[what] = apiCounts.GetValueOrDefault(what) + count;
         if (run.ClusterChanges is { } changes)
             clusterRuns.Add(changes);
         required.UnionWith(run.Required);

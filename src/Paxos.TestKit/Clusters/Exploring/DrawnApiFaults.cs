@@ -1,0 +1,45 @@
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.TestKit.Clusters;
+
+/// <summary>Draws the <see cref="ApiFaults"/>. Each begins at the call or the change that it affects, so it also hits a rare one.</summary>
+internal sealed class DrawnApiFaults(RandomKind[] kinds, TimeSpan end, FaultTargets targets, SeededRandom random) : IFaultSource
+{
+    // Some seeds go without a kind. For example, a reset repairs a cache that has mishandled a change, and so hides that bug.
+    private const double ChanceOfKind = 0.8;
+    private const double ChanceOfMoment = 0.5;
+
+    private static readonly (TimeSpan Min, TimeSpan Max) Gap = (TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(16));
+    private static readonly (TimeSpan Min, TimeSpan Max) Length = (TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));
+
+    // The last tenth is for the app's retries.
+    private readonly TimeSpan lastAt = end - ((end - VirtualTime.Elapsed) / 10);
+    private readonly Dictionary<RandomKind, bool> isChosen = [];
+    private readonly Dictionary<(RandomKind Kind, string Process, string Verb), TimeSpan> nextAt = [];
+
+    public RandomFault? Take(AppEvent? seen)
+    {
+        var now = VirtualTime.Elapsed;
+        if (seen is null || now > lastAt)
+            return null;
+        foreach (var kind in kinds.Where(kind => Fits(kind, seen.Moment) && IsChosen(kind) && targets.CanGet(seen.Process, kind)))
+        {
+            var series = (kind, seen.Process, seen.Verb);
+            if (now < nextAt.GetValueOrDefault(series) || !random.Chance(ChanceOfMoment))
+                continue;
+            nextAt[series] = now + random.Between(Gap.Min, Gap.Max);
+            var length = random.Between(Length.Min, Length.Max);
+            return new RandomFault(kind, seen.Process, now, length) { Moment = seen.Moment, Shape = seen.Shape };
+        }
+        return null;
+    }
+
+    private static bool Fits(RandomKind kind, Moment moment) => (kind, moment) is (RandomKind.WatchReset, Moment.Changed)
+        or (RandomKind.LostAnswer, Moment.Answered)
+        or (RandomKind.Overload, Moment.CallSent or Moment.Read or Moment.Changed)
+        or (RandomKind.FullQuota, Moment.CallSent);
+
+    // Drawn at the first use, so that a kind does not change the runs of an app without its feature.
+    private bool IsChosen(RandomKind kind) =>
+        isChosen.TryGetValue(kind, out var known) ? known : isChosen[kind] = kinds.Length == 1 || random.Chance(ChanceOfKind);
+}
