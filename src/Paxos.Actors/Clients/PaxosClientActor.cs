@@ -122,7 +122,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
 
     private void OnCall(PendingCall call)
     {
-        if (observer is not { IsOverloaded: true } && pending.TryAdd(call, Monotonic))
+        if (observer?.RefusesCall() != true && pending.TryAdd(call, Monotonic))
         {
             call.Route = routes.Use(Services.Of(call.Call), Monotonic);
             sender.Enqueue(call);

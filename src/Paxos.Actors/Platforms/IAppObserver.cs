@@ -1,5 +1,3 @@
-using Paxos.Protocol.Registers;
-
 namespace Paxos.Actors.Platforms;
 
 /// <summary>
@@ -7,14 +5,14 @@ namespace Paxos.Actors.Platforms;
 /// </summary>
 internal interface IAppObserver
 {
-    /// <summary>True while a fault lets this process refuse calls, as at its limit of calls in progress.</summary>
-    bool IsOverloaded { get; }
-
     /// <summary>True while a fault leaves the state no room to grow.</summary>
     bool IsQuotaFull { get; }
 
-    /// <summary>Returns a task that ends when the write may be sent, or null if no fault holds it back.</summary>
-    Task? BeforeWrite(RegisterCommand command);
+    /// <summary>Returns true if a fault lets this process refuse a call, as at its limit of calls in progress.</summary>
+    bool RefusesCall();
+
+    /// <summary>Returns a task that ends when the write may be sent, or fails in its place. Null: no fault holds it back.</summary>
+    Task? BeforeWrite(AppCall call);
 
     /// <summary>Returns the outcome for the app. A fault may hold the answer back, or end the process before the app gets it.</summary>
     Task<T> OnCallAsync<T>(AppCall call, Task<T> outcome);

@@ -28,7 +28,7 @@ public enum FaultKinds
     SlowDisk = 64,
 
     /// <summary>
-    /// All of the above. It also resets watches and loses answers, as these faults do in production. By default, it turns on
+    /// All of the above. It also resets watches and fails single writes, as these faults do in production. By default, it turns on
     /// <see cref="SimulatedCluster.AppFaults"/>.
     /// </summary>
     All = Crash | PowerLoss | Stop | Pause | Partition | MessageLoss | SlowDisk,

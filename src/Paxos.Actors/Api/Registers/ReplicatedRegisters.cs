@@ -141,7 +141,7 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     // Puts and deletes call it directly, which saves a task.
     private Task<Value> SendAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) => command.Problem is { } problem
         ? throw new ArgumentException(problem)
-        : Observer?.BeforeWrite(command) is { } pause ? SendAfterAsync(pause, command, idempotencyKey, ct)
+        : Observer?.BeforeWrite(CallFor(command, idempotencyKey)) is { } pause ? SendAfterAsync(pause, command, idempotencyKey, ct)
         : SendNowAsync(command, idempotencyKey, ct);
 
     private async Task<Value> SendAfterAsync(Task pause, RegisterCommand command, string? idempotencyKey, CancellationToken ct)
@@ -158,9 +158,11 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     private Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct) =>
         Observed(query, key: null, calls.QueryAsync(query, consistency, ct));
 
-    private Task<T> Observed<T>(object request, string? key, Task<T> outcome) => Observer?.OnCallAsync(
-        new AppCall(request, request is RegisterCommand { OnlyReads: false }, Context.OperationTimeout) { IdempotencyKey = key }, outcome)
-        ?? outcome;
+    private Task<T> Observed<T>(object request, string? key, Task<T> outcome) =>
+        Observer?.OnCallAsync(CallFor(request, key), outcome) ?? outcome;
+
+    private AppCall CallFor(object request, string? key) =>
+        new(request, request is RegisterCommand { OnlyReads: false }, Context.OperationTimeout) { IdempotencyKey = key };
 
     private static Value Unrefused(Value result) => RegisterRefusal.In(result) is { } refusal ? throw ToException(refusal) : result;
 

@@ -240,7 +240,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
                 Decision.Failure.Overloaded,
                 $"This node has calls of {pendingBytes} bytes in progress, which is its limit (paxos.decisions.max-in-flight-bytes). Try again later.");
         }
-        return pending.Count < node.Settings.MaxInFlight && node.Platform.Observer is not { IsOverloaded: true }
+        return pending.Count < node.Settings.MaxInFlight && node.Platform.Observer?.RefusesCall() != true
             ? null
             : new Decision.Failed(
                 request.Name,

@@ -193,7 +193,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     // A group without calls always takes one, so busy groups do not stop the leases.
     private bool HasTooManyCalls =>
         client.Pending > 0 && node.Board.Memory.Calls.Value - countedCalls + client.Pending >= node.Settings.Log.Limits.CallsOfNode
-        || node.Platform.Observer is { IsOverloaded: true };
+        || node.Platform.Observer?.RefusesCall() == true;
 
     // The client limits its own group. This refuses a command if the other groups have used the rest.
     private bool HasRoom(Completion done, Value payload)

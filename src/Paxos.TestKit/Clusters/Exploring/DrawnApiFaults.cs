@@ -9,33 +9,36 @@ internal sealed class DrawnApiFaults(RandomKind[] kinds, TimeSpan end, FaultTarg
     private const double ChanceOfKind = 0.8;
     private const double ChanceOfMoment = 0.5;
 
-    private static readonly (TimeSpan Min, TimeSpan Max) Gap = (TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(16));
-    private static readonly (TimeSpan Min, TimeSpan Max) Length = (TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));
+    private static readonly (TimeSpan Min, TimeSpan Max) Gap = (TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(12));
+    private static readonly (TimeSpan Min, TimeSpan Max) Length = (TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(2));
 
     // The last tenth is for the app's retries.
     private readonly TimeSpan lastAt = end - ((end - VirtualTime.Elapsed) / 10);
     private readonly Dictionary<RandomKind, bool> isChosen = [];
-    private readonly Dictionary<(RandomKind Kind, string Process, string Verb), TimeSpan> nextAt = [];
+    private readonly Dictionary<(Moment Moment, string Process, string Subject), TimeSpan> nextAt = [];
 
     public RandomFault? Take(AppEvent? seen)
     {
         var now = VirtualTime.Elapsed;
         if (seen is null || now > lastAt)
             return null;
-        foreach (var kind in kinds.Where(kind => Fits(kind, seen.Moment) && IsChosen(kind) && targets.CanGet(seen.Process, kind)))
-        {
-            var series = (kind, seen.Process, seen.Verb);
-            if (now < nextAt.GetValueOrDefault(series) || !random.Chance(ChanceOfMoment))
-                continue;
-            nextAt[series] = now + random.Between(Gap.Min, Gap.Max);
-            var length = random.Between(Length.Min, Length.Max);
-            return new RandomFault(kind, seen.Process, now, length) { Moment = seen.Moment, Shape = seen.Shape };
-        }
-        return null;
+        var choices = Array.FindAll(kinds, kind => Fits(kind, seen.Moment) && IsChosen(kind) && targets.CanGet(seen.Process, kind));
+        if (choices.Length == 0)
+            return null;
+        var series = (seen.Moment, seen.Process, SubjectOf(seen));
+        if (now < nextAt.GetValueOrDefault(series) || !random.Chance(ChanceOfMoment))
+            return null;
+        nextAt[series] = now + random.Between(Gap.Min, Gap.Max);
+        var length = random.Between(Length.Min, Length.Max);
+        return new RandomFault(random.Pick(choices), seen.Process, now, length) { Moment = seen.Moment, Shape = seen.Shape };
     }
+
+    // The verb with the start of the key, or the machine with the command. Frequent writes must not use up the faults of a rare one.
+    private static string SubjectOf(AppEvent seen) => Wording.Of(seen.Text.Split('/', '=', '{', '(')[0]);
 
     private static bool Fits(RandomKind kind, Moment moment) => (kind, moment) is (RandomKind.WatchReset, Moment.Changed)
         or (RandomKind.LostAnswer, Moment.Answered)
+        or (RandomKind.LostWrite or RandomKind.RefusedWrite, Moment.Sending)
         or (RandomKind.Overload, Moment.CallSent or Moment.Read or Moment.Changed)
         or (RandomKind.FullQuota, Moment.CallSent);
 

@@ -36,7 +36,7 @@ internal sealed class DrawnFaults : IFaultSource
     // The moments of a lock's holder. Its mistake is a write after a check, or after a read that the check has guarded.
     private static readonly Dictionary<Moment, int> AtLock = new()
     {
-        [Moment.BeforeWrite] = 24,
+        [Moment.BeforeWrite] = 72,
         [Moment.Waiting] = 12,
         [Moment.LockChecked] = 5,
         [Moment.Logged] = 5,
@@ -84,7 +84,7 @@ internal sealed class DrawnFaults : IFaultSource
 
     public RandomFault? Take(AppEvent? seen)
     {
-        if (seen?.Moment is Moment.Answered or Moment.Changed || (seen?.Moment == Moment.BeforeWrite && !HasAllKinds))
+        if (seen?.Moment >= Moment.Sending || (seen?.Moment == Moment.BeforeWrite && !HasAllKinds))
             return null;
         if (seen is not null)
             recent.Enqueue((Now, seen));

@@ -22,10 +22,7 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
     private readonly SpecRun run = cluster.Spec;
     private readonly FaultTargets targets = new(cluster, VirtualTime.Run.Loop.Random.Fork());
     private readonly RandomKind[] kinds = RandomKinds.In(allowed & FaultKinds.All);
-
-    private readonly RandomKind[] apiKinds = allowed.HasFlag(FaultKinds.All)
-        ? [.. RandomKinds.In(allowed & ~FaultKinds.All), RandomKind.WatchReset, RandomKind.LostAnswer]
-        : RandomKinds.In(allowed & ~FaultKinds.All);
+    private readonly RandomKind[] apiKinds = RandomKinds.ApiFaultsIn(allowed);
 
     private readonly RandomKind[] appKinds = RandomKinds.In(
         cluster.AppFaults ?? (cluster.Remoting is not null && allowed.HasFlag(FaultKinds.All) ? AppFaults.All : AppFaults.None));

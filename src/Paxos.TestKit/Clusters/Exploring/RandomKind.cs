@@ -20,6 +20,8 @@ internal enum RandomKind
     // These have no flags of their own, and come with FaultKinds.All.
     WatchReset,
     LostAnswer,
+    LostWrite,
+    RefusedWrite,
 }
 
 internal static class RandomKinds
@@ -27,6 +29,10 @@ internal static class RandomKinds
     public static RandomKind[] In<TFlags>(TFlags flags)
         where TFlags : struct, Enum =>
         Array.FindAll(Enum.GetValues<RandomKind>(), kind => Enum.TryParse<TFlags>($"{kind}", out var flag) && flags.HasFlag(flag));
+
+    public static RandomKind[] ApiFaultsIn(FaultKinds flags) => flags.HasFlag(FaultKinds.All)
+        ? [.. In(flags & ~FaultKinds.All), RandomKind.WatchReset, RandomKind.LostAnswer, RandomKind.LostWrite, RandomKind.RefusedWrite]
+        : In(flags & ~FaultKinds.All);
 
     public static bool IsRestart(this RandomKind kind) => kind is RandomKind.Crash or RandomKind.PowerLoss or RandomKind.Stop;
 

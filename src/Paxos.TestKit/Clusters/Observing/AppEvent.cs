@@ -21,6 +21,7 @@ internal enum Moment
     BeforeWrite,
 
     // Only DrawnApiFaults uses these.
+    Sending,
     Answered,
     Changed,
 }

@@ -84,7 +84,7 @@ internal sealed class ObservedWatch<T>(string name, VirtualProcess process, Proc
     {
         if (observer.Offer(Moment.Changed, change))
             await observer.ResumedAsync().ConfigureAwait(false);
-        if (observer.IsOverloaded)
+        if (observer.RefusesCall())
             throw new NotAppliedException(NotAppliedReason.Overloaded, "The watch has ended, because it was read too slowly. Watch again.");
         if (faults.EndOf(RandomKind.WatchReset, process) is not { } end)
             return false;

@@ -13,6 +13,9 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
 {
     private const string AkkaLease = "lease/";
 
+    // A refusal takes no virtual time. Without a limit, an app that retries at once would keep the overload from ever ending.
+    private const int MaxRefusalsAtOneTime = 20;
+
     // A quicker call gets one line instead of two.
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(50);
 
@@ -22,22 +25,32 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
     // The version of each key that the process has read last, and how many of these reads no write has followed yet.
     private readonly Dictionary<string, (ulong Version, int Open)> reads = [];
 
-    public bool IsOverloaded => facts.ApiFaults.EndOf(RandomKind.Overload, process) is not null;
+    private (TimeSpan At, int Count) refusals;
 
     public bool IsQuotaFull => facts.ApiFaults.IsQuotaFull;
 
-    private bool IsInLoad => facts.HasWritten.Value is not null;
-
-    // The load also writes on the holder's node, but mostly without relying on the lock.
-    public Task? BeforeWrite(RegisterCommand command)
+    public bool RefusesCall()
     {
-        var isFenced = command.Fence > 0 || (command is RegisterCommand.Transaction all && all.Then.Any(step => step.Fence > 0));
+        if (facts.ApiFaults.EndOf(RandomKind.Overload, process) is null)
+            return false;
+        refusals = (process.Loop.Now, refusals.At == process.Loop.Now ? refusals.Count + 1 : 1);
+        return refusals.Count <= MaxRefusalsAtOneTime;
+    }
+
+    public Task? BeforeWrite(AppCall call)
+    {
+        var isFenced = IsFenced(call.Request);
         if (isFenced)
             run.ApiEvents.TryAdd(ApiEvent.StaleToken, 0);
-        if (command.Session != 0 || (IsInLoad && !isFenced) || !facts.Locks.Exists(held => held.Holder == process))
-            return null;
-        facts.HasWrittenUnderLock = true;
-        return Offer(Moment.BeforeWrite, $"write '{command.Key}'") ? ResumedAsync() : null;
+        // The load also writes on the holder's node, but mostly without relying on the lock.
+        var mayRelyOnLock = isFenced || (IsBackgroundWrite(call) && call.Request is not RegisterCommand { Session: > 0 });
+        if (mayRelyOnLock && facts.Locks.Exists(held => held.Holder == process))
+        {
+            facts.HasWrittenUnderLock = true;
+            if (Offer(Moment.BeforeWrite, CallWords.Of(call)))
+                return ResumedAsync();
+        }
+        return IsBackgroundWrite(call) && Offer(Moment.Sending, CallWords.Of(call)) ? FollowAsync(call, FailAsync(call)) : null;
     }
 
     public Task<T> OnCallAsync<T>(AppCall call, Task<T> outcome) =>
@@ -124,7 +137,8 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
         {
             var answer = await outcome.ConfigureAwait(false);
             facts.HasWritten.Value?.Value |= call.IsWrite;
-            await MayLoseAnswerAsync(call, text).ConfigureAwait(false);
+            if (IsBackgroundWrite(call) && Offer(Moment.Answered, text))
+                await FailAsync(call, isApplied: true).ConfigureAwait(false);
             CountRefusal(call.Request is RegisterCommand && answer is Value result ? RegisterRefusal.In(result) : answer);
             var isUnknown = answer is Decision.Failed { Failure: Decision.Failure.OutcomeUnknown };
             if (isUnknown)
@@ -172,17 +186,24 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
             Count(what);
     }
 
-    // Partitions take enough answers from the load, but would seldom hit the rare writes of an actor.
-    private async Task MayLoseAnswerAsync(AppCall call, string text)
+    private static bool IsFenced(object request) =>
+        request is RegisterCommand { Fence: > 0 } || (request is RegisterCommand.Transaction all && all.Then.Any(IsFenced));
+
+    // Partitions fail enough calls of the load, but would seldom hit the rare writes of an actor.
+    private bool IsBackgroundWrite(AppCall call) =>
+        call is { IsWrite: true, Request: not (Decision.Request or RegisterCommand.OfSession) } && facts.HasWritten.Value is null;
+
+    // Fails the write at the end of the fault that has just been drawn for it.
+    private async Task<Value> FailAsync(AppCall call, bool isApplied = false)
     {
-        if (!call.IsWrite || IsInLoad || call.Request is Decision.Request or RegisterCommand.OfSession || !Offer(Moment.Answered, text))
-            return;
         await HoldAnswerAsync(call).ConfigureAwait(false);
-        if (facts.ApiFaults.EndOf(RandomKind.LostAnswer, process) is not { } end)
-            return;
-        await end.ConfigureAwait(false);
+        var refusal = isApplied ? null : facts.ApiFaults.EndOf(RandomKind.RefusedWrite, process);
+        var loss = facts.ApiFaults.EndOf(isApplied ? RandomKind.LostAnswer : RandomKind.LostWrite, process);
+        await (refusal ?? loss ?? Task.CompletedTask).ConfigureAwait(false);
         await HoldAnswerAsync(call).ConfigureAwait(false);
-        throw new OutcomeUnknownException("The command was sent, but its answer was lost. It may have been applied.");
+        throw refusal is null
+            ? new OutcomeUnknownException("The command was sent, but no answer came. It may have been applied.")
+            : new NotAppliedException(NotAppliedReason.NoQuorum, "The leader is unreachable. Nothing was proposed.");
     }
 
     private async Task HoldAnswerAsync(AppCall call)
