@@ -1,0 +1,105 @@
+using Akka.Actor;
+using Paxos.Actors.Messaging;
+using Paxos.Coordination.Messaging;
+
+namespace Paxos.TestKit.Tests.Classic;
+
+public enum AssignerBug
+{
+    None,
+
+    /// <summary>The assigner adds a reset to the workers that it knows.</summary>
+    IgnoredReset,
+
+    /// <summary>The assigner keeps writing after it has lost its leadership, and sends no token.</summary>
+    IgnoredLoss,
+
+    /// <summary>The assigner skips the write of a plan that is stored, and believes that a failed write has left it there.</summary>
+    UnknownTakenForFailure,
+
+    /// <summary>No bug, but the control: the assigner skips such writes too, except after an unknown outcome.</summary>
+    NoneButSkipsWrites,
+}
+
+/// <summary>A write that an assigner believes to have succeeded.</summary>
+/// <param name="NewestBefore">The highest version of the plan that any node had seen when the write began.</param>
+internal sealed record ConfirmedPlan(ulong Token, ulong Version, ulong NewestBefore, bool IsStillHeld);
+
+internal sealed class PlanHistory
+{
+    public ulong Newest { get; set; }
+
+    public List<ConfirmedPlan> Confirmed { get; } = [];
+}
+
+/// <summary>Sits between an assigner and its gateway. It records the writes, and alters messages as if the assigner had a bug.</summary>
+internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory history) : UntypedActor
+{
+    // As in the gateway, only the first write is in progress.
+    private readonly Queue<Put<string[]>> writes = [];
+    private IActorRef assigner = ActorRefs.Nobody;
+    private Granted? grant;
+    private (string[] Plan, ulong? Token, PutSuccess Reply)? stored;
+    private ulong newestBefore;
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Paxos.Coordination.Messaging.Campaign campaign:
+                assigner = campaign.Holder;
+                gateway.Tell(campaign with { Holder = Self });
+                break;
+            case Subscribe<string> subscribe:
+                gateway.Tell(subscribe with { Subscriber = Self });
+                gateway.Tell(new Subscribe<string[]>("plan", Self) { AutoResume = true });
+                break;
+            case Changed<string[]> { Changes: [{ Value: { } plan }] }:
+                history.Newest = Math.Max(history.Newest, plan.Version);
+                break;
+            case Changed<string> changed when bug == AssignerBug.IgnoredReset:
+                assigner.Tell(changed with { IsReset = false });
+                break;
+            case Granted granted:
+                grant = granted;
+                assigner.Tell(bug == AssignerBug.IgnoredLoss ? new Granted(granted.Name, granted.Token) : granted);
+                break;
+            case Put<string[]> put:
+                writes.Enqueue(put);
+                if (writes.Count == 1)
+                    Send(put);
+                break;
+            case PutSuccess or RequestFailed { Original: Put<string[]> }:
+                OnAnswer(writes.Dequeue(), message);
+                break;
+            default:
+                assigner.Tell(message);
+                break;
+        }
+    }
+
+    private void Send(Put<string[]> put)
+    {
+        newestBefore = history.Newest;
+        var skipsWrites = bug is AssignerBug.UnknownTakenForFailure or AssignerBug.NoneButSkipsWrites;
+        if (skipsWrites && stored is var (plan, token, reply) && token == put.Options.FencingToken && plan.SequenceEqual(put.Value))
+            Self.Tell(reply);
+        else
+            gateway.Tell(bug == AssignerBug.IgnoredLoss ? put with { Options = default } : put);
+    }
+
+    private void OnAnswer(Put<string[]> put, object answer)
+    {
+        if (answer is PutSuccess success)
+        {
+            var token = put.Options.FencingToken!.Value;
+            stored = (put.Value, token, success);
+            history.Confirmed.Add(new ConfirmedPlan(token, success.Version, newestBefore, grant!.Token == token && grant.IsHeld));
+        }
+        if (answer is RequestFailed { MayHaveBeenApplied: true } && bug != AssignerBug.UnknownTakenForFailure)
+            stored = null;
+        assigner.Tell(answer);
+        if (writes.TryPeek(out var next))
+            Send(next);
+    }
+}
