@@ -2,7 +2,9 @@ using System.Text.RegularExpressions;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
+using Paxos.Actors.StateMachines;
 using Paxos.Coordination;
+using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;
 using Xunit.Abstractions;
@@ -46,7 +48,7 @@ public sealed class ApiEventsSpec(ITestOutputHelper output)
     [Trait("Tier", "ci")]
     public async Task The_listed_faults_repeat_their_run()
     {
-        var (drawn, options) = (new SpecRun(), new RunOptions(Seed: 1, 600 * Second));
+        var (drawn, options) = (new SpecRun(), new RunOptions(Seed: 2, 600 * Second));
         await drawn.RunAsync(options, () => ExploreAsync("watch", WithLimits, seconds: 8));
         var given = new SpecRun { Given = RandomFault.Parse(RandomFault.Format(drawn.Faults)) };
         await given.RunAsync(options, () => ExploreAsync("watch", WithLimits, seconds: 8));
@@ -54,6 +56,28 @@ public sealed class ApiEventsSpec(ITestOutputHelper output)
         Assert.Contains(drawn.Faults, fault => fault.Kind == RandomKind.WatchReset);
         Assert.Equal(drawn.Faults, given.Faults);
         Assert.Equal((null, drawn.Result.Trace), (given.Result.Failure, given.Result.Trace));
+    }
+
+    [Fact]
+    public async Task A_reset_takes_the_place_of_a_notification_of_a_machine()
+    {
+        var run = new SpecRun { Given = RandomFault.Parse("WatchReset:app:3:0.1:Both:Changed:app:0") };
+        await run.RunAsync(new RunOptions(Seed: 1, 600 * Second), async () =>
+        {
+            await using var cluster = await SimulatedCluster.StartAsync(1, setup: PaxosSetup.Empty.WithMachine("echo", () => new Echo()));
+            var echo = cluster.StartApp().StateMachine<int, int>("echo");
+            var events = echo.WatchLocalAsync("echo").Select(it => it.IsReset ? "reset" : $"{it.Notification}").Take(3).ToListAsync();
+            var faults = cluster.ExploreAsync(FaultKinds.All, 6 * Second);
+            await VirtualTime.DelayAsync((4.5 * Second) - VirtualTime.Elapsed);
+
+            await echo.ApplyAsync(1);
+            await faults;
+            await echo.ApplyAsync(2);
+
+            Assert.Equal(["reset", "reset", "2"], await events);
+        });
+
+        Assert.Null(run.Result.Failure);
     }
 
     private static async Task<string> CoverageAsync(int seed, Func<Task> spec)
@@ -129,6 +153,15 @@ public sealed class ApiEventsSpec(ITestOutputHelper output)
         {
             await Record.ExceptionAsync(() => paxos.Register<string>("report").PutAsync("done", new() { FencingToken = held.Token }));
             await Task.Delay(Second);
+        }
+    }
+
+    private sealed class Echo() : StateMachine<int, int, int>(0)
+    {
+        public override int Apply(int command, in Context context)
+        {
+            Notify("echo", command);
+            return command;
         }
     }
 }
