@@ -21,8 +21,9 @@ internal interface IAppObserver
     void OnLock(LockEvent what, string name, ulong token, TimeSpan timeout);
 
     /// <summary>Returns the events for the app. A fault may end them, or replace some of them with a reset.</summary>
+    /// <param name="mayEnd">True if a reader that is too slow can end this watch. Other watches get a reset instead.</param>
     /// <param name="reopen">Begins the same watch again, with a reset.</param>
-    IAsyncEnumerable<T> OnWatch<T>(string name, IAsyncEnumerable<T> events, Func<IAsyncEnumerable<T>> reopen);
+    IAsyncEnumerable<T> OnWatch<T>(string name, bool mayEnd, IAsyncEnumerable<T> events, Func<IAsyncEnumerable<T>> reopen);
 
     void OnSessionOpened(TimeSpan timeout, CancellationToken ended);
 
@@ -40,6 +41,8 @@ internal sealed record AppCall(object Request, bool IsWrite, TimeSpan Timeout)
     public string? Machine { get; init; }
 
     public string? IdempotencyKey { get; init; }
+
+    public CancellationToken Cancellation { get; init; }
 }
 
 internal enum LockEvent

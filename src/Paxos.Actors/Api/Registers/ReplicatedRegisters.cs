@@ -129,7 +129,9 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
         else
             CheckKey(keyOrPrefix);
         var events = calls.WatchAsync(keyOrPrefix, isPrefix, after, mode, ct);
-        return Observer?.OnWatch(keyOrPrefix, events, () => calls.WatchAsync(keyOrPrefix, isPrefix, after: null, mode, ct)) ?? events;
+        return Observer?.OnWatch(keyOrPrefix, mayEnd: isPrefix && Context.IsMember, events, Reopen) ?? events;
+
+        IAsyncEnumerable<RegisterEvent> Reopen() => calls.WatchAsync(keyOrPrefix, isPrefix, after: null, mode, ct);
     }
 
     private async Task<long> CountAsync(RegisterCommand.OfManyKeys command, string? idempotencyKey, CancellationToken ct) =>
@@ -141,7 +143,7 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     // Puts and deletes call it directly, which saves a task.
     private Task<Value> SendAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) => command.Problem is { } problem
         ? throw new ArgumentException(problem)
-        : Observer?.BeforeWrite(CallFor(command, idempotencyKey)) is { } pause ? SendAfterAsync(pause, command, idempotencyKey, ct)
+        : Observer?.BeforeWrite(CallFor(command, idempotencyKey, ct)) is { } pause ? SendAfterAsync(pause, command, idempotencyKey, ct)
         : SendNowAsync(command, idempotencyKey, ct);
 
     private async Task<Value> SendAfterAsync(Task pause, RegisterCommand command, string? idempotencyKey, CancellationToken ct)
@@ -153,16 +155,20 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     }
 
     private Task<Value> SendNowAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct) =>
-        Observed(command, idempotencyKey, calls.ApplyAsync(authorize?.Invoke(command) ?? command, idempotencyKey, ct, CallOptions));
+        Observed(command, idempotencyKey, calls.ApplyAsync(authorize?.Invoke(command) ?? command, idempotencyKey, ct, CallOptions), ct);
 
     private Task<RegisterAnswer> QueryAsync(RegisterQuery query, Consistency consistency, CancellationToken ct) =>
-        Observed(query, key: null, calls.QueryAsync(query, consistency, ct));
+        Observed(query, key: null, calls.QueryAsync(query, consistency, ct), ct);
 
-    private Task<T> Observed<T>(object request, string? key, Task<T> outcome) =>
-        Observer?.OnCallAsync(CallFor(request, key), outcome) ?? outcome;
+    private Task<T> Observed<T>(object request, string? key, Task<T> outcome, CancellationToken ct) =>
+        Observer?.OnCallAsync(CallFor(request, key, ct), outcome) ?? outcome;
 
-    private AppCall CallFor(object request, string? key) =>
-        new(request, request is RegisterCommand { OnlyReads: false }, Context.OperationTimeout) { IdempotencyKey = key };
+    private AppCall CallFor(object request, string? key, CancellationToken ct) =>
+        new(request, request is RegisterCommand { OnlyReads: false }, Context.OperationTimeout)
+        {
+            IdempotencyKey = key,
+            Cancellation = ct,
+        };
 
     private static Value Unrefused(Value result) => RegisterRefusal.In(result) is { } refusal ? throw ToException(refusal) : result;
 

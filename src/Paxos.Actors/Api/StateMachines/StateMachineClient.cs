@@ -28,11 +28,11 @@ internal class StateMachineClient<TCommand, TResult>(
         new(name, calls, commands, results, refuse) { Options = options };
 
     public Task<TResult> ApplyAsync(TCommand command, string? idempotencyKey = null, CancellationToken ct = default) =>
-        Observed(command, isWrite: true, idempotencyKey, SendAsync(command, idempotencyKey, ct));
+        Observed(command, isWrite: true, idempotencyKey, SendAsync(command, idempotencyKey, ct), ct);
 
     public Task<TResult> QueryAsync(
         TCommand question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
-        Observed(question, isWrite: false, key: null, AskAsync(question, consistency, ct));
+        Observed(question, isWrite: false, key: null, AskAsync(question, consistency, ct), ct);
 
     public IAsyncEnumerable<MachineEvent<TResult>> WatchAsync(
         string topic, bool isPrefix = false, ulong? after = null, CancellationToken ct = default) =>
@@ -47,7 +47,7 @@ internal class StateMachineClient<TCommand, TResult>(
     {
         var events = calls.WatchAsync(topic, isPrefix, after, ct, mode);
         if (calls.Sessions.Platform.Observer is { } observer)
-            events = observer.OnWatch(topic, events, () => calls.WatchAsync(topic, isPrefix, after: null, ct, mode));
+            events = observer.OnWatch(topic, mayEnd: false, events, () => calls.WatchAsync(topic, isPrefix, after: null, ct, mode));
         await foreach (var @event in events.ConfigureAwait(false))
         {
             if (@event.Kind == TopicEventKind.Notification)
@@ -64,9 +64,11 @@ internal class StateMachineClient<TCommand, TResult>(
         return new Session(this, await LogSession.OpenAsync(calls.InThisCluster(), timeout, ct).ConfigureAwait(false));
     }
 
-    protected Task<T> Observed<TRequest, T>(TRequest request, bool isWrite, string? key, Task<T> outcome) =>
+    protected Task<T> Observed<TRequest, T>(TRequest request, bool isWrite, string? key, Task<T> outcome, CancellationToken ct) =>
         calls.Sessions.Platform.Observer is { } observer && request is not null
-            ? observer.OnCallAsync(new(request, isWrite, calls.Sessions.OperationTimeout) { Machine = name, IdempotencyKey = key }, outcome)
+            ? observer.OnCallAsync(
+                new(request, isWrite, calls.Sessions.OperationTimeout) { Machine = name, IdempotencyKey = key, Cancellation = ct },
+                outcome)
             : outcome;
 
     private async Task<TResult> SendAsync(TCommand command, string? idempotencyKey, CancellationToken ct) =>
@@ -116,7 +118,7 @@ internal class StateMachineClient<TCommand, TResult>(
         public CancellationToken Ended => session.Ended;
 
         public Task<TResult> ApplyAsync(TCommand command, CancellationToken ct = default) =>
-            machine.Observed(command, isWrite: true, key: null, SendAsync(command, ct));
+            machine.Observed(command, isWrite: true, key: null, SendAsync(command, ct), ct);
 
         public async ValueTask DisposeAsync()
         {

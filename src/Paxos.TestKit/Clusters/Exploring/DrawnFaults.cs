@@ -76,8 +76,8 @@ internal sealed class DrawnFaults : IFaultSource
 
     private TimeSpan Remaining => end - Now;
 
-    // Usually only one long pause fits. It goes to a lock if the app has one, and that holder's sessions then expire too.
-    private List<HeldLease> Held => HasAllKinds && facts.LockTimeouts.Count == 0 ? facts.Sessions : facts.Locks;
+    // Usually only one long pause fits. It goes to a lock if one is held, and that holder's sessions then expire too.
+    private List<HeldLease> Held => HasAllKinds && facts.Locks.Count == 0 ? facts.Sessions : facts.Locks;
 
     /// <summary>The least length of a fault after which this timeout has passed, and the other nodes have acted on it.</summary>
     public static TimeSpan Outlasting(TimeSpan timeout) => (timeout * 1.1) + TimeSpan.FromMilliseconds(500);

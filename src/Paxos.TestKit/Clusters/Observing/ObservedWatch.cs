@@ -11,7 +11,7 @@ namespace Paxos.TestKit.Clusters;
 /// Passes the events of one watch to the app. A fault lets the watch fall behind at a change. As in <see cref="LogWatch{TEvent}"/>, a new
 /// watch then takes its place, so the reset comes from the node.
 /// </summary>
-internal sealed class ObservedWatch<T>(string name, VirtualProcess process, ProcessObserver observer, ApiFaults faults)
+internal sealed class ObservedWatch<T>(string name, bool mayEnd, VirtualProcess process, ProcessObserver observer, ApiFaults faults)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
@@ -84,7 +84,7 @@ internal sealed class ObservedWatch<T>(string name, VirtualProcess process, Proc
     {
         if (observer.Offer(Moment.Changed, change))
             await observer.ResumedAsync().ConfigureAwait(false);
-        if (observer.RefusesCall())
+        if (mayEnd && observer.RefusesCall())
             throw new NotAppliedException(NotAppliedReason.Overloaded, "The watch has ended, because it was read too slowly. Watch again.");
         if (faults.EndOf(RandomKind.WatchReset, process) is not { } end)
             return false;

@@ -4,6 +4,7 @@ using Paxos.Actors.Platforms;
 using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Registers;
+using Paxos.Remoting;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Clusters;
@@ -90,11 +91,11 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
             facts.Count(CoveredEvent.LeaderChange);
     }
 
-    public IAsyncEnumerable<T> OnWatch<T>(string name, IAsyncEnumerable<T> events, Func<IAsyncEnumerable<T>> reopen)
+    public IAsyncEnumerable<T> OnWatch<T>(string name, bool mayEnd, IAsyncEnumerable<T> events, Func<IAsyncEnumerable<T>> reopen)
     {
         run.ApiEvents.TryAdd(ApiEvent.WatchReset, 0);
         run.ApiEvents.TryAdd(ApiEvent.EndedWatch, 0);
-        return new ObservedWatch<T>(name, process, this, facts.ApiFaults).ReadAsync(events, reopen);
+        return new ObservedWatch<T>(name, mayEnd, process, this, facts.ApiFaults).ReadAsync(events, reopen);
     }
 
     public void OnSessionOpened(TimeSpan timeout, CancellationToken ended)
@@ -199,7 +200,9 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
         await HoldAnswerAsync(call).ConfigureAwait(false);
         var refusal = isApplied ? null : facts.ApiFaults.EndOf(RandomKind.RefusedWrite, process);
         var loss = facts.ApiFaults.EndOf(isApplied ? RandomKind.LostAnswer : RandomKind.LostWrite, process);
-        await (refusal ?? loss ?? Task.CompletedTask).ConfigureAwait(false);
+        await (refusal ?? loss ?? Task.CompletedTask).WaitAsync(TimerLimits.Clamp(call.Timeout), process.Clock, call.Cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        call.Cancellation.ThrowIfCancellationRequested();
         await HoldAnswerAsync(call).ConfigureAwait(false);
         throw refusal is null
             ? new OutcomeUnknownException("The command was sent, but no answer came. It may have been applied.")
