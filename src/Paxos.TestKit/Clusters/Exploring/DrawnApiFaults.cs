@@ -9,6 +9,9 @@ internal sealed class DrawnApiFaults(RandomKind[] kinds, TimeSpan end, FaultTarg
     private const double ChanceOfKind = 0.8;
     private const double ChanceOfMoment = 0.5;
 
+    // A lost answer shows a bug only if the app's retry differs from the lost write, so it comes more often than the other faults.
+    private const int LostAnswersPerGap = 3;
+
     private static readonly (TimeSpan Min, TimeSpan Max) Gap = (TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(12));
     private static readonly (TimeSpan Min, TimeSpan Max) Length = (TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(2));
 
@@ -28,7 +31,7 @@ internal sealed class DrawnApiFaults(RandomKind[] kinds, TimeSpan end, FaultTarg
         var series = (seen.Moment, seen.Process, SubjectOf(seen));
         if (now < nextAt.GetValueOrDefault(series) || !random.Chance(ChanceOfMoment))
             return null;
-        nextAt[series] = now + random.Between(Gap.Min, Gap.Max);
+        nextAt[series] = now + (random.Between(Gap.Min, Gap.Max) / (seen.Moment == Moment.Answered ? LostAnswersPerGap : 1));
         var length = random.Between(Length.Min, Length.Max);
         return new RandomFault(random.Pick(choices), seen.Process, now, length) { Moment = seen.Moment, Shape = seen.Shape };
     }
