@@ -1,13 +1,23 @@
 # shellcheck shell=bash disable=SC2154,SC2034,SC2004 # cluster.sh defines the variables, and reads the associative array pids.
-# Builds the README's app with the defaults of `dotnet new web`, and runs three copies of it. compare sources this file.
+# Builds the README's app as docs/guide/hosting.md recommends, and runs three copies of it. compare sources this file.
 # Environment:
 #   APP    a directory for the build. If it has one, that build is used
+#   RECIPE lines for the project file, instead of those of the manual
 #   TUNED  the variables of the system app-tuned, such as DOTNET_gcServer=0
 app_folder=${APP:-$work/app-build}
+
+# shellcheck disable=SC2016 # The backticks are Markdown.
+recipe_of_manual() { sed -n '/^```xml$/,/^```$/{/^```$/q;/```/!p}' "$root/docs/guide/hosting.md"; }
+
+add_recipe() { # PROJECT-FILE: adds the settings for the JIT compiler
+  { sed '/^<\/Project>/d' "$1"; echo "${RECIPE-$(recipe_of_manual)}"; echo '</Project>'; } >"$1.new"
+  mv "$1.new" "$1"
+}
 
 build_app() {
   dotnet new web --no-restore --no-update-check --force -n app -o "$app_folder" || return
   dotnet add "$app_folder" reference "$root/src/Paxos.Hosting" || return
+  add_recipe "$app_folder/app.csproj" || return
   cp "$here"/app/*.cs "$app_folder"
   # The ports and the journal become arguments. Without a journal, the app has no node.
   # shellcheck disable=SC2016 # The backticks are Markdown.
