@@ -7,6 +7,7 @@ dotnext_folder=$work/dotnext-build
 build_dotnext() {
   dotnet new web --no-restore --no-update-check --force -n node -o "$dotnext_folder" || return
   dotnet add "$dotnext_folder" package DotNext.Net.Cluster --version $dotnext_version || return
+  add_recipe "$dotnext_folder/node.csproj" || return
   cp "$here/peers/DotNextNode.cs" "$dotnext_folder/Program.cs"
   dotnet publish "$dotnext_folder" --nologo -v q -o "$dotnext_folder/bin/out"
 }
