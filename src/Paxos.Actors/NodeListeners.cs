@@ -47,7 +47,7 @@ internal sealed class NodeListeners(PaxosExtension paxos)
         }
         catch (Exception e)
         {
-            paxos.Logger.Error(e, "A listener could not end.");
+            paxos.Logger.Error(e, "A listener could not be stopped.");
         }
     }
 }

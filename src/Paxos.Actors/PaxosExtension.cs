@@ -308,7 +308,8 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         }
         catch (TimeoutException)
         {
-            Logger.Info("The node ends before other nodes lead all of its groups. They elect new leaders.");
+            Logger.Info("The node is shutting down before it has handed over the leadership of all its groups. "
+                + "The other nodes will elect new leaders.");
         }
         return Done.Instance;
     }

@@ -41,7 +41,8 @@ public static class PaxosEndpoints
             services.GetRequiredService<ActorSystem>().TryGetExtension<PaxosExtension>(out var node) ? node : null;
 
         PaxosExtension Node() => NodeOrNull()
-            ?? throw new NotAppliedException(NotAppliedReason.NotMember, "This copy of the app runs no node. Ask one that does.");
+            ?? throw new NotAppliedException(NotAppliedReason.NotMember, "This instance of the app does not run a Paxos node. "
+              + "Send the request to an instance that does.");
 
         ILoggingAdapter Log() => Logging.GetLogger(services.GetRequiredService<ActorSystem>(), typeof(PaxosEndpoints));
     }

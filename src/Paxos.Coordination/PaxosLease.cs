@@ -126,7 +126,8 @@ public sealed class PaxosLease : Lease
             throw new ArgumentException("The setting lease-operation-timeout must be longer than 0.");
         if (removal?.RemovedBy() is { } member)
         {
-            log.Warning("Lease {0}: this node does not ask for it, because {1} has quarantined this node.", Settings.LeaseName, member);
+            log.Warning(
+                "Lease {0}: this node does not try to acquire it, because {1} has quarantined this node.", Settings.LeaseName, member);
             return false;
         }
         if (held is not { Ended.IsCompleted: false } lease || !await keeper.Value.RenewAsync(lease, ct).ConfigureAwait(false))

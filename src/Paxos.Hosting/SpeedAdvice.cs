@@ -22,7 +22,8 @@ internal static class SpeedAdvice
         {
             system.Log.Info(
                 "The data directory is inside the app's content root, which .NET watches for changed settings. Each write then wakes one "
-                + $"more thread. To save that, stop the node, move the directory, and change {nameof(PaxosOptions.DataDirectory)}.");
+                + "more thread. To avoid that overhead, stop the node, move the directory, "
+                + $"and change {nameof(PaxosOptions.DataDirectory)}.");
         }
     }
 

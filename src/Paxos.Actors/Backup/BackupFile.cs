@@ -112,5 +112,5 @@ internal sealed class BackupFile : IDisposable
     }
 
     private Stream Read(string entry) =>
-        archive.GetEntry(entry)?.Open() ?? throw new InvalidDataException($"it has no {entry}, so it is not a whole backup of paxos");
+        archive.GetEntry(entry)?.Open() ?? throw new InvalidDataException($"it has no {entry}, so it is not a complete Paxos backup");
 }

@@ -24,7 +24,7 @@ internal sealed class ClientSettings
         Discovery = AddressSource.ForClient(system, discovery);
         // A node checks its certificate itself.
         if (Tls.Of(system) is { IsChecked: false } tls && tls.CheckAsPeer(host: null, _ => null) is { } problem)
-            system.Log.Warning("Members with the same authority would refuse the connections of this app, because {0}.", problem);
+            system.Log.Warning("Members that trust the same CA would refuse the connections of this app, because {0}.", problem);
     }
 
     private ClientSettings(ActorSystem system, Config section, Config paxos)

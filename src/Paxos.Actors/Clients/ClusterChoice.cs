@@ -71,7 +71,8 @@ internal sealed class ClusterChoice(ClientSettings settings, Action<string> warn
         var ranking = all.Select(pong => Newest(pong).Lineage!.Value).CountBy(lineage => lineage)
             .OrderByDescending(votes => votes.Value).ToList();
         var reason = ranking is [var first, var second, ..] && first.Value == second.Value
-            ? "As many contacts belong to each, so the app uses the one that has answered first. Set paxos.client.cluster."
+            ? "As many contacts belong to each of the two clusters, so the app uses the one that has answered first. "
+              + "Set paxos.client.cluster."
             : "Correct the contacts, or set paxos.client.cluster.";
         var byFit = candidates.Values.ToLookup(pong => pong.Lineage is not { } lineage || lineage == ranking[0].Key);
         foreach (var other in byFit[false])

@@ -163,7 +163,8 @@ internal sealed class ReceptionistActor(
         else if (uncheckedMessages >= MaxUnchecked || uncheckedBytes >= node.Settings.Buffers.UncheckedCalls)
         {
             counts.RefusalsOf(PortCounts.Nodes, "max-unchecked-bytes").Add();
-            Begin(calls, user: null, new NotAppliedException(NotAppliedReason.Overloaded, "Too many calls of unknown users wait. Try again later."));
+            Begin(calls, user: null, new NotAppliedException(
+                NotAppliedReason.Overloaded, "Too many calls are waiting for authentication. Try again later."));
         }
         else
         {

@@ -154,7 +154,8 @@ internal sealed class RemoteWaits(ClientCalls client)
             foreach (var name in page.Over)
                 End(name, failure: null);
             foreach (var name in page.Refused)
-                End(name, new NotAppliedException(NotAppliedReason.Overloaded, "Too many callers wait at the member. Try again later."));
+                End(name, new NotAppliedException(
+                    NotAppliedReason.Overloaded, "Too many callers are waiting for decisions on the member. Try again later."));
         }
     }
 

@@ -57,7 +57,8 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
     {
         if (reply.Result.Length > SendQueue.SmallBytes && memory.TotalLoad >= 1 && IsFull)
         {
-            var lost = new OutcomeUnknownException($"The command was applied, but there is no room for its result. {Refuse().Message}");
+            var lost = new OutcomeUnknownException(
+                $"The command was applied, but its result was dropped because of a memory limit. {Refuse().Message}");
             reply = new Proto.Reply { Id = reply.Id, Failed = CallFailure.ToProto(lost) };
         }
         Add(reply);
@@ -67,7 +68,7 @@ internal sealed class ReplyBox(IActorRef receptionist, IActorRef caller, ulong n
     public NotAppliedException Refuse()
     {
         counts.RefusalsOf(PortCounts.Nodes, Limit).Add();
-        return new(NotAppliedReason.Overloaded, $"Too many bytes of replies wait at the member ({PortLimits.Path}.{Limit}). Try again later.");
+        return new(NotAppliedReason.Overloaded, $"The member's reply buffer is full ({PortLimits.Path}.{Limit}). Try again later.");
     }
 
     public void Add(Proto.Reply reply)

@@ -82,7 +82,7 @@ public sealed record NodeStatus(
 
     private string Pending => Groups.FirstOrDefault(group => group is { IsPending: true, IsOptional: false }) is { } pending
         ? $" Group {pending.Group} waits until a majority of the voters has its state machine. In a rollout with Akka.Hosting, "
-            + "WaitIgnoresPendingGroups lets the start go on."
+            + "WaitIgnoresPendingGroups lets the app start without waiting for this group."
         : "";
 
     private string Problems => string.Concat(Peers.Select(peer =>

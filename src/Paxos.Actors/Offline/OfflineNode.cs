@@ -168,7 +168,8 @@ internal sealed class OfflineNode : IDisposable
         catch (IOException e) when (StorageFault.IsDiskFull(e))
         {
             throw new IOException(
-                $"The header of {StoreFile} is damaged, so it is read in a copy, and there is no space for it in {scratch}.", e);
+                $"The header of {StoreFile} is damaged, so the file has to be read from a temporary copy, "
+                + $"but there is no space for it in {scratch}.", e);
         }
         foreach (var (id, damage) in Decisions.Damages)
         {
@@ -234,7 +235,8 @@ internal sealed class OfflineNode : IDisposable
             catch (IOException e) when (StorageFault.IsDiskFull(e))
             {
                 throw new IOException(
-                    $"The journal {file} is checked in a copy, and there is no space for its {new FileInfo(file).Length} bytes in {scratch}.", e);
+                    $"The journal {file} has to be copied for the check, "
+                    + $"but there is no space for its {new FileInfo(file).Length} bytes in {scratch}.", e);
             }
         }
         Add($"The journal {file} {mistake}", StorageFault.WayBack("the journal"), LossOfJournal);
@@ -320,7 +322,7 @@ internal sealed class OfflineNode : IDisposable
         const string WayOut = "Restore it as it was when the node last ran, or copy it from another node of this cluster.";
         // With a damaged file, the logs say how many groups there are, but not how keys are mapped to them.
         var logs = ids.Select(id => id.Group).Distinct().Count(Registers.RegisterGroups.IsOne);
-        var loses = logs > 1 ? "the way to most registers, unless paxos.registers.group-segments was 0" : null;
+        var loses = logs > 1 ? "access to most registers, unless paxos.registers.group-segments was 0" : null;
         if (RegisterGroupsFile.Read(directory) is { } layout)
             RegisterGroups = layout;
         else

@@ -37,7 +37,7 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
         if (envelope.Message is Heartbeat)
             return null;
         if (node.Board.Peers.Rivals is { IsEmpty: false } rivals && rivals.Contains(envelope.Process))
-            return "another process with the same data is the member";
+            return "another process with the same data is already acting as that member";
         if (envelope.To != node.Self)
         {
             return $"they are for node {envelope.To.Id} ({envelope.To.Incarnation}), "

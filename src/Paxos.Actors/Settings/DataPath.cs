@@ -37,7 +37,7 @@ internal static class TypedPath
         var meant = SettingText.Path(typed);
         if (meant == typed || !isInUse(typed))
             return meant;
-        warn($"{typed} is taken literally, because {Path.GetFullPath(typed)} is in use. If you mean {meant}, move it there.");
+        warn($"{typed} is taken literally, because {Path.GetFullPath(typed)} is in use. If you mean {meant}, move the data there.");
         return typed;
     }
 }

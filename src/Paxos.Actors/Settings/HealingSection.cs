@@ -23,7 +23,8 @@ internal static class HealingSection
             RejoinsAfterRestore = read.Flag("rejoin-after-restore"),
         };
         if (policy.Voters % 2 == 0)
-            throw read.Wrong("voters", $"is {policy.Voters}, which survives no more losses than {policy.Voters - 1}. Use {policy.Voters - 1} or {policy.Voters + 1}");
+            throw read.Wrong("voters", $"is {policy.Voters}, which tolerates no more node failures than {policy.Voters - 1}. "
+                + $"Use {policy.Voters - 1} or {policy.Voters + 1}");
         return read.Flag("enabled") ? policy : null;
     }
 }

@@ -31,7 +31,7 @@ internal sealed class RequestMemory(SharedBuffer all, int pieceBytes, Func<Excep
     {
         if (!TryHold(bytes, MaxLoadAfterWrite))
             throw new OutcomeUnknownException(
-                $"The request was applied, but there is no room for its answer. {refuse().Message}");
+                $"The request was applied, but its response was dropped because of a memory limit. {refuse().Message}");
     }
 
     /// <summary>Writes a value in pieces. Kestrel copies all bytes of a write, and keeps them until the client has read them.</summary>

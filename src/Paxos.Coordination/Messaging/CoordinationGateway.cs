@@ -86,7 +86,8 @@ internal sealed class CoordinationGatewayActor(IPaxos paxos) : UntypedActor, IDr
     {
         { Name: null } or { Options: null } => "The name and the options must not be null.",
         { Holder: IActorRefScope { IsLocal: true } and not MinimalActorRef } => null,
-        _ => "The holder must be an actor of this process, such as Self. The sender of an Ask ends with its first reply, and cannot hold.",
+        _ => "The holder must be an actor of this process, such as Self. The sender of an Ask "
+            + "is a temporary actor that stops after the first reply, so it cannot be a holder.",
     };
 
     private void Reply(GatewayRequest request, GatewayReply reply) => Sender.Tell(reply with { Request = request.Request });

@@ -15,7 +15,8 @@ internal sealed class StopLimit : IDisposable
         this.within = within;
         timer = new Timer(_ =>
         {
-            log.Warn($"the node ends at once, because its orderly end took longer than {within.TotalSeconds} s (paxos.stop-within)");
+            log.Warn("the node exits immediately, because its graceful shutdown "
+                + $"took longer than {within.TotalSeconds} s (paxos.stop-within)");
             exit();
         });
     }

@@ -28,7 +28,8 @@ internal sealed record HttpSetup(HostPort Listen, IDecisions Decisions, IRegiste
 
     /// <summary>Writes the backup of a node that has lost its files.</summary>
     public Func<Stream, CancellationToken, Task> LastCopy { get; init; } =
-        (_, _) => throw new NotAppliedException(NotAppliedReason.NotMember, "This node has no last copy.");
+        (_, _) => throw new NotAppliedException(NotAppliedReason.NotMember, "This node has no last copy. "
+            + "Only a node that has lost its files while running can make such a backup.");
 
     /// <summary>Null: everybody may do everything.</summary>
     public UserDirectory? Users { get; init; }

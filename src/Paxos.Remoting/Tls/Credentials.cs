@@ -176,7 +176,7 @@ internal sealed class Credentials
         {
             var outcome = current.Trust != trust ? $"The earlier content of {authorityFile} stays in use."
                 : current.Own != wanted.Own ? $"The earlier certificate {Tls.Name(current.Own.Certificate)} stays in use."
-                : "There is no better one.";
+                : "There is no better certificate to fall back on.";
             log.Error("Peers would refuse this system after the change of its TLS files, because {0}. {1}", problem, outcome);
         }
         refusal = problem;

@@ -24,7 +24,7 @@ internal sealed class Newcomers(int max, Func<Connection, bool> isNode, PortCoun
             refusals.Add();
             warnings.Warn(
                 $"More than {max} connections have begun a TLS handshake or a first message, and have not finished it. The oldest one is "
-                + $"closed, here from {oldest.RemoteAddress.Host} (paxos.limits.nodes.max-handshakes).",
+                + $"closed. It came from {oldest.RemoteAddress.Host} (paxos.limits.nodes.max-handshakes).",
                 key: "max-handshakes");
         }
         oldest.Close();

@@ -40,7 +40,7 @@ public readonly record struct RegisterOptions
 
     internal RegisterCommand ToDelete(string key) => Ttl is null && Session is null
         ? new RegisterCommand.Delete(key, Condition.Version) { Versions = Condition.Versions, Fence = NotZero(FencingToken, "fencing token") }
-        : throw new ArgumentException("A delete has no time to live and no session.");
+        : throw new ArgumentException("A delete does not accept the options Ttl (time to live) and Session.");
 
     // In a command, 0 means none. A caller's 0 is a variable that was never set.
     private static ulong NotZero(ulong? number, string what) =>

@@ -177,7 +177,8 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
         RefusalKind.SessionEnded =>
             new SessionExpiredException($"The session {refusal.Number} has ended, or never existed. Nothing was applied.") { RegisterSession = refusal.Number },
         RefusalKind.SessionOfOtherUser => new NotAppliedException(NotAppliedReason.Forbidden, $"The session {refusal.Number} belongs to another user."),
-        RefusalKind.SessionExists => new NotAppliedException(NotAppliedReason.Contended, "Another session has drawn the same id. Try again."),
+        RefusalKind.SessionExists => new NotAppliedException(
+            NotAppliedReason.Contended, "The random id of the new session is already in use. Try again."),
         RefusalKind.SlotFull => new NotAppliedException(
             NotAppliedReason.Overloaded, "Concurrent transactions read too many bytes. Try again, with a new idempotency key if the call had one."),
         RefusalKind.StaleToken => new StaleFencingTokenException(refusal.Key, refusal.Number),

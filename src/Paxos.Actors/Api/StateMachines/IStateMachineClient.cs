@@ -56,8 +56,8 @@ public interface IStateMachineClient<TCommand, TResult>
         where TMachine : StateMachine<TCommand, TResult> => this is IReplicatedMachine<TCommand, TResult> local
             ? local.QueryAsync(question, consistency, ct)
             : throw new NotSupportedException(
-                $"A function can only ask a replica in this process, and this app has none of '{Name}'. Override Query in the state "
-                + "machine, and ask with a command.");
+                $"A query that is passed as a delegate needs a replica in this process, and this app has no replica of '{Name}'. "
+                + "Override Query in the state machine, and send the query as a command.");
 
     /// <summary>
     /// Watches the machine's notifications about a topic (<see cref="StateMachine{TCommand,TResult}.Notify"/>), in order. The first event

@@ -21,7 +21,8 @@ internal sealed class MachineAdapter<TCommand, TResult> : IStateMachine
         Machine = machine;
         NewestVersion = (machine as IVersionedMachine<TCommand>)?.NewestVersion ?? 0;
         machine.Notified = (topic, notification) => (output
-            ?? throw new InvalidOperationException("Notify can only be called while the machine applies a command, or is told of a session or of the time."))
+            ?? throw new InvalidOperationException(
+                "Notify can only be called while the machine applies a command, or handles a session event or the passing of time."))
             .Notify(topic, new Value(results.Encode(notification)));
     }
 

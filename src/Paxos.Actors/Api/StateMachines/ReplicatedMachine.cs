@@ -23,5 +23,7 @@ internal sealed class ReplicatedMachine<TCommand, TResult>(
         where TMachine : StateMachine<TCommand, TResult> => rules.Machine is TMachine
             ? Observed("a query", isWrite: false, key: null, calls.AskAsync(
                 machine => question((TMachine)((MachineAdapter<TCommand, TResult>)machine).Machine), consistency == Consistency.Local, ct), ct)
-            : throw new ArgumentException($"The machine '{Name}' is a {rules.Machine.GetType().Name}, and the question is for a {typeof(TMachine).Name}.", nameof(question));
+            : throw new ArgumentException(
+                $"The machine '{Name}' is a {rules.Machine.GetType().Name}, but the query expects a {typeof(TMachine).Name}.",
+                nameof(question));
 }

@@ -60,7 +60,8 @@ public abstract class StateMachine<TState, TCommand, TResult> : StateMachine<TCo
         var bytes = buffer.GetBuffer().AsMemory(0, (int)buffer.Length);
         var restored = codec.Decode(bytes);
         if ((codec as JsonCodec<TState>)?.UnknownProperty(bytes) is { } unknown)
-            throw new FormatException($"The state's type lacks {unknown}. Declare that property again, with [JsonIgnore] to discard it.");
+            throw new FormatException($"The state's type lacks {unknown}. The snapshot contains that property. "
+                + "Declare that property again, with [JsonIgnore] to discard it.");
         State = restored;
     }
 

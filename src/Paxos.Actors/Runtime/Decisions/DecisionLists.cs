@@ -27,7 +27,8 @@ internal sealed class DecisionLists(NodeContext node, IActorRef endpoint, Func<s
             throw new NotAppliedException(reason, message);
         var (members, time, timeout) = (node.Board.Logs.Membership, node.Platform.Time, node.Settings.OperationTimeout);
         if (Math.Max(members.Board.Rules, members.State.InForce?.Configuration.FirstRules ?? 0) < LogRules.VotersListNames)
-            throw new NotAppliedException(NotAppliedReason.Forming, "A list of decisions needs a leader that has heard all members, each with a version that supports this.");
+            throw new NotAppliedException(NotAppliedReason.Forming, "Listing decisions is not enabled yet. "
+                + "It is enabled once the leader has confirmed that every member runs a version that supports it.");
 
         var since = time.GetTimestamp();
         var met = new MetRanges();

@@ -142,7 +142,8 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
             return new Decision.Failed(
                 decide.Name,
                 Decision.Failure.Overloaded,
-                $"This node has unfinished decisions of {openBytes} bytes, which is their share of paxos.memory-bytes. Try again later.");
+                $"This node has unfinished decisions of {openBytes} bytes, "
+                + "which is the limit that follows from paxos.memory-bytes. Try again later.");
         }
         var bytes = CopiesOnDisk * (ChosenRow.BytesOf(decide.Name) + Encoding.UTF8.GetByteCount(decide.Value));
         return node.Board.Disk.Admit(bytes, pendingBytes, open!.Group.Configuration, isUp, log) is not { } full
@@ -280,7 +281,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
     private bool IsFull => !node.Board.Disk.HasRoom(node.Self.Id);
 
     private static string LostValue(string name) =>
-        $"This node has lost the value of '{name}', and no other member has told it in time. The node's status has the remedy.";
+        $"This node has lost the value of '{name}', and no other member has sent the value in time. The node's status has the remedy.";
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
@@ -305,7 +306,7 @@ internal sealed class DecisionsActor(NodeContext node) : UntypedActor, IWithTime
         _ when call.Judge.Expire() == CallOutcome.NotProposed => new Decision.Failed(
             call.Request.Name,
             Decision.Failure.NoQuorum,
-            "Nothing was proposed, because this node has no proposer and hears no node that has one. Are enough nodes up?"),
+            "Nothing was proposed, because this node has no proposer and cannot reach any node that has one. Are enough nodes up?"),
         _ => new Decision.Failed(
             call.Request.Name,
             Decision.Failure.OutcomeUnknown,

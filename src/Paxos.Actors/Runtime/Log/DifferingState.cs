@@ -203,7 +203,8 @@ internal sealed class DifferingState
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             logger.Error(
-                "Group {0}: this replica differs, but cannot save that on its disk. Copy the data directory before a restart. {1}",
+                "Group {0}: this replica differs from other replicas, but cannot record that on its disk. "
+                + "Copy the data directory before a restart. {1}",
                 log.Group.Group, StopAdvice.Describe(e));
         }
     }

@@ -57,7 +57,7 @@ internal sealed class LeaderHandoverActor : UntypedActor, IWithTimers
     {
         foreach (var (group, to) in handover.Next(view, [.. logs.Values.Select(log => log.Lead)]))
         {
-            logger.Info("Group {0}: handed to {1}, because this node ends.", group, to);
+            logger.Info("Group {0}: handed to {1}, because this node is shutting down.", group, to);
             logs[group].HandTo(to);
         }
         if (handover.IsDone)

@@ -217,8 +217,8 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         {
             refusal = new NotAppliedException(
                 NotAppliedReason.Forming,
-                $"{whatNeeds} a leader that has heard all members, each with a version that supports this. Start or upgrade the members that are "
-                + "missing, and remove paxos.log.newest-rules from the settings.");
+                $"{whatNeeds} the leader to confirm first that every member runs a version that supports this feature. "
+                + "Start or upgrade the members that are missing, and remove paxos.log.newest-rules from the settings.");
         }
         if (refusal is not null)
         {

@@ -72,7 +72,8 @@ internal sealed class ReplicaReport
             return;
         var notice = $"In group {Group}, node {Self} has restored the snapshot of slot {replica.AppliedSlot}, and the state has another "
             + "hash than before. Unless this release computes StateHash differently, Freeze or Restore has lost data, so restart no other "
-            + $"node, and stop its commands before the log is compacted. {KeepSnapshot()} See docs/guide/changes.md.";
+            + "node, and stop sending commands to this state machine before the log is compacted. "
+            + $"{KeepSnapshot()} See docs/guide/changes.md.";
         Notices = Notices with { ChangedByRestore = notice };
         logger.Error("{0}", notice);
     }
@@ -159,7 +160,7 @@ internal sealed class ReplicaReport
                 + "A fixed release does not remove the difference from the snapshots, see docs/guide/changes.md."
             : $"In group {Group}, the replica of node {Self} differs from that of {others}. They have "
                 + "applied different entries, or their state machine is not deterministic. A replica that differs from a majority stops "
-                + "serving and says what to do. If none has, start the voters that are down.";
+                + "serving and says what to do. If no replica has stopped, start the voters that are down.";
     }
 
     // An exception that only some nodes have thrown is the most common cause of a difference.

@@ -145,7 +145,7 @@ internal sealed class FormationActor : JournaledActor
         if (MaySpeak)
         {
             sender.SendRound(Self);
-            files.Save(() => peers.Rejoin.OnBeat(Log), "This node cannot set its data aside, so it stays out");
+            files.Save(() => peers.Rejoin.OnBeat(Log), "This node cannot set its data aside, so it stays out of the cluster");
             sender.AskToRejoin(peers.Rejoin);
         }
         report.Publish(Log);

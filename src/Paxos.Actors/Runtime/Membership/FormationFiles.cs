@@ -17,7 +17,7 @@ internal sealed class FormationFiles(NodeContext node, DataDirectory directory, 
     public void KeepRefusal()
     {
         formation.Refuse(directory.Losses.Refusal);
-        Save(directory.Losses.Save, "This node cannot note that it is an older copy, so do not start it again with this data");
+        Save(directory.Losses.Save, "This node cannot record that its data is an older copy, so do not start it again with this data");
     }
 
     /// <param name="isBorn">True if the journal's first record is durable.</param>
@@ -30,7 +30,7 @@ internal sealed class FormationFiles(NodeContext node, DataDirectory directory, 
         {
             Save(
                 directory.MarkClusterSeen,
-                "This node cannot note that its cluster exists, so it may help to found another one after a restart");
+                "This node cannot record that its cluster exists, so it may help to found a second cluster after a restart");
         }
     }
 

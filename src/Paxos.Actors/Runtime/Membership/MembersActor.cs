@@ -129,7 +129,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
     {
         var behind = logs.Open.Count(log => log.State.InForce is not { } now || now.Configuration.Epoch < epoch);
         if (behind > 0)
-            return $"{behind} of {logs.All.Count} groups have yet to follow, which they do without another call";
+            return $"{behind} of {logs.All.Count} groups have yet to apply the change, which they do automatically";
         var lacking = logs.All.SelectMany(log => log.State.Lacking).Distinct().Order().ToList();
         return lacking.Count > 0
             ? $"these nodes have yet to catch up: {string.Join(", ", lacking)}"

@@ -53,7 +53,7 @@ internal sealed class QuarantineWatch(NodeContext node) : UntypedActor, IWithTim
         }
         else if (Now - cutOffSince >= QuarantineExit.Patience)
         {
-            AskForRestart($"Quarantines leave this node no quorum.{cause} {Advice}");
+            AskForRestart($"This node cannot reach a quorum because of Akka.Remote quarantines.{cause} {Advice}");
         }
     }
 

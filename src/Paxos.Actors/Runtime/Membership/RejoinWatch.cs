@@ -43,7 +43,8 @@ internal sealed class RejoinWatch(NodeContext node, DataDirectory directory, For
         if (rejoining is not { IsDue: true } || node.Board.StartsOver)
             return;
         if (!directory.Aside.IsPossible)
-            throw new IOException("Part of the data is in a database, behind a link or on another mount. Start the node empty.");
+            throw new IOException("Part of the data is in a database, behind a link or on another mount. "
+                + "Start the node without its old data.");
         directory.MarkClusterSeen();
         directory.Aside.Request(node.Self.Incarnation);
         var reason = $"The cluster serves without node {node.Self.Id}, and no other process has its id. At its next start, this node moves "

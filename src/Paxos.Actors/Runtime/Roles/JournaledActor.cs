@@ -99,7 +99,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         {
             Context.Parent.Tell(new Damaged(
                 $"The journal {JournalName} is damaged: {failure!.Message.TrimEnd('.')}. Two deletions of old records of {PersistenceId} "
-                + $"have found this. The node may not know what it promised. {StorageFault.WayBack("the journal")}"));
+                + $"have found this damage. The node may not know what it promised. {StorageFault.WayBack("the journal")}"));
         }
         // An open circuit breaker fails the deletions in between for another reason.
         hasDeletionMetDamage = failure is not null && (hasDeletionMetDamage || isDamage);
@@ -172,7 +172,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     {
         journal.OnWriteFailed(durable);
         Log.Warning(
-            "{0} could not write record {1} to the journal {2}; it starts again from what is there. {3}",
+            "{0} could not write record {1} to the journal {2}; it restarts and recovers from the journal. {3}",
             PersistenceId, sequenceNr, JournalName, Explain(cause));
         Context.System.EventStream.Publish(new JournalFailed(JournalName, cause));
     }

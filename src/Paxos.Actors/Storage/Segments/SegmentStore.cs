@@ -115,7 +115,8 @@ internal sealed class SegmentStore : IJournalStore
             foreach (var row in write.Rows)
             {
                 if (row.SequenceNumber <= (highestInFrame.TryGetValue(row.PersistenceId, out var highest) ? highest : Index.Highest(row.PersistenceId)))
-                    throw new ArgumentOutOfRangeException(nameof(writes), $"The number {row.SequenceNumber} of {row.PersistenceId} is taken.");
+                    throw new ArgumentOutOfRangeException(
+                        nameof(writes), $"The sequence number {row.SequenceNumber} of {row.PersistenceId} is already in use.");
                 highestInFrame[row.PersistenceId] = row.SequenceNumber;
                 frame.Add(row);
             }

@@ -79,7 +79,7 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            return new Answer.Refused("the node sends nothing any more");
+            return new Answer.Refused("the node has stopped sending data");
         }
         finally
         {

@@ -57,7 +57,8 @@ internal sealed class JoinWatch(NodeClient node, IReadOnlyList<Uri> endpoints, s
         : null;
 
     private string Lag(StatusDocument status) =>
-        status.Groups[0].Configuration.Voters.Any(voter => voter.Id == id) ? $"{id} has its vote, and the groups and decisions are still following"
+        status.Groups[0].Configuration.Voters.Any(voter => voter.Id == id)
+            ? $"{id} is a voter, but the change has not yet completed for all groups and decisions"
         : status.Groups[0].Lags.TryGetValue(id, out var lag) ? $"{id} is {lag} slots behind"
         : $"{id} has not caught up yet";
 }

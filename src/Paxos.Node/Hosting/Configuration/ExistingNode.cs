@@ -23,13 +23,13 @@ internal static class ExistingNode
         {
             return Warn(Without(environment, risky), risky, name =>
                 $"The variable {name.Name} is ignored, because {directory} holds the node '{before.Node}', which was formed without it. "
-                + $"Remove the variable. If you mean it, name it {VariableName.Of(name.Setting)}.");
+                + $"Remove the variable. If you want it to apply, rename it to {VariableName.Of(name.Setting)}.");
         }
         if (after is null || (!moves && after.Members.Values.SequenceEqual(before.Members.Values)))
             return environment;
         return Warn(environment, risky, name =>
             $"The variable {name.Name} overrides {name.Setting}, and {directory} holds a node that may have run without it. "
-            + $"If you mean it, name it {VariableName.Of(name.Setting)}.");
+            + $"If the override is intended, rename the variable to {VariableName.Of(name.Setting)}.");
     }
 
     private static bool Identifies(string setting) =>

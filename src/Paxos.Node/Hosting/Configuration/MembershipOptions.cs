@@ -24,7 +24,7 @@ internal sealed record MembershipOptions(bool AutoJoin = false, string? Founders
         {
             var address = HostPort.Parse(Address, "--address");
             if (address.IsWildcard)
-                throw new UsageException($"--address: other nodes cannot connect to {address}. Use it with --bind.");
+                throw new UsageException($"--address: other nodes cannot connect to {address}. A wildcard address belongs in --bind.");
             NodeConfiguration.Set(hocon, "paxos.address", address.ToString());
         }
         if (Heals || Voters is not null)

@@ -209,7 +209,8 @@ internal sealed class NodeConfiguration
         if (settings.HasHttpUsers && !isHttps)
             throw new UsageException("paxos.http-users: tokens need HTTPS. Begin --http or paxos.http-address with https://.");
         if (settings.HasHttpUsers && SettingText.Unquoted(Find(given, Authority)?.GetString() ?? "").Length == 0)
-            throw new UsageException($"paxos.http-users: set {Authority} or --authority. Otherwise, other authorities could name users.");
+            throw new UsageException($"paxos.http-users: set {Authority} or --authority. "
+                + "Otherwise, a certificate from another CA could authenticate as a user.");
     }
 
     private static Config Derive(Config given, PaxosSettings settings, HostPort self, HostPort listen, HostPort serve, bool isHttps)

@@ -35,7 +35,7 @@ internal sealed class RegisterRoutes(IRegisterStore registers, Func<bool> hasLea
     {
         var prefix = RequestTarget.Parameter(context, "prefix") ?? "";
         if (prefix.StartsWith('/'))
-            RequestInputs.Warn(context, "The prefix begins with a slash, and no key does.");
+            RequestInputs.Warn(context, "The prefix begins with a slash, but keys never begin with a slash.");
         if (IsWatch(context))
             return await WatchAsync(context, prefix, isPrefix: true, RequestInputs.Query("after", "limit"));
         OnlyInWatch.WarnIfPresent(context, "the request lacks watch=true");

@@ -84,7 +84,7 @@ internal sealed class ScenarioRoutes
         try
         {
             if (Interlocked.Increment(ref waiting) > MaxWaiting)
-                return Problem.Unavailable(Problem.Overloaded, "This node has to play many other scenarios first. Try again later.");
+                return Problem.Unavailable(Problem.Overloaded, "Too many scenarios are queued on this node. Try again later.");
             await Running.WaitAsync(context.RequestAborted);
         }
         finally

@@ -122,7 +122,7 @@ internal sealed class RangeSurvey
         // Batches may each be in no order. Their covered names are older than all kept ones, unlike random ids.
         if (kept.AreOtherUuids || (kept.AreUnordered && (kept.AreSpread || MeanCoveredPosition >= kept.EarlyArrival)))
         {
-            var finding = kept.AreOtherUuids ? "have UUIDs without a time, but the bound is a UUIDv7" : "have not arrived in their order";
+            var finding = kept.AreOtherUuids ? "have UUIDs without a time, but the bound is a UUIDv7" : "have not arrived in sort order";
             return $"The names under '{range.Prefix}' {finding}. They may not grow with time, so the range would also close future names. "
                 + $"Use UUIDv7, or put the ids under a date. {Force}";
         }

@@ -47,8 +47,8 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
         {
             Fail(
                 Decision.Failure.Forming,
-                $"Nothing was retired, because that needs log rules {LogRules.DecisionsCanBeRetired}. They begin when a leader has heard "
-                + "all members, each with a version that supports them, unless paxos.log.newest-rules is lower.");
+                $"Nothing was retired, because that needs log rules {LogRules.DecisionsCanBeRetired}. They take effect once the "
+                + "leader has confirmed that every member runs a version that supports them, unless paxos.log.newest-rules is lower.");
         }
         // A node that lags, for example on a full disk, lacks the newest names. Without them, the guard would refuse a correct bound.
         else if (Node.Board.Decisions.Store is { Lags: true, TakesPages: false } or { IsFarBehind: true }

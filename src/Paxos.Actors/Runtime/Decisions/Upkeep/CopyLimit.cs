@@ -11,7 +11,7 @@ namespace Paxos.Actors.SingleDecree;
 /// </summary>
 internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
 {
-    private const string NoRoom = $"The copy of the decisions to this node waits, because its disk has no room. {DiskReserve.WayOut}";
+    private const string NoRoom = $"Copying decisions to this node is paused, because its disk has no room. {DiskReserve.WayOut}";
 
     private long excessBytes;
 

@@ -15,7 +15,7 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
 
     private const long MaxGrowthBytes = 64 * 1024;
 
-    private const string SweepWaits = "The sweep of retired decisions waits, because it would take the room that the logs need. Free some "
+    private const string SweepWaits = "The sweep of retired decisions waits, because it would use disk space that the logs need. Free some "
         + "space. With log rules 12, which begin when all members are upgraded, a sweep needs no room.";
 
     private static readonly TimeSpan CheckRoomAfter = TimeSpan.FromSeconds(1);
