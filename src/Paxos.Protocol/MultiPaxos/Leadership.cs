@@ -54,7 +54,7 @@ internal sealed class Leadership(OwnBallot own, ulong first, ulong from, Adopted
 
     public Chosen Mark => new(own.Ballot, first, chosenThrough);
 
-    /// <summary>True if nothing must be repeated.</summary>
+    /// <summary>True if the leader has no message to repeat.</summary>
     public bool IsIdle => Service is { HasPendingChange: false } service && service.Successor == default && slots.Count == 0 && !reads.IsUnderWay && !IsSomebodyBehind();
 
     private bool TimePasses => group.HearsQuorum && stalls <= StallPatience;

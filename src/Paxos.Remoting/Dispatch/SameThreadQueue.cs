@@ -5,7 +5,7 @@ namespace Paxos.Remoting;
 
 /// <summary>
 /// Runs the turns of actors one after the other on one thread. A turn is one run of an actor's mailbox. Its messages add turns to the same
-/// queue, so no other thread must wake up. If a turn takes too long, the <see cref="SameThreadWatchdog"/> breaks the queue, and other
+/// queue, so no other thread needs to wake up. If a turn takes too long, the <see cref="SameThreadWatchdog"/> breaks the queue, and other
 /// threads run the waiting turns.
 /// </summary>
 /// <param name="onBroken">

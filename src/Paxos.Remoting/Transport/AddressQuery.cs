@@ -42,7 +42,7 @@ internal sealed class AddressQuery(SocketTransport transport)
     public static ByteString AnswerOf(ActorSystem system, Address own) =>
         new Proto.AddressFrame { Address = $"{own.Host}:{own.Port}", SystemUid = UidOf(system) }.ToByteString();
 
-    /// <summary>Returns true if another actor system has the address that this one gives itself, and gives itself the same.</summary>
+    /// <summary>Returns true if another actor system answers at this system's address, and advertises it as its own.</summary>
     /// <param name="wasTaken">The last result. It stays while that system is paused.</param>
     public async Task<bool> IsOwnAddressTakenAsync(TimeSpan timeout, bool wasTaken)
     {

@@ -9,8 +9,8 @@ using Google.Protobuf;
 namespace Paxos.Remoting;
 
 /// <summary>
-/// A connection to another actor system. One thread receives messages, runs the actors, and sends their answers, so no other thread must
-/// wake up.
+/// A connection to another actor system. One thread receives messages, runs the actors, and sends their answers, so no other thread needs
+/// to wake up.
 /// </summary>
 internal sealed class Connection : AssociationHandle, IFlushable
 {

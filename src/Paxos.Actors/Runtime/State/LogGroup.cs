@@ -70,7 +70,7 @@ internal sealed class LogGroups(IReadOnlyList<LogGroup> all)
 
     public IReadOnlyList<LogGroup> All => all;
 
-    /// <summary>The groups without those that wait for their first members. Only these must follow a change of the members.</summary>
+    /// <summary>The groups that already have members. Only these need to follow a change of the members.</summary>
     public IEnumerable<LogGroup> Open => all.Where(group => group.State.WhyClosed is null);
 
     /// <summary>The group whose log has the changes of the members. The other groups follow it.</summary>

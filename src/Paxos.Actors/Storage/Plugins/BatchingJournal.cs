@@ -203,7 +203,7 @@ internal abstract class BatchingJournal<TStore> : AsyncWriteJournal
         (pending, committing, pendingBytes) = (committing, pending, 0);
         if (TryCommit(committing) is { } mistake)
         {
-            // If the store refused a row, only the write with that row must fail, so each write is tried alone.
+            // If the store refused a row, the other writes must not fail with it, so each write is tried alone.
             var isOfOne = committing.Count > 1 && store?.IsRefusal(mistake) == true;
             foreach (var write in committing)
             {

@@ -144,7 +144,7 @@ internal sealed class JournalTable : IJournalStore
         }
         if (!isOne)
             commit.ExecuteNonQuery();
-        // Without a new row, the last one may be of a transaction that was rolled back.
+        // If this commit inserted no row, last_insert_rowid may name a row of a transaction that was rolled back.
         if (End is not null && writes.Exists(write => write.Rows.Count > 0))
             End.Advance((ulong)raw.sqlite3_last_insert_rowid(connection.Handle));
     }

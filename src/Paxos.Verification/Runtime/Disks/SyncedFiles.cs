@@ -91,7 +91,7 @@ internal sealed class SyncedFiles(string root)
         || Path.GetFileName(path).StartsWith(DataDirectory.StoreName, StringComparison.Ordinal)
         || IsOfSegments(path);
 
-    // A spec may lock a file, as a backup program does. Only the node must notice that.
+    // A spec may lock a file, as a backup program does. The lock must affect only the node, and not the simulated disk.
     private byte[] ReadUnlessLocked(string path)
     {
         try
