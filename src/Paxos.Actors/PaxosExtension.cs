@@ -174,8 +174,9 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
     {
         if (!machines.TryGetValue(name, out var known))
         {
-            var names = machines.Count == 0 ? "none was" : string.Join(", ", machines.Keys);
-            throw new ArgumentException($"No machine '{name}' was named in the PaxosSetup of this actor system ({names}).", nameof(name));
+            var names = machines.Count == 0 ? "none" : string.Join(", ", machines.Keys);
+            throw new ArgumentException(
+                $"No machine '{name}' was named in the PaxosSetup of this actor system. Its state machines are: {names}.", nameof(name));
         }
         return known.Client as IReplicatedMachine<TCommand, TResult>
             ?? throw setup.Machines.First(machine => machine.Name == name).WrongTypes<TCommand, TResult>();

@@ -35,8 +35,8 @@ internal sealed class LeaseKeeper
     /// <exception cref="PaxosConfigurationException"><c>paxos.leases</c> is off.</exception>
     public static LeaseKeeper Of(IPaxos paxos) => Keepers.GetValue(
         LeaseSources.Behind(paxos) ?? throw new ArgumentException(
-            $"A {paxos.GetType().Name} has no leases. Let it implement {nameof(ICoordination)} for locks and elections, or let it return "
-            + $"the Registers of a {nameof(PaxosExtension)} or a {nameof(PaxosClient)}.",
+            $"A {paxos.GetType().Name} has no leases. For locks and elections, implement {nameof(ICoordination)} on this type, or make "
+            + $"its property Registers return the Registers of a {nameof(PaxosExtension)} or a {nameof(PaxosClient)}.",
             nameof(paxos)),
         static source => new LeaseKeeper(
             source.Leases ?? throw new PaxosConfigurationException("paxos.leases is off. Remove this setting on all nodes to use leases, locks and elections."),

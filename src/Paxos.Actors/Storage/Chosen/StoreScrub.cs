@@ -26,7 +26,7 @@ internal static class StoreScrub
         foreach (var bytes in CheckRanges(store.Tables, () => store.State))
             yield return bytes;
         if (store.Tables.ReadState().State != store.State)
-            throw new DamagedRecordException("its state is out of date");
+            throw new DamagedRecordException("its state record on disk differs from the one in memory");
         store.Tables.CheckSchema();
         store.ScrubbedThrough = 0;
     }
