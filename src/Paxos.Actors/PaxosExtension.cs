@@ -176,7 +176,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         {
             var names = machines.Count == 0 ? "none" : string.Join(", ", machines.Keys);
             throw new ArgumentException(
-                $"No machine '{name}' was named in the PaxosSetup of this actor system. Its state machines are: {names}.", nameof(name));
+                $"No machine '{name}' is among the state machines in this actor system's PaxosSetup ({names}).", nameof(name));
         }
         return known.Client as IReplicatedMachine<TCommand, TResult>
             ?? throw setup.Machines.First(machine => machine.Name == name).WrongTypes<TCommand, TResult>();

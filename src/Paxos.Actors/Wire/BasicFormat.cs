@@ -50,7 +50,7 @@ internal static class BasicFormat
     {
         0 => default,
         16 => new Incarnation(BinaryPrimitives.ReadUInt128BigEndian(bytes.Span)),
-        _ => throw new FormatException($"an incarnation has 16 bytes, not {bytes.Length}"),
+        _ => throw new FormatException($"the incarnation (the id of a node's data) has {bytes.Length} bytes, but must have 16"),
     };
 
     public static NodeId ToNodeId(string id) => new(id);

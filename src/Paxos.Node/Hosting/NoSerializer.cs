@@ -16,7 +16,8 @@ internal sealed class NoSerializer(ExtendedActorSystem system, Config settings) 
 
     public override bool IncludeManifest => false;
 
-    public override byte[] ToBinary(object obj) => throw new SerializationException($"A node does not send {obj.GetType()}.");
+    public override byte[] ToBinary(object obj) =>
+        throw new SerializationException($"A node does not send {obj.GetType()}, because it has no serializer for that type.");
 
     public override object FromBinary(byte[] bytes, Type type) => Refused.Instance;
 

@@ -44,7 +44,7 @@ internal static class TransactionCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new UsageException(file.StartsWith('{') ? "FILE is the name of a file. Pipe the JSON to 'paxos txn -'." : $"FILE cannot be read: {e.Message}");
+            throw new UsageException(file.StartsWith('{') ? "FILE must be the name of a file, but this looks like JSON. Pipe the JSON to 'paxos txn -'." : $"FILE cannot be read: {e.Message}");
         }
     }
 

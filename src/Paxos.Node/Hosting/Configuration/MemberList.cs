@@ -16,7 +16,7 @@ internal static class MemberList
             CheckId(id, source);
             var parsed = HostPort.Parse(address, $"{source} {id}");
             if (members.ContainsValue(parsed))
-                throw new UsageException($"{source}: {parsed} is the address of '{members.First(other => other.Value == parsed).Key}' and of '{id}': each node has its own.");
+                throw new UsageException($"{source}: {parsed} is the address of '{members.First(other => other.Value == parsed).Key}' and of '{id}'. Give each node its own address.");
             if (!members.TryAdd(id, parsed))
                 throw new UsageException($"{source}: the id '{id}' is there twice: ids are unique.");
         }
