@@ -22,7 +22,8 @@ internal sealed class ReplicatedMachine<TCommand, TResult>(
         Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
         where TMachine : StateMachine<TCommand, TResult> => rules.Machine is TMachine
             ? Observed("a query", isWrite: false, key: null, calls.AskAsync(
-                machine => question((TMachine)((MachineAdapter<TCommand, TResult>)machine).Machine), consistency == Consistency.Local, ct), ct)
+                machine => question((TMachine)((MachineAdapter<TCommand, TResult>)machine).Machine),
+                consistency == Consistency.Local, ct), ct)
             : throw new ArgumentException(
                 $"The machine '{Name}' is a {rules.Machine.GetType().Name}, but the query expects a {typeof(TMachine).Name}.",
                 nameof(question));
