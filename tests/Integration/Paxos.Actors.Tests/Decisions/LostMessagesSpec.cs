@@ -48,12 +48,10 @@ public sealed class LostMessagesSpec
     public Task Two_lost_accepts_and_two_lost_accepteds_are_asked_for_again() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();
-        var accept = cluster.Network.Lose<Accept>(to: "b", times: 1);
+        var accept = cluster.Network.Lose<Accept>(to: "b", times: 2);
         var accepted = cluster.Network.Lose<Accepted>(from: "c", times: 2);
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
-        Assert.Equal(1, accept.Fired);
-        // a and b are a quorum, so c may answer later.
-        await accepted.FiredAsync();
+        Assert.Equal((2, 2), (accept.Fired, accepted.Fired));
     });
 
     [Fact]

@@ -4,6 +4,7 @@ using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.TestKit.Clusters;
+using Paxos.TestKit.Network;
 
 namespace Paxos.Actors.Tests;
 
@@ -64,13 +65,7 @@ public sealed class ElectionTurnsSpec() : Akka.TestKit.Xunit2.TestKit(Eventually
         await using var cluster = Simulated.Create(
             $"paxos.registers.groups = {Many}\npaxos.election.max-standing = 2\npaxos.election.turn = 1h\npaxos.log.retry-base = 2s\npaxos.log.retry-max = 2s");
         var standing = Nodes.ToDictionary(node => node, _ => new ConcurrentDictionary<GroupId, bool>());
-        var lost = cluster.Network.Lose(envelope =>
-        {
-            if (envelope.Message is not Prepare)
-                return false;
-            standing[envelope.From.Id.ToString()].TryAdd(envelope.Group, true);
-            return true;
-        });
+        var lost = LosePrepares(cluster, standing);
         foreach (var node in Nodes)
             cluster.Start(node);
         await Eventually.HoldsAsync(() => standing.Values.All(groups => groups.Count == 2), () => Told(standing));
@@ -97,7 +92,31 @@ public sealed class ElectionTurnsSpec() : Akka.TestKit.Xunit2.TestKit(Eventually
 
     [Fact]
     [Trait("Tier", "ci")]
+    [Trait("Protocol", "paxos")]
     public Task The_groups_of_a_node_that_is_gone_take_turns_too() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(
+            $"paxos {{ registers.groups = {Many}, election {{ max-standing = 1, turn = 1h }} }}\n"
+            + "paxos.log { retry-base = 2s, retry-max = 2s }");
+        var all = cluster["a"].Status.Groups.Select(group => group.Group).ToList();
+        await AllLedAsync(cluster, all);
+        var (busiest, led) = cluster["a"].Status.Groups.CountBy(group => $"{group.Leader}").MaxBy(leader => leader.Value);
+        Assert.InRange(led, Many / Nodes.Length, Many);
+        var standing = Nodes.Except([busiest]).ToDictionary(node => node, _ => new ConcurrentDictionary<GroupId, bool>());
+        await cluster.CrashAsync(busiest);
+
+        // No candidate succeeds, so each node keeps its only turn, and the other groups must wait.
+        var lost = LosePrepares(cluster, standing);
+        await Eventually.HoldsAsync(() => standing.Values.All(groups => !groups.IsEmpty), () => Told(standing));
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+        Assert.All(standing.Values, groups => Assert.Single(groups));
+        lost.Stop();
+        await AllLedAsync(cluster, all);
+    });
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task One_turn_is_enough_for_all_groups_after_a_crash_and_after_a_restart() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"paxos.registers.groups = {Many}\npaxos.election.max-standing = 1");
         var all = cluster["a"].Status.Groups.Select(group => group.Group).ToList();
@@ -110,6 +129,16 @@ public sealed class ElectionTurnsSpec() : Akka.TestKit.Xunit2.TestKit(Eventually
         await cluster.ReadyAsync();
         await AllLedAsync(cluster, all);
     });
+
+    // Records the groups in which each node stands.
+    private static Fault LosePrepares(SimulatedCluster cluster, Dictionary<string, ConcurrentDictionary<GroupId, bool>> standing) =>
+        cluster.Network.Lose(envelope =>
+        {
+            if (envelope.Message is not Prepare)
+                return false;
+            standing[envelope.From.Id.ToString()].TryAdd(envelope.Group, true);
+            return true;
+        });
 
     private static Task AllLedAsync(SimulatedCluster cluster, IEnumerable<string> groups) => Eventually.HoldsAsync(
         () => cluster.Up.All(node => cluster[node].Status is { State: NodeState.Running } status && status.Groups
