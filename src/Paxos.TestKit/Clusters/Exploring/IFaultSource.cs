@@ -41,7 +41,7 @@ internal sealed class GivenFaults(IEnumerable<RandomFault> faults, FaultTargets 
         if (seen is null)
             return fault.Moment == Moment.AnyTime || late > AnyTimeAfter;
         return seen.Moment == fault.Moment
-            && (late > TimeSpan.Zero || seen.Process == fault.Source)
+            && (late > TimeSpan.Zero || (seen.Process == fault.Source && seen.Ordinal >= fault.Ordinal))
             && (late > AnyShapeAfter || seen.Shape == fault.Shape);
     }
 }

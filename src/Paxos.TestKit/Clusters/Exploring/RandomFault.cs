@@ -24,6 +24,9 @@ internal sealed record RandomFault(RandomKind Kind, string Target, TimeSpan At, 
     /// <inheritdoc cref="AppEvent.Shape"/>
     public ushort Shape { get; init; }
 
+    /// <inheritdoc cref="AppEvent.Ordinal"/>
+    public int Ordinal { get; init; }
+
     /// <summary>The line that ExploreAsync returns.</summary>
     public string Line => FormattableString.Invariant($"{At.TotalSeconds:F3} s: {Kind} of {Target} for {Length.TotalSeconds:F3} s");
 
@@ -50,7 +53,8 @@ internal sealed record RandomFault(RandomKind Kind, string Target, TimeSpan At, 
     /// <summary>Returns the value of PAXOS_FAULTS. It needs no quotes in a shell.</summary>
     public static string Format(IReadOnlyList<RandomFault> faults) => faults.Count == 0 ? None : string.Join('+', faults.Select(it =>
         FormattableString.Invariant(
-            $"{it.Kind}:{it.Target}:{Seconds(it.At)}:{Seconds(it.Length)}:{it.Cut}:{it.Moment}:{it.Source}:{it.Shape}")));
+            $"{it.Kind}:{it.Target}:{Seconds(it.At)}:{Seconds(it.Length)}:{it.Cut}:{it.Moment}:{it.Source}:{it.Shape}")
+        + (it.Ordinal > 0 ? FormattableString.Invariant($":{it.Ordinal}") : "")));
 
     /// <returns>Null: the text is not one from <see cref="Format"/>.</returns>
     public static List<RandomFault>? Parse(string text)
@@ -60,12 +64,20 @@ internal sealed record RandomFault(RandomKind Kind, string Target, TimeSpan At, 
     }
 
     private static RandomFault? ParseOne(string text) =>
-        text.Split(':') is [var kind, var target, var at, var length, var cut, var moment, var source, var shape]
+        text.Split(':') is [var kind, var target, var at, var length, var cut, var moment, var source, var shape, .. var rest]
+        && OrdinalIn(rest) is { } ordinal
         && Named<RandomKind>(kind) is { } one
         && Named<Cut>(cut) is { } direction && Named<Moment>(moment) is { } when
         && Time(at) is { } begin && Time(length) is { } time && ushort.TryParse(shape, CultureInfo.InvariantCulture, out var digest)
-            ? new RandomFault(one, target, begin, time, direction) { Moment = when, Source = source, Shape = digest }
+            ? new RandomFault(one, target, begin, time, direction) { Moment = when, Source = source, Shape = digest, Ordinal = ordinal }
             : null;
+
+    private static int? OrdinalIn(string[] fields) => fields switch
+    {
+        [] => 0,
+        [var text] when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var ordinal) => ordinal,
+        _ => null,
+    };
 
     private static T? Named<T>(string name)
         where T : struct, Enum => Enum.IsDefined(typeof(T), name) ? Enum.Parse<T>(name) : null;

@@ -30,6 +30,7 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
     private readonly EarlySnapshots snapshots = new(cluster);
     private readonly List<RandomFault> happened = [];
     private readonly List<Task> running = [];
+    private readonly Dictionary<(string Process, Moment Moment), (TimeSpan At, int Count)> offered = [];
 
     /// <exception cref="ArgumentException">No kind is named, the time is not positive, or no node is up.</exception>
     public void Check(TimeSpan duration)
@@ -81,8 +82,9 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
             var left = TimeSpan.FromMilliseconds((long)(end - loop.Now - InFlight).TotalMilliseconds);
             if (left <= TimeSpan.Zero || loop.IsInsideWait)
                 return;
+            seen = seen is null ? null : Numbered(seen);
             if (sources.Select(source => source.Take(seen)).FirstOrDefault(taken => taken is not null) is { } fault)
-                Begin(fault with { At = loop.Now, Length = Shortest(fault.Length, left) });
+                Begin(fault with { At = loop.Now, Length = Shortest(fault.Length, left), Ordinal = seen?.Ordinal ?? 0 });
         }
     }
 
@@ -91,6 +93,15 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
         : $"\nThe random faults:\n  {string.Join("\n  ", happened.Select(fault => fault.Line + fault.When))}";
 
     public Task EndAsync() => Task.CompletedTask;
+
+    // Several events can look alike and have the same virtual time. A repeated fault must begin at the same one of them.
+    private AppEvent Numbered(AppEvent seen)
+    {
+        var (at, count) = offered.GetValueOrDefault((seen.Process, seen.Moment));
+        var ordinal = at == loop.Now ? count : 0;
+        offered[(seen.Process, seen.Moment)] = (loop.Now, ordinal + 1);
+        return seen with { Ordinal = ordinal };
+    }
 
     private IEnumerable<IFaultSource> SourcesUntil(TimeSpan end, SeededRandom random)
     {

@@ -32,6 +32,9 @@ internal sealed record AppEvent(string Process, Moment Moment, string Text)
     /// <summary>Equal for events with the same <see cref="Wording"/>.</summary>
     public ushort Shape => (ushort)XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(Wording.Of(Text)));
 
+    /// <summary>The number of earlier events with the same process, moment and virtual time.</summary>
+    public int Ordinal { get; init; }
+
     /// <summary>The first word, such as "write" or the name of a state machine.</summary>
     public string Verb => Wording.WordsOf(Text).FirstOrDefault("");
 }

@@ -54,6 +54,7 @@ public sealed class ApiEventsSpec(ITestOutputHelper output)
         await given.RunAsync(options, () => ExploreAsync("watch", WithLimits, seconds: 8));
 
         Assert.Contains(drawn.Faults, fault => fault.Kind == RandomKind.WatchReset);
+        Assert.Contains(drawn.Faults, fault => fault.Ordinal > 0);
         Assert.Equal(drawn.Faults, given.Faults);
         Assert.Equal((null, drawn.Result.Trace), (given.Result.Failure, given.Result.Trace));
     }
