@@ -4,15 +4,14 @@ using Akka.Event;
 namespace Paxos.Actors.Monitoring.Reports;
 
 /// <summary>Logs what the node waits for, once for each change, and logs the end of the wait.</summary>
-internal sealed partial class ReadinessLog(ILoggingAdapter log)
+internal sealed class ReadinessLog(ILoggingAdapter log)
 {
+    // Matches a count or a size, but not the digits in a name such as paxos-1.
+    private static readonly Regex Number = new(@"(?<=[ (])\d+([.,]\d+)*");
+
     // The reasons without their numbers. Null means ready.
     private string? previous;
     private string? logged;
-
-    // Matches a count or a size, but not the digits in a name such as paxos-1.
-    [GeneratedRegex(@"(?<=[ (])\d+([.,]\d+)*")]
-    private static partial Regex Number { get; }
 
     /// <summary>Call this at a fixed interval. A wait that only one call sees, such as an election, is not logged.</summary>
     public void Observe(NodeStatus status)
