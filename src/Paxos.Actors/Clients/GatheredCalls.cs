@@ -67,8 +67,7 @@ internal sealed class GatheredCalls(NodeContext node)
         var span = call.TraceParent is "" ? null : Spans.Begin(Spans.Apply, call.TraceParent, node.Settings, group.Group);
         return new LogCommand(command, key, new CommandCall(call.Id, box) { Span = span }, rules)
         {
-            // The number shows a repetition even if the log has forgotten the key.
-            RepeatedWithinMs = origin is null ? call.RepeatedWithinMs : 0,
+            RepeatedWithinMs = call.RepeatedWithinMs,
             Origin = origin,
             Generation = call.Generation,
         };

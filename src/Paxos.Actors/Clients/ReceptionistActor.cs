@@ -201,9 +201,12 @@ internal sealed class ReceptionistActor(
         gathered.Begin(calls, user);
         foreach (var call in calls.Items)
         {
-            // This first copy may be behind its own repetition, whose idempotency key the log may have forgotten by now.
+            // A late copy may be behind a repetition, whose idempotency key the log may have forgotten by now. The call's number shows
+            // the client's own repetitions. But a caller that gave up, such as a cancelled lock, repeats the key under a new number.
             if (isLate)
                 call.RepeatedWithinMs = calls.LateRepeatedWithinMs + (nowMs - calls.FreshUntilMs);
+            else if (call.IsNumbered)
+                call.RepeatedWithinMs = 0;
             try
             {
                 if (refusal is not null)

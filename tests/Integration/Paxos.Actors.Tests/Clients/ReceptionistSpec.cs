@@ -164,11 +164,14 @@ public sealed class ReceptionistSpec
     });
 
     [Theory]
-    [InlineData(900, 0, true)]
-    [InlineData(1100, 0, false)]
-    [InlineData(1100, 30_000, false)]
-    public Task A_late_first_copy_is_not_applied_if_the_key_of_its_repetition_may_be_forgotten(int travelMs, int laterMs, bool isApplied) =>
-        VirtualTime.RunAsync(async () =>
+    [InlineData(900, 0, false, true)]
+    [InlineData(1100, 0, false, false)]
+    [InlineData(1100, 30_000, false, false)]
+    [InlineData(900, 0, true, true)]
+    [InlineData(1100, 0, true, false)]
+    [InlineData(1100, 30_000, true, false)]
+    public Task A_late_first_copy_is_not_applied_if_the_key_of_its_repetition_may_be_forgotten(
+        int travelMs, int laterMs, bool isNumbered, bool isApplied) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync("paxos.log.idempotency-max = 1", nodes: 1);
         using var inbox = Inbox.Create(cluster.System("a"));
@@ -178,10 +181,21 @@ public sealed class ReceptionistSpec
             await cluster["a"].Registers.WriteAsync("other", Blue.Bytes, idempotencyKey: key);
         await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(laterMs));
         var call = new Proto.Call { Command = Bytes(new RegisterCommand.Put("lamp", Blue).Encode()), IdempotencyKey = "first" };
+        (call.Id, call.IsNumbered) = (1, isNumbered);
 
-        var answer = await AnswerAsync(new Proto.Calls { Items = { call }, FreshUntilMs = clockMs + 1000, LateRepeatedWithinMs = 12_000 });
+        var answer = await AnswerAsync(new Proto.Calls
+        {
+            Items = { call },
+            Writer = 5,
+            SentAfterMs = clockMs,
+            FreshUntilMs = clockMs + 1000,
+            LateRepeatedWithinMs = 12_000,
+        });
 
-        Assert.Equal(isApplied, answer.Items[0].Failed is null);
+        if (isApplied)
+            Assert.Null(answer.Items[0].Failed);
+        else
+            Assert.IsType<OutcomeUnknownException>(CallFailure.FromProto(answer.Items[0].Failed));
         Assert.Equal(isApplied, await cluster["a"].Registers.ReadAsync("lamp") is not null);
 
         async Task<Proto.Replies> AnswerAsync(Proto.Calls calls)
