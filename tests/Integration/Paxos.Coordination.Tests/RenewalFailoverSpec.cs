@@ -8,7 +8,6 @@ public sealed class RenewalFailoverSpec
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(4);
 
     [Theory]
-    [InlineData(false)]
     [InlineData(true)]
     public Task Sessions_and_locks_outlive_a_member_that_hangs_or_is_cut_off(bool hangs) => VirtualTime.RunAsync(async () =>
     {
@@ -34,4 +33,10 @@ public sealed class RenewalFailoverSpec
         Assert.All(sessions, ended => Assert.False(ended.IsCancellationRequested));
         Assert.True(held.IsHeld);
     });
+
+    [Theory]
+    [InlineData(false)]
+    [Trait("Tier", "ci")]
+    public Task Sessions_and_locks_outlive_a_member_that_hangs_or_is_cut_off_in_more_cases(bool hangs) =>
+        Sessions_and_locks_outlive_a_member_that_hangs_or_is_cut_off(hangs);
 }

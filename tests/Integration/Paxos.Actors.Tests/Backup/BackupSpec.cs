@@ -33,7 +33,7 @@ public sealed class BackupSpec : IDisposable
     });
 
     [Theory]
-    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [InlineData("paxos.protocol = paxos")]
     public Task A_new_cluster_begins_with_the_registers_and_decisions_of_a_backup(string protocol) => VirtualTime.RunAsync(async () =>
     {
         ulong newest;
@@ -79,6 +79,12 @@ public sealed class BackupSpec : IDisposable
         Assert.Equal("green", (await restored["b"].Register<string>("color").ReadAsync())!.Value);
         Assert.Equal("square", await restored["c"].DecideAsync("shape", "round"));
     });
+
+    [Theory]
+    [InlineData("paxos.protocol = raft")]
+    [Trait("Tier", "ci")]
+    public Task A_new_cluster_begins_with_the_registers_and_decisions_of_a_backup_in_more_cases(string protocol) =>
+        A_new_cluster_begins_with_the_registers_and_decisions_of_a_backup(protocol);
 
     [Fact]
     public Task A_damaged_backup_is_refused_and_the_directory_stays_as_it_is() => VirtualTime.RunAsync(async () =>

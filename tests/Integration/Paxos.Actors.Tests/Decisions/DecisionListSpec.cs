@@ -7,8 +7,7 @@ namespace Paxos.Actors.Tests;
 public sealed class DecisionListSpec
 {
     [Theory]
-    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
-    [InlineData(Simulated.OldFormat)]
+    [InlineData(SpecJournal.Segments)]
     public Task A_node_that_missed_the_decisions_lists_them_page_by_page_but_no_undecided_name(string journal) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(journal);
@@ -35,4 +34,12 @@ public sealed class DecisionListSpec
         await cluster.CrashAsync("b");
         await Assert.ThrowsAsync<NotAppliedException>(() => cluster["c"].ListDecisionsAsync());
     });
+
+    [Theory]
+    [InlineData(SpecJournal.Sqlite)]
+    [InlineData(SpecJournal.Sql)]
+    [InlineData(Simulated.OldFormat)]
+    [Trait("Tier", "ci")]
+    public Task A_node_that_missed_the_decisions_lists_them_page_by_page_but_no_undecided_name_in_more_cases(string journal) =>
+        A_node_that_missed_the_decisions_lists_them_page_by_page_but_no_undecided_name(journal);
 }

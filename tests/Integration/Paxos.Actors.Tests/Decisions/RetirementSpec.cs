@@ -18,7 +18,6 @@ public sealed class RetirementSpec
 
     [Theory]
     [InlineData("a")]
-    [InlineData("app")]
     public Task Every_node_refuses_a_retired_name_as_soon_as_the_call_returns(string at) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync();
@@ -38,6 +37,12 @@ public sealed class RetirementSpec
         await SweptAsync(cluster, rows: 22);
         Assert.Equal(at is "app" ? 2 : 0, cluster.Names.Sum(node => cluster.CountLines(node, "A client at")));
     });
+
+    [Theory]
+    [InlineData("app")]
+    [Trait("Tier", "ci")]
+    public Task Every_node_refuses_a_retired_name_as_soon_as_the_call_returns_in_more_cases(string at) =>
+        Every_node_refuses_a_retired_name_as_soon_as_the_call_returns(at);
 
     [Theory]
     [InlineData("order/", "order/99", "is among the newest 20")]

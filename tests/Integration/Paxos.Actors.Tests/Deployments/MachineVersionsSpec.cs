@@ -11,7 +11,7 @@ public sealed class MachineVersionsSpec
     private static readonly Release Two = new() { NewestVersion = 2 };
 
     [Theory]
-    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [InlineData("paxos.protocol = paxos")]
     public Task An_app_rolls_out_rolls_back_and_rolls_out_again(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(protocol, setup: Plain.Setup);
@@ -31,6 +31,12 @@ public sealed class MachineVersionsSpec
             Assert.Empty(cluster[node].Status.Notices);
         }
     });
+
+    [Theory]
+    [InlineData("paxos.protocol = raft")]
+    [Trait("Tier", "ci")]
+    public Task An_app_rolls_out_rolls_back_and_rolls_out_again_in_more_cases(string protocol) =>
+        An_app_rolls_out_rolls_back_and_rolls_out_again(protocol);
 
     [Fact]
     [Trait("Tier", "ci")]

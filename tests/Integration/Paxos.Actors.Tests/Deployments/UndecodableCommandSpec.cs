@@ -12,9 +12,6 @@ public sealed class UndecodableCommandSpec
 
     [Theory]
     [InlineData("paxos", true)]
-    [InlineData("paxos", false)]
-    [InlineData("raft", true)]
-    [InlineData("raft", false)]
     public Task Old_nodes_stop_before_a_new_command_and_apply_it_after_their_upgrade(string protocol, bool hasOldLeader) =>
         VirtualTime.RunAsync(async () =>
     {
@@ -42,6 +39,14 @@ public sealed class UndecodableCommandSpec
         foreach (var node in cluster.Names)
             Assert.Equal("tea, new cup, pot", await cluster.ItemsAsync(node));
     });
+
+    [Theory]
+    [InlineData("paxos", false)]
+    [InlineData("raft", true)]
+    [InlineData("raft", false)]
+    [Trait("Tier", "ci")]
+    public Task Old_nodes_stop_before_a_new_command_and_apply_it_after_their_upgrade_in_more_cases(string protocol, bool hasOldLeader) =>
+        Old_nodes_stop_before_a_new_command_and_apply_it_after_their_upgrade(protocol, hasOldLeader);
 
     [Fact]
     public Task Under_older_log_rules_the_command_fails_as_it_always_did_also_in_a_later_replay() => VirtualTime.RunAsync(async () =>

@@ -95,7 +95,6 @@ public sealed class DeadlinesSpec
 
     [Theory]
     [InlineData("paxos", 7)]
-    [InlineData("raft", 6)]
     public Task Only_a_users_deadline_makes_an_idle_group_write(string protocol, int rules) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync(protocol, $"paxos.log.newest-rules = {rules}");
@@ -117,6 +116,12 @@ public sealed class DeadlinesSpec
             return cluster["a"].Status.Groups[0].Applied - before;
         }
     });
+
+    [Theory]
+    [InlineData("raft", 6)]
+    [Trait("Tier", "ci")]
+    public Task Only_a_users_deadline_makes_an_idle_group_write_in_more_cases(string protocol, int rules) =>
+        Only_a_users_deadline_makes_an_idle_group_write(protocol, rules);
 
     private static Task<SimulatedCluster> StartAsync(string protocol, string settings = "", PaxosSetup? setup = null) =>
         Simulated.StartAsync($"paxos.protocol = {protocol}\npaxos.election.spread-leaders = off\n{settings}", setup: setup);

@@ -7,7 +7,7 @@ public sealed class PreferredLeadersSpec
     private const string PrefersC = "paxos.leases = on\npaxos.election { preferred-leaders = [c], preferred-after = 6s }";
 
     [Theory]
-    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [InlineData("paxos.protocol = raft")]
     public Task All_groups_return_to_the_preferred_leader_after_a_failover(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"{protocol}\n{PrefersC}");
@@ -24,6 +24,12 @@ public sealed class PreferredLeadersSpec
         Assert.Equal("c", $"{Assert.Single(cluster["a"].Status.PreferredLeaders)}");
         Assert.Empty(cluster["a"].Status.Notices);
     });
+
+    [Theory]
+    [InlineData("paxos.protocol = paxos")]
+    [Trait("Tier", "ci")]
+    public Task All_groups_return_to_the_preferred_leader_after_a_failover_in_more_cases(string protocol) =>
+        All_groups_return_to_the_preferred_leader_after_a_failover(protocol);
 
     [Theory]
     [InlineData("b", "Node b is not preferred, because its own")]

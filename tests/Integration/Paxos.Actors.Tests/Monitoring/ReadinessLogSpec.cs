@@ -10,9 +10,7 @@ namespace Paxos.Actors.Tests;
 public sealed class ReadinessLogSpec
 {
     [Theory]
-    [InlineData("", 0)]
     [InlineData("paxos.protocol = raft", 2)]
-    [InlineData(HealingCluster.Heals, 0)]
     public Task A_node_logs_each_wait_once_with_any_number_of_callers(string settings, int callers) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create(settings);
@@ -34,6 +32,13 @@ public sealed class ReadinessLogSpec
             Assert.Distinct(cluster.Lines("a", "Not ready yet."));
         }
     });
+
+    [Theory]
+    [InlineData("", 0)]
+    [InlineData(HealingCluster.Heals, 0)]
+    [Trait("Tier", "ci")]
+    public Task A_node_logs_each_wait_once_with_any_number_of_callers_in_more_cases(string settings, int callers) =>
+        A_node_logs_each_wait_once_with_any_number_of_callers(settings, callers);
 
     [Theory]
     [InlineData("|election||", "")]

@@ -8,7 +8,7 @@ namespace Paxos.Actors.Tests;
 public sealed class StatusSpec
 {
     [Theory]
-    [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
+    [InlineData("paxos.protocol = paxos")]
     public Task The_status_prints_and_serializes_in_each_state_and_role(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create(protocol + "\npaxos.members.d.roles = [learner]", nodes: 4);
@@ -32,6 +32,12 @@ public sealed class StatusSpec
         await cluster.StopAsync($"{leader.Status.Node}");
         AssertReadable(leader.Status, NodeState.Failed);
     });
+
+    [Theory]
+    [InlineData("paxos.protocol = raft")]
+    [Trait("Tier", "ci")]
+    public Task The_status_prints_and_serializes_in_each_state_and_role_in_more_cases(string protocol) =>
+        The_status_prints_and_serializes_in_each_state_and_role(protocol);
 
     [Fact]
     public void The_status_shows_its_notices_and_self_healing()

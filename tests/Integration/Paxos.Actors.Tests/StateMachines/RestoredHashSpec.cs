@@ -8,9 +8,6 @@ public sealed class RestoredHashSpec
     private const string Compacts = "paxos.log.snapshot-every-slots = 10\npaxos.log.retain-slots = 5";
 
     [Theory]
-    [InlineData("", true)]
-    [InlineData("", false)]
-    [InlineData("Restore loses data", true)]
     [InlineData("Restore loses data", false)]
     public Task A_node_reports_a_changed_hash_and_keeps_serving(string defect, bool isOwnSnapshot) => VirtualTime.RunAsync(async () =>
     {
@@ -38,6 +35,14 @@ public sealed class RestoredHashSpec
             await Tally.AddAsync(cluster["b"]);
         }
     });
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("", false)]
+    [InlineData("Restore loses data", true)]
+    [Trait("Tier", "ci")]
+    public Task A_node_reports_a_changed_hash_and_keeps_serving_in_more_cases(string defect, bool isOwnSnapshot) =>
+        A_node_reports_a_changed_hash_and_keeps_serving(defect, isOwnSnapshot);
 
     [Theory]
     [InlineData(false)]

@@ -156,7 +156,7 @@ public sealed class JournalFailureSpec
     });
 
     [Theory]
-    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    [InlineData(SpecJournal.Segments)]
     public Task A_damaged_record_stops_the_node_and_names_the_file(string journal) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{journal}");
@@ -165,6 +165,13 @@ public sealed class JournalFailureSpec
         cluster.Alter("c", "UPDATE journal SET message = @bytes WHERE persistence_id LIKE '%/acceptor/color' AND sequence_number = 1");
         await IsFailedAsync(cluster);
     });
+
+    [Theory]
+    [InlineData(SpecJournal.Sqlite)]
+    [InlineData(SpecJournal.Sql)]
+    [Trait("Tier", "ci")]
+    public Task A_damaged_record_stops_the_node_and_names_the_file_in_more_cases(string journal) =>
+        A_damaged_record_stops_the_node_and_names_the_file(journal);
 
     [Theory]
     [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]

@@ -33,11 +33,7 @@ public sealed class ScrubSpec
     });
 
     [Theory]
-    [InlineData("paxos", "log-proposer")]
     [InlineData("paxos", "log-acceptor")]
-    [InlineData("raft", "log-server")]
-    [InlineData("paxos", "acceptor")]
-    [InlineData("paxos", "learner")]
     public Task An_idle_node_repairs_the_records_of_each_role(string protocol, string role) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(
@@ -60,6 +56,15 @@ public sealed class ScrubSpec
         Assert.Equal("on", (await cluster["a"].Register<string>("lamp").ReadAsync())?.Value);
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "red"));
     });
+
+    [Theory]
+    [InlineData("paxos", "log-proposer")]
+    [InlineData("raft", "log-server")]
+    [InlineData("paxos", "acceptor")]
+    [InlineData("paxos", "learner")]
+    [Trait("Tier", "ci")]
+    public Task An_idle_node_repairs_the_records_of_each_role_in_more_cases(string protocol, string role) =>
+        An_idle_node_repairs_the_records_of_each_role(protocol, role);
 
     [Fact]
     public Task Damage_that_the_node_cannot_repair_stays_in_its_status_with_the_remedy() => VirtualTime.RunAsync(async () =>

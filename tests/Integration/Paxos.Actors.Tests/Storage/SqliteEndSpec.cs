@@ -15,8 +15,6 @@ public sealed class SqliteEndSpec
 
     [Theory]
     [InlineData(SpecJournal.Sqlite)]
-    [InlineData(OnSegments)]
-    [InlineData(Simulated.OnSqlJournal)]
     public Task A_node_that_has_lost_the_end_of_its_write_ahead_log_does_not_start(string journal) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(journal, nodes: 1);
@@ -43,6 +41,13 @@ public sealed class SqliteEndSpec
         await cluster.Start("a").ReadyAsync();
         Assert.Equal("blue", await cluster["a"].DecideAsync("color", "red"));
     });
+
+    [Theory]
+    [InlineData(OnSegments)]
+    [InlineData(Simulated.OnSqlJournal)]
+    [Trait("Tier", "ci")]
+    public Task A_node_that_has_lost_the_end_of_its_write_ahead_log_does_not_start_in_more_cases(string journal) =>
+        A_node_that_has_lost_the_end_of_its_write_ahead_log_does_not_start(journal);
 
     [Fact]
     public Task Evidence_that_is_stale_damaged_or_missing_stops_no_node() => VirtualTime.RunAsync(async () =>

@@ -29,8 +29,6 @@ public sealed class FailureReportTests
     }
 
     [Theory]
-    [InlineData(false, 24, 1)]
-    [InlineData(true, 0, 2)]
     [InlineData(true, 2, 4)]
     public async Task The_options_limit_the_runs(bool repeats, int maxShrinkRuns, int expected)
     {
@@ -44,6 +42,13 @@ public sealed class FailureReportTests
 
         Assert.Equal(HasChosenSeed ? Math.Min(expected, 2) : expected, runs);
     }
+
+    [Theory]
+    [InlineData(false, 24, 1)]
+    [InlineData(true, 0, 2)]
+    [Trait("Tier", "ci")]
+    public Task The_options_limit_the_runs_in_more_cases(bool repeats, int maxShrinkRuns, int expected) =>
+        The_options_limit_the_runs(repeats, maxShrinkRuns, expected);
 
     [Fact]
     public async Task Another_failure_is_not_taken_for_the_same()
