@@ -201,8 +201,9 @@ internal sealed class ReceptionistActor(
         gathered.Begin(calls, user);
         foreach (var call in calls.Items)
         {
-            // A late copy may be behind a repetition, whose idempotency key the log may have forgotten by now. The call's number shows
-            // the client's own repetitions. But a caller that gave up, such as a cancelled lock, repeats the key under a new number.
+            // A retry may have overtaken a late copy, and the log may have forgotten its idempotency key by now. A call's number detects
+            // only the client's own resends. The app's retry, or the withdrawal of a lock request, reuses the key under a new number.
+            // For a copy that arrives in time, the number is enough.
             if (isLate)
                 call.RepeatedWithinMs = calls.LateRepeatedWithinMs + (nowMs - calls.FreshUntilMs);
             else if (call.IsNumbered)
