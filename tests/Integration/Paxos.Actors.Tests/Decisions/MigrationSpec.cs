@@ -55,7 +55,8 @@ public sealed class MigrationSpec
     [Fact]
     public Task A_single_voter_does_not_vote_before_its_import_has_ended() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(Old, nodes: 1);
+        // The calls wait for the import. On the slow disk, it takes about 5 s with Akka.Persistence.Sql.
+        await using var cluster = await Simulated.StartAsync($"{Old}\npaxos.operation-timeout = 30s", nodes: 1);
         var names = await DecideHalfUnlearnedAsync(cluster);
         await UpgradeAsync(cluster, "a");
         cluster.DiskOf("a").Slow(TimeSpan.FromMilliseconds(100));
