@@ -93,6 +93,7 @@ public sealed class KeptStateSpec
     public Task The_state_is_kept_if_the_faulty_release_reaches_the_right_node(bool isBehind) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await StartAsync("paxos");
+        await FillUpToNextSnapshotAsync(cluster);
         await OutvoteAsync(cluster);
         await cluster.FillAsync("b", 3);
         await cluster.CrashAsync("a");
@@ -209,6 +210,18 @@ public sealed class KeptStateSpec
         await cluster.RollAsync(Faulty, "", "b", "c");
         await cluster.FillAsync("a");
         return cluster;
+    }
+
+    // The next command is then in no snapshot of node a, so a restart applies it again.
+    private static async Task FillUpToNextSnapshotAsync(SimulatedCluster cluster)
+    {
+        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(100));
+        var before = cluster.SnapshotsOfShop("a");
+        while (!cluster.SnapshotsOfShop("a").Except(before).Any())
+        {
+            await cluster.FillAsync("a", 1);
+            await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(100));
+        }
     }
 
     private static async Task<string> OutvoteAsync(SimulatedCluster cluster)
