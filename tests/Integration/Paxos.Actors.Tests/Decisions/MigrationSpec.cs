@@ -55,14 +55,18 @@ public sealed class MigrationSpec
     [Fact]
     public Task A_single_voter_does_not_vote_before_its_import_has_ended() => VirtualTime.RunAsync(async () =>
     {
-        // The calls wait for the import. On the slow disk, it takes about 5 s with Akka.Persistence.Sql.
-        await using var cluster = await Simulated.StartAsync($"{Old}\npaxos.operation-timeout = 30s", nodes: 1);
+        await using var cluster = await Simulated.StartAsync(Old, nodes: 1);
         var names = await DecideHalfUnlearnedAsync(cluster);
         await UpgradeAsync(cluster, "a");
         cluster.DiskOf("a").Slow(TimeSpan.FromMilliseconds(100));
         await cluster.UntilAsync(() => cluster["a"].DecisionBoard.HasStore, "the new epoch has begun");
         Assert.False(HasMigrated(cluster, "a"));
-        await cluster.AssertDecidedAsync("a", names);
+        var calls = cluster.AssertDecidedAsync("a", names);
+
+        // The slow disk lets the calls arrive during the import. If it stayed slow, the import could outlast their timeout.
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
+        cluster.DiskOf("a").Heal();
+        await calls;
     });
 
     [Fact]
