@@ -72,6 +72,7 @@ public sealed class ChangedSettingsSpec
         foreach (var node in cluster.Names)
             Assert.Equal("tea, cup", await cluster.ItemsAsync(node));
         Assert.NotEmpty(cluster.Lines("a", "uses paxos.log.session-timeout = 10s instead of 60s"));
+        await cluster.ReadyAsync();
         await cluster.AllAppliedAsync();
         Assert.Empty(cluster["d"].Status.Notices);
         // The app's Freeze may never have been tried.
