@@ -212,7 +212,7 @@ public sealed class KeptStateSpec
         return cluster;
     }
 
-    // The next command is then in no snapshot of node a, so a restart applies it again.
+    // Writes until node a has taken a new snapshot. The next command is not in that snapshot, so node a replays it after a restart.
     private static async Task FillUpToNextSnapshotAsync(SimulatedCluster cluster)
     {
         await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(100));

@@ -22,7 +22,7 @@ internal sealed class ProjectSources(string name, string assembly, OutputKind ki
         File.WriteAllBytes(Path.Combine(folder, assembly + ".dll"), PatchedSources.Emit(compilation, resources));
     }
 
-    // System.Linq.Async repeats the AsyncEnumerable of .NET. A real build uses that package's reference assembly, which hides the class.
+    // Leaves out System.Linq.Async.dll. Both it and .NET define the class AsyncEnumerable, so calls such as FirstAsync would be ambiguous.
     private static IEnumerable<MetadataReference> References(string assembly) => ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
         .Where(path => Path.GetFileName(path) != assembly + ".dll" && Path.GetFileName(path) != "System.Linq.Async.dll")
         .Select(path => MetadataReference.CreateFromFile(path));
