@@ -1,5 +1,6 @@
 // record.sh compiles this program with an earlier release. SERVICES is defined if the release has backups, leases, users and ZooKeeper,
-// TRANSACTIONS if it has log rules 6, and RULES9, RULES11 and RULES12 if it has those rules.
+// TRANSACTIONS if it has log rules 6, and RULES9, RULES11 and RULES12 if it has those rules. KEPT_STATES is defined if it
+// keeps a differing state aside, and has the file peer-stores.
 using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
@@ -51,6 +52,16 @@ switch (args)
 #if RULES12
     case ["old-copy", var folder]:
         await SampleOldCopy.RecordAsync(folder);
+        break;
+#endif
+
+#if KEPT_STATES
+    case ["peer-stores", var folder]:
+        await SamplePeerStores.RecordAsync(folder);
+        break;
+
+    case ["kept-state", var folder]:
+        await SampleKeptState.RecordAsync(folder);
         break;
 #endif
 

@@ -17,7 +17,7 @@ support=$PWD/tests/Support
 sources="$PWD/tests/System/Compatibility/Recorder.cs;$support/Ports/*.cs;$support/Programs/*.cs;$support/Paths/HoconPath.cs"
 sources+=";$support/Paths/Folders.cs"
 sources+=";$tests/Processes/NodeProcess.cs;$tests/Processes/Eventually.cs"
-shared=(ProgramSurface NodeSurface SampleApp SampleData) protocols=(paxos) journals=(journal sqlite-journal) symbols=
+shared=(ProgramSurface NodeSurface SampleApp SampleData) protocols=(paxos) journals=(journal sqlite-journal) clusters=() symbols=
 if [ -d "$release/src/Paxos.ZooKeeper" ]; then
   shared+=(AppSurface SampleServices SampleTree) protocols+=(raft) symbols=SERVICES
 fi
@@ -31,7 +31,10 @@ if grep -q DecisionsCanBeRetired "$release/src/Paxos.Protocol/Log/LogRules.cs" 2
   shared+=(SampleRules11) symbols+=';RULES11'
 fi
 if grep -q StoresHoldManyRanges "$release/src/Paxos.Protocol/Log/LogRules.cs" 2>/dev/null; then
-  shared+=(SampleOldCopy) journals+=(outside) symbols+=';RULES12'
+  shared+=(SampleOldCopy) journals+=(outside) clusters+=(old-copy) symbols+=';RULES12'
+fi
+if grep -q own-table "$release/src/Paxos.Actors/reference.conf"; then
+  shared+=(SamplePeerStores SampleKeptState) journals+=(own-table) clusters+=(peer-stores kept-state) symbols+=';KEPT_STATES'
 fi
 for name in "${shared[@]}"; do sources+=";$tests/Compatibility/$name.cs"; done
 
@@ -64,10 +67,13 @@ mkdir "$recorded" "$scratch/surface"
 [ $# -eq 2 ] || record surface "$scratch/surface" "$recorded"
 for protocol in "${protocols[@]}"; do
   for journal in "${journals[@]}"; do
+    # The choice of the table does not depend on the protocol.
+    [ "$protocol.$journal" != raft.own-table ] || continue
     settings="paxos { protocol = $protocol, journal-plugin = \"paxos.$journal\" }"
     # A journal that a connection string names has the file journal-ends.
-    [ "$journal" != outside ] || settings="paxos.protocol = $protocol
+    [[ $journal != outside && $journal != own-table ]] || settings="paxos.protocol = $protocol
       paxos.journal.connection-string = \"Data Source=$scratch/data/outside.db\""
+    [ "$journal" != own-table ] || settings+=$'\npaxos.journal.own-table = on'
     # One fixture has many small segments, and the other one has segments of the default size.
     [ "$protocol.$journal" != raft.segment-journal ] || settings+=$'\npaxos.segment-journal.segment-bytes = 4096'
     # Only a cluster that began with log rules below 10 has the file assumed-settings. The fixtures of Raft begin with the newest rules.
@@ -80,10 +86,11 @@ for protocol in "${protocols[@]}"; do
     rm -r "$scratch/data"
   done
 done
-if [[ $symbols = *RULES12* ]]; then
-  record old-copy "$scratch/copies"
-  tar -C "$scratch" --sort=name --owner=0 --group=0 --numeric-owner -czf "$recorded/old-copy.tgz" copies
-fi
+for cluster in "${clusters[@]}"; do
+  record "$cluster" "$scratch/copies"
+  tar -C "$scratch" --sort=name --owner=0 --group=0 --numeric-owner -czf "$recorded/$cluster.tgz" copies
+  rm -r "$scratch/copies"
+done
 
 target=tests/System/Compatibility/releases/$(basename "$release")
 rm -rf "$target"

@@ -1,12 +1,8 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using Paxos.Actors.Exceptions;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Storage;
 using Paxos.Coordination;
 using Paxos.Node.Tests.Processes;
-using Paxos.TestKit.Clusters;
 
 namespace Paxos.Node.Tests.Compatibility;
 
@@ -17,14 +13,22 @@ public sealed class StoredDataTests : IDisposable
 {
     private const string Later = "later";
     private const string Outside = "outside";
+    private const string OwnTable = "own-table";
 
     private static readonly string[] Stages = [SampleApp.InSnapshot, SampleApp.InJournal];
 
+    // Commit ec831aa was not a release, and the fixtures of e9e3bb9 have the formats of 38da1c0, except for one.
+    private static readonly string[] OnlyAtNight = ["ec831aa", "38da1c0"];
+
     private readonly TemporaryDirectory scratch = new();
 
-    public static TheoryData<string> Directories => Fixtures("*.tar.gz");
+    public static TheoryData<string> Directories => Fixtures("*.tar.gz", Releases.All.Except(OnlyAtNight));
 
-    public static TheoryData<string> Backups => Fixtures("*.backup");
+    public static TheoryData<string> NightlyDirectories => Fixtures("*.tar.gz", OnlyAtNight);
+
+    public static TheoryData<string> Backups => Fixtures("*.backup", Releases.All.Except(OnlyAtNight));
+
+    public static TheoryData<string> NightlyBackups => Fixtures("*.backup", OnlyAtNight);
 
     private string Data => scratch["data"];
 
@@ -34,11 +38,13 @@ public sealed class StoredDataTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Directories))]
+    // Only this release has left such a SQLite file without a write-ahead log.
+    [InlineData("38da1c0/paxos.outside.tar.gz")]
     public async Task A_data_directory_of_a_release_opens_whole_and_takes_writes(string fixture)
     {
         await ExtractAsync(fixture);
         // The offline commands do not read a SQLite file that a connection string names.
-        if (!fixture.Contains(Outside, StringComparison.Ordinal))
+        if (!File.Exists(OutsideFile))
         {
             var doctor = await CommandLineRun.Of("doctor", Data);
             Assert.True(doctor.ExitCode == 0, doctor.Output + doctor.Error);
@@ -46,10 +52,18 @@ public sealed class StoredDataTests : IDisposable
         await CheckAsync(fixture);
     }
 
-    [Fact]
-    public async Task The_journal_ends_of_a_release_reveal_a_lost_record()
+    [Theory]
+    [MemberData(nameof(NightlyDirectories))]
+    [Trait("Tier", "nightly")]
+    public Task A_data_directory_of_a_further_commit_opens_whole_too(string fixture) =>
+        A_data_directory_of_a_release_opens_whole_and_takes_writes(fixture);
+
+    [Theory]
+    [InlineData("38da1c0")]
+    [InlineData("e9e3bb9")]
+    public async Task The_journal_ends_of_a_release_reveal_a_lost_record(string release)
     {
-        await ExtractAsync($"38da1c0/paxos.{Outside}.tar.gz");
+        await ExtractAsync($"{release}/paxos.{Outside}.tar.gz");
         SqliteFiles.With(OutsideFile, connection => SqliteFiles.Ask(
             connection, "DELETE FROM journal WHERE ordering = (SELECT MAX(ordering) FROM journal WHERE persistence_id LIKE '%/acceptor')"));
 
@@ -60,28 +74,21 @@ public sealed class StoredDataTests : IDisposable
     }
 
     [Fact]
-    public async Task The_refusal_of_an_older_copy_by_a_release_lasts_until_the_newest_data_is_back()
+    public async Task The_file_own_table_of_a_release_leads_to_the_node_s_records()
     {
-        await ExtractAsync("38da1c0/old-copy.tgz");
-        await VirtualTime.RunAsync(async () =>
-        {
-            await using var cluster = SimulatedCluster.Create(nodes: 3);
-            foreach (var node in cluster.Names)
-                Folders.Copy(Path.Combine(scratch["copies"], node), cluster.DirectoryOf(node));
-            cluster.Start("c");
-            await cluster.UntilAsync(() => cluster["c"].Status.State == NodeState.Refused, "c is refused");
-            Assert.Contains("its journal still has only", cluster["c"].Status.Reason);
+        await ExtractAsync($"e9e3bb9/paxos.{OwnTable}.tar.gz");
+        var file = Path.Combine(Data, OwnTable);
+        var settings = $"paxos.protocol = paxos\n{SettingsOf(OwnTable)}";
+        Assert.True(File.Exists(file));
+        var rows = SqliteFiles.With(OutsideFile, connection => SqliteFiles.Ask(connection, "SELECT COUNT(*) FROM paxos_journal_a"));
+        Assert.NotEqual(0L, rows);
 
-            await cluster.StopAsync("c");
-            cluster.Wipe("c");
-            Folders.Copy(Path.Combine(scratch["copies"], SampleOldCopy.Newest), cluster.DirectoryOf("c"));
-            var mark = Path.Combine(cluster.DirectoryOf("c"), "old-copy");
-            File.Copy(Path.Combine(scratch["copies"], "c", "old-copy"), mark);
-            cluster.Start("b");
-            await cluster.Start("c").ReadyAsync();
-            Assert.Equal("blue", await cluster["c"].DecideAsync("color", "red"));
-            Assert.False(File.Exists(mark));
-        });
+        File.Move(file, scratch[OwnTable]);
+        var refused = await Assert.ThrowsAsync<NotAppliedException>(() => SampleApp.StartAsync(Data, settings, []));
+        Assert.Contains("has lost records of this node", refused.Message);
+
+        File.Move(scratch[OwnTable], file);
+        await CheckAsync($"e9e3bb9/paxos.{OwnTable}.tar.gz");
     }
 
     [Theory]
@@ -116,6 +123,12 @@ public sealed class StoredDataTests : IDisposable
         await CheckAsync(fixture);
     }
 
+    [Theory]
+    [MemberData(nameof(NightlyBackups))]
+    [Trait("Tier", "nightly")]
+    public Task A_backup_of_a_further_commit_is_restored_whole_too(string fixture) =>
+        A_backup_of_a_release_is_restored_whole_and_takes_writes(fixture);
+
     [Fact]
     public async Task The_assumed_settings_of_a_release_outlast_a_start_with_other_settings()
     {
@@ -146,7 +159,8 @@ public sealed class StoredDataTests : IDisposable
         Assert.Equal("written", await ProcessCluster.RunAsync(endpoint, "get", Later));
     }
 
-    private string SettingsOf(string journal) => journal == Outside
+    // The setting own-table stays off, because the file of that name decides for an existing node.
+    private string SettingsOf(string journal) => journal is Outside or OwnTable
         ? $"paxos.journal.connection-string = \"Data Source={HoconPath.Of(OutsideFile)}\""
         : $"paxos.journal-plugin = \"paxos.{journal}\"";
 
@@ -257,15 +271,11 @@ public sealed class StoredDataTests : IDisposable
         }
     }
 
-    private async Task ExtractAsync(string fixture)
-    {
-        await using var archive = new GZipStream(File.OpenRead(Path.Combine(Releases.Folder, fixture)), CompressionMode.Decompress);
-        await TarFile.ExtractToDirectoryAsync(archive, scratch.Path, overwriteFiles: false);
-    }
+    private Task ExtractAsync(string fixture) => Releases.ExtractAsync(fixture, scratch.Path);
 
-    private static TheoryData<string> Fixtures(string pattern) =>
+    private static TheoryData<string> Fixtures(string pattern, IEnumerable<string> releases) =>
     [
-        .. from release in Releases.All
+        .. from release in releases
            from file in Directory.GetFiles(Path.Combine(Releases.Folder, release), pattern)
            select $"{release}/{Path.GetFileName(file)}",
     ];

@@ -9,7 +9,10 @@ internal sealed record EarlierVersion(string Commit, int LogRules)
     /// <summary>The release that this build must stay compatible with.</summary>
     public static EarlierVersion Release => new(File.ReadAllText(Path.Combine(Gate, "release")).Trim(), LogRules: 12);
 
-    /// <summary>The last release whose store has format 2. Only nightly tests use this and the older releases.</summary>
+    /// <summary>Release 0.2.0, the last one without the file peer-stores. Only nightly tests use this and the older releases.</summary>
+    public static EarlierVersion WithoutPeerStores => new("38da1c04f3c19fbda164ee858ae2ba108eb6b9fb", LogRules: 12);
+
+    /// <summary>The last release whose store has format 2.</summary>
     public static EarlierVersion WithLogRules11 => new("982eab7752b30d7e37324d8b8e35346ebe6432c3", LogRules: 11);
 
     /// <summary>The last release whose log does not record its settings.</summary>

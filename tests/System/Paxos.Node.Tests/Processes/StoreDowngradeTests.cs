@@ -19,6 +19,10 @@ public sealed class StoreDowngradeTests
     [Trait("Tier", "nightly")]
     public Task The_release_with_store_format_2_and_this_version_take_turns_too() => TakeTurnsAsync(EarlierVersion.WithLogRules11);
 
+    [Fact]
+    [Trait("Tier", "nightly")]
+    public Task The_last_release_without_peer_stores_and_this_version_take_turns_too() => TakeTurnsAsync(EarlierVersion.WithoutPeerStores);
+
     private static async Task TakeTurnsAsync(EarlierVersion version)
     {
         var release = await version.BuildAsync();

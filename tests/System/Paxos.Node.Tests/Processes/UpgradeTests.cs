@@ -26,6 +26,11 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("Tier", "nightly")]
+    public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_from_release_0_2_node_by_node_and_back_and_again() =>
+        UpgradeAsync(EarlierVersion.WithoutPeerStores);
+
+    [Fact]
+    [Trait("Tier", "nightly")]
     public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_from_log_rules_11_node_by_node_and_back_and_again() =>
         UpgradeAsync(EarlierVersion.WithLogRules11);
 

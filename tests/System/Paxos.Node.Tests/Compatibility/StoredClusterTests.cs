@@ -1,0 +1,149 @@
+using Paxos.Actors.Monitoring;
+using Paxos.Actors.Offline;
+using Paxos.Actors.Platforms;
+using Paxos.Actors.Storage;
+using Paxos.Protocol;
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.Node.Tests.Compatibility;
+
+/// <summary>The files that an earlier release has written about an older copy or a differing state keep their meaning.</summary>
+[Trait("Tier", "ci")]
+[Trait("Gate", "compatibility")]
+public sealed class StoredClusterTests : IDisposable
+{
+    private readonly TemporaryDirectory scratch = new();
+
+    private string Copies => scratch["copies"];
+
+    public void Dispose() => scratch.Dispose();
+
+    [Theory]
+    [InlineData("38da1c0")]
+    [InlineData("e9e3bb9")]
+    public async Task The_refusal_of_an_older_copy_by_a_release_lasts_until_the_newest_data_is_back(string release)
+    {
+        await Releases.ExtractAsync($"{release}/old-copy.tgz", scratch.Path);
+        await VirtualTime.RunAsync(async () =>
+        {
+            await using var cluster = Load(Copies, SimulatedCluster.Create(nodes: 3));
+            cluster.Start("c");
+            await cluster.UntilAsync(() => cluster["c"].Status.State == NodeState.Refused, "c is refused");
+            Assert.Contains("its journal still has only", cluster["c"].Status.Reason);
+
+            await cluster.StopAsync("c");
+            cluster.Wipe("c");
+            Folders.Copy(Path.Combine(Copies, SampleOldCopy.Newest), cluster.DirectoryOf("c"));
+            var mark = Path.Combine(cluster.DirectoryOf("c"), "old-copy");
+            File.Copy(Path.Combine(Copies, "c", "old-copy"), mark);
+            cluster.Start("b");
+            await cluster.Start("c").ReadyAsync();
+            Assert.Equal("blue", await cluster["c"].DecideAsync("color", "red"));
+            Assert.False(File.Exists(mark));
+        });
+    }
+
+    [Fact]
+    public async Task The_peer_stores_of_a_release_reveal_an_older_copy_that_has_overtaken_its_newest_data()
+    {
+        await Releases.ExtractAsync("e9e3bb9/peer-stores.tgz", scratch.Path);
+        Assert.True(File.Exists(Path.Combine(Copies, "c", "peer-stores")));
+        await VirtualTime.RunAsync(async () =>
+        {
+            await using var cluster = Load(Copies, SimulatedCluster.Create(nodes: 3));
+            cluster.Start("a");
+            await cluster.Start("b").ReadyAsync();
+            // Once b has sent this many rows to a, the cursor of c proves nothing, and only the file does.
+            await SamplePeerStores.DecideAsync(cluster, "b", first: SamplePeerStores.All, count: 20);
+            var cursor = cluster["a"].DecisionBoard.Known!.State.Cursors.Single(each => each.Source.Id == new NodeId("b"));
+            Assert.True(cursor.Position > SamplePeerStores.All, "b has not overtaken its newest data.");
+
+            cluster.Start("c");
+            await cluster.UntilAsync(() => cluster["b"].Status.State == NodeState.Refused, "b is refused");
+
+            Assert.Contains($"up to row {SamplePeerStores.All}, but they end with row {SamplePeerStores.Kept}", cluster["b"].Status.Reason);
+        });
+    }
+
+    [Fact]
+    public async Task The_peer_stores_of_a_release_admit_the_newest_data()
+    {
+        await Releases.ExtractAsync("e9e3bb9/peer-stores.tgz", scratch.Path);
+        Assert.Equal((ulong)SamplePeerStores.All, new PeerStoresFile(Path.Combine(Copies, "c")).Of(new NodeId("b"))?.Position);
+        await VirtualTime.RunAsync(async () =>
+        {
+            await using var cluster = Load(Copies, SimulatedCluster.Create(nodes: 3));
+            cluster.Wipe("b");
+            Folders.Copy(Path.Combine(Copies, SamplePeerStores.Newest), cluster.DirectoryOf("b"));
+
+            await StartAllAsync(cluster);
+            await VirtualTime.DelayAsync(SamplePeerStores.Settling);
+
+            foreach (var node in cluster.Names)
+            {
+                Assert.True(cluster[node].Status.IsReady);
+                foreach (var name in Enumerable.Range(0, SamplePeerStores.All).Select(SamplePeerStores.Name))
+                    Assert.Equal(name, await cluster[node].DecideAsync(name, "other"));
+            }
+        });
+    }
+
+    [Theory]
+    [InlineData(SampleKeptState.Differs)]
+    [InlineData(SampleKeptState.Aside)]
+    public async Task The_outvoted_state_of_a_release_is_kept_aside_and_can_be_read(string stage)
+    {
+        await Releases.ExtractAsync("e9e3bb9/kept-state.tgz", scratch.Path);
+        var recorded = Assert.Single(StatesIn(Path.Combine(Copies, stage, "a")));
+        Assert.EndsWith($".snapshot.{stage}", recorded);
+        await VirtualTime.RunAsync(async () =>
+        {
+            await using var cluster = Load(
+                Path.Combine(Copies, stage), SimulatedCluster.Create(nodes: 3, SampleKeptState.Settings, SampleKeptState.Setup));
+
+            await StartAllAsync(cluster);
+            await SampleKeptState.AddAsync(cluster["a"], "later");
+
+            string[] expected = [.. SampleKeptState.MajorityItems, "later"];
+            foreach (var node in cluster.Names)
+                Assert.Equal(expected, await SampleKeptState.ItemsAsync(cluster[node]));
+            var kept = Assert.Single(StatesIn(cluster.DirectoryOf("a")));
+            Assert.EndsWith(".snapshot.aside", kept);
+            Assert.Contains(kept, Assert.Single(cluster["a"].Status.Notices));
+            Assert.Equal(SampleKeptState.OutvotedItems, await ReadKeptStateAsync(cluster, kept));
+        });
+    }
+
+    // These are the steps of "A state that was kept aside" in docs/operations/troubleshooting.md.
+    private async Task<string[]> ReadKeptStateAsync(SimulatedCluster cluster, string kept)
+    {
+        await cluster.StopAsync("a");
+        Folders.Copy(cluster.DirectoryOf("a"), scratch["copy"]);
+        var snapshots = Path.Combine(scratch["copy"], "snapshots");
+        Array.ForEach(Directory.GetFiles(snapshots, $"{SampleKeptState.Group}-*.snapshot"), File.Delete);
+        File.Move(Path.Combine(snapshots, Path.GetFileName(kept)), Path.Combine(snapshots, Path.GetFileNameWithoutExtension(kept)));
+
+        await using var check = SimulatedCluster.Create(nodes: 1, "paxos.cluster = check", SampleKeptState.Setup);
+        await ClusterRecovery.RunAsync(
+            scratch["copy"], check.DirectoryOf("a"), cluster: "check", isPartial: true, platform: Platform.Of(cluster.System("b")));
+        await check.Start("a").ReadyAsync();
+        return await SampleKeptState.ItemsAsync(check["a"]);
+    }
+
+    private static string[] StatesIn(string directory) =>
+        [.. Directory.GetFiles(Path.Combine(directory, "snapshots")).Where(file => Path.GetExtension(file) is ".differs" or ".aside")];
+
+    private static SimulatedCluster Load(string folder, SimulatedCluster cluster)
+    {
+        foreach (var node in cluster.Names)
+            Folders.Copy(Path.Combine(folder, node), cluster.DirectoryOf(node));
+        return cluster;
+    }
+
+    private static Task StartAllAsync(SimulatedCluster cluster)
+    {
+        foreach (var node in cluster.Names)
+            cluster.Start(node);
+        return cluster.ReadyAsync();
+    }
+}
