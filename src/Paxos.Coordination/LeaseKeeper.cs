@@ -178,7 +178,7 @@ internal sealed class LeaseKeeper
         // A query may be newer than the notifications that follow it. Each token is the index of its grant.
         var (revision, lastToken) = (0UL, (ulong?)null);
         var left = calls.Sessions.ClusterLeft();
-        await foreach (var @event in WatchTopicAsync(LeaseMachine.TopicOf(name), ct).ConfigureAwait(false))
+        await foreach (var @event in WatchTopicAsync(LeaseMachine.TopicOf(name), isInternal: false, ct).ConfigureAwait(false))
         {
             if (@event.Kind == TopicEventKind.Reset && left.IsCancellationRequested)
                 (revision, lastToken, left) = (0, null, calls.Sessions.ClusterLeft());
@@ -197,8 +197,8 @@ internal sealed class LeaseKeeper
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // Local, because a query or a renewal follows each reset.
-    private IAsyncEnumerable<TopicEvent> WatchTopicAsync(string topic, CancellationToken ct) =>
-        calls.WatchAsync(topic, isPrefix: false, after: null, ct, WatchMode.Local);
+    private IAsyncEnumerable<TopicEvent> WatchTopicAsync(string topic, bool isInternal, CancellationToken ct) =>
+        calls.WatchAsync(topic, isPrefix: false, after: null, ct, WatchMode.Local with { IsInternal = isInternal });
 
     // The request may have been applied, or may still be. Under its idempotency key, a repetition returns its ticket and adds no second one.
     // If the repetition is the first copy to be applied, it holds the lease until the release that follows.
@@ -334,7 +334,8 @@ internal sealed class LeaseKeeper
         _ = lease.Won.ContinueWith(_ => ending.Cancel(), TaskScheduler.Default);
         try
         {
-            await foreach (var @event in WatchTopicAsync(LeaseMachine.TopicOf(attempt), ending.Token).ConfigureAwait(false))
+            var events = WatchTopicAsync(LeaseMachine.TopicOf(attempt), isInternal: true, ending.Token);
+            await foreach (var @event in events.ConfigureAwait(false))
             {
                 var state = @event.Kind == TopicEventKind.Notification ? TicketState.Decode(@event.Notification)[0] : default;
                 if (state.IsValid)

@@ -7,10 +7,12 @@ namespace Paxos.Actors.Clients;
 /// <summary>The watches that clients have open at this node.</summary>
 internal sealed class OpenWatches(TimeProvider time, CallerCheck? check)
 {
+    // Applies to the watches of the apps, and separately to those that their library opens for keys and locks.
     private const int MaxWatches = 100_000;
 
     // Each call is checked for the key that it names. So it must not continue a watch of another key.
-    private readonly Dictionary<(ulong Caller, ulong Watch, string Key, User? User), OpenWatch> watches = [];
+    private readonly Dictionary<(ulong Caller, ulong Watch, string Key, User? User, bool IsInternal), OpenWatch> watches = [];
+    private int internalWatches;
 
     public void EndAll()
     {
@@ -21,7 +23,10 @@ internal sealed class OpenWatches(TimeProvider time, CallerCheck? check)
     public void EndIdle(TimeSpan idle)
     {
         foreach (var (key, _) in watches.Where(watch => watch.Value.TryEnd(idle)).ToList())
+        {
             watches.Remove(key);
+            internalWatches -= key.IsInternal ? 1 : 0;
+        }
     }
 
     /// <param name="begin">Begins the watch after the given index. Null: the watch begins with a reset.</param>
@@ -40,15 +45,18 @@ internal sealed class OpenWatches(TimeProvider time, CallerCheck? check)
 
     private OpenWatch WatchOf(ulong caller, User? user, Proto.WatchNext asked, Func<ulong?, IAsyncEnumerable<Proto.WatchEvent>> begin)
     {
-        if (watches.TryGetValue((caller, asked.Id, asked.Key, user), out var open))
+        var key = (caller, asked.Id, asked.Key, user, asked.IsInternal);
+        if (watches.TryGetValue(key, out var open))
             return open;
         if (asked.Page > 0)
             throw new WatchLostException();
-        if (watches.Count >= MaxWatches)
+        if ((asked.IsInternal ? internalWatches : watches.Count - internalWatches) >= MaxWatches)
         {
             throw new NotAppliedException(
                 NotAppliedReason.Overloaded, $"This node has reached its limit of {MaxWatches} watches. Watch at another node.");
         }
-        return watches[(caller, asked.Id, asked.Key, user)] = new OpenWatch(begin(asked.HasAfter ? asked.After : null), time);
+        open = watches[key] = new OpenWatch(begin(asked.HasAfter ? asked.After : null), time);
+        internalWatches += asked.IsInternal ? 1 : 0;
+        return open;
     }
 }

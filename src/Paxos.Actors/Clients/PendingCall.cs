@@ -6,7 +6,10 @@ namespace Paxos.Actors.Clients;
 
 /// <summary>A call of this app that has no reply yet. This object never leaves the process.</summary>
 /// <param name="mayRepeat">True if the call may run twice, so that it can be sent to another member.</param>
-/// <param name="isLimited">False: the limits of calls in progress do not apply. Otherwise an overload could end a session.</param>
+/// <param name="isLimited">
+/// False for the library's own calls, which stand outside the limits of calls in progress. Otherwise an overload could end a session, and
+/// many sessions could use up the app's calls.
+/// </param>
 internal sealed class PendingCall(Proto.Call call, bool mayRepeat, bool isLimited = true) : INoSerializationVerificationNeeded
 {
     private readonly TaskCompletionSource<Proto.Reply> done = new(TaskCreationOptions.RunContinuationsAsynchronously);

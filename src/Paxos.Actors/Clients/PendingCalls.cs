@@ -11,8 +11,11 @@ internal sealed class PendingCalls(ClientSettings settings)
     // The ids of the writes that may have a number, in order. The first one is pending.
     private readonly Queue<ulong> writes = new();
     private ulong lastId;
-    private long bytes;
     private int watches;
+
+    // The number and the size of the calls to which the limits apply. The others must not use up the app's calls.
+    private int limited;
+    private long bytes;
 
     public OverdueCalls Overdue { get; } = new(settings.PingInterval);
 
@@ -32,13 +35,14 @@ internal sealed class PendingCalls(ClientSettings settings)
     /// <summary>Returns false if too many calls are in progress.</summary>
     public bool TryAdd(PendingCall call, TimeSpan now)
     {
-        if (call.IsLimited && (byId.Count >= settings.MaxInFlight || bytes + call.Bytes > settings.MaxInFlightBytes))
+        if (call.IsLimited && (limited >= settings.MaxInFlight || bytes + call.Bytes > settings.MaxInFlightBytes))
             return false;
         call.Call.Id = ++lastId;
         if (call.WantsNumber)
             writes.Enqueue(lastId);
         byId.Add(lastId, call);
-        bytes += call.Bytes;
+        if (call.IsLimited)
+            (limited, bytes) = (limited + 1, bytes + call.Bytes);
         watches += call.IsWatch ? 1 : 0;
         deadlines.Enqueue((now + settings.OperationTimeout, lastId));
         Overdue.Add(call, now);
@@ -51,7 +55,8 @@ internal sealed class PendingCalls(ClientSettings settings)
         byId.Remove(call.Call.Id);
         while (writes.TryPeek(out var oldest) && !byId.ContainsKey(oldest))
             writes.Dequeue();
-        bytes -= call.Bytes;
+        if (call.IsLimited)
+            (limited, bytes) = (limited - 1, bytes - call.Bytes);
         watches -= call.IsWatch ? 1 : 0;
         Overdue.Remove(call);
         return call;

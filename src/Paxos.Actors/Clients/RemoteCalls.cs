@@ -34,7 +34,7 @@ internal sealed class RemoteRegisters(ClientCalls client) : IRegisterCalls
 
     public IAsyncEnumerable<RegisterEvent> WatchAsync(
         string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct) =>
-        watches.WatchAsync(next => new Proto.Call { Watch = next }, keyOrPrefix, isPrefix, after, mode.IsLocal, ct)
+        watches.WatchAsync(next => new Proto.Call { Watch = next }, keyOrPrefix, isPrefix, after, mode, ct)
             .ConvertAsync(WatchFormat.ToRegisterEvent, ct);
 }
 
@@ -58,7 +58,7 @@ internal sealed class RemoteMachine(ClientCalls client, string name) : IMachineC
 
     public IAsyncEnumerable<TopicEvent> WatchAsync(
         string topicOrPrefix, bool isPrefix, ulong? after, CancellationToken ct, WatchMode mode = default) =>
-        watches.WatchAsync(CallFor, topicOrPrefix, isPrefix, after, mode.IsLocal, ct)
+        watches.WatchAsync(CallFor, topicOrPrefix, isPrefix, after, mode, ct)
             .ConvertAsync(WatchFormat.ToTopicEvent, ct);
 
     public SessionContext Sessions => client.Sessions;

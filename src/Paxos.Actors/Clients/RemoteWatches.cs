@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Log;
 using Paxos.Actors.Platforms;
 using Proto = Paxos.Actors.Wire.Proto;
 
@@ -18,7 +19,7 @@ internal sealed class RemoteWatches(ClientCalls client)
         string keyOrPrefix,
         bool isPrefix,
         ulong? after,
-        bool isLocal,
+        WatchMode mode,
         [EnumeratorCancellation] CancellationToken ct)
     {
         var position = new WatchPosition(after, isPrefix);
@@ -30,10 +31,10 @@ internal sealed class RemoteWatches(ClientCalls client)
             if (bound.Sessions.ClusterLeft().IsCancellationRequested)
                 (bound, position) = (client.InThisCluster(), new WatchPosition(null, isPrefix));
             var next = new Proto.WatchNext { Id = (ulong)platform.Random.NextInt64(), Key = keyOrPrefix };
-            (next.IsPrefix, next.IsLocal) = (isPrefix, isLocal);
+            (next.IsPrefix, next.IsLocal, next.IsInternal) = (isPrefix, mode.IsLocal, mode.IsInternal);
             if (position.Reopen() is { } from)
                 (next.HasAfter, next.After) = (true, from);
-            while (await NextAsync(bound, ask(next), since, ct).ConfigureAwait(false) is { } page)
+            while (await NextAsync(bound, ask(next), mode, since, ct).ConfigureAwait(false) is { } page)
             {
                 var isBehind = false;
                 foreach (var @event in page.Items)
@@ -57,11 +58,12 @@ internal sealed class RemoteWatches(ClientCalls client)
 
     /// <returns>Null: the watch begins again, at this member or at another one.</returns>
     /// <param name="since">When a series of refusals with <see cref="NotAppliedReason.NotMember"/> began, or null.</param>
-    private async Task<Proto.WatchPage?> NextAsync(ClientCalls bound, Proto.Call next, StrongBox<long?> since, CancellationToken ct)
+    private async Task<Proto.WatchPage?> NextAsync(
+        ClientCalls bound, Proto.Call next, WatchMode mode, StrongBox<long?> since, CancellationToken ct)
     {
         try
         {
-            var page = (await bound.CallAsync(next, mayRepeat: false, ct).ConfigureAwait(false)).Events;
+            var page = (await bound.CallAsync(next, mayRepeat: false, ct, isLimited: !mode.IsInternal).ConfigureAwait(false)).Events;
             since.Value = null;
             return page;
         }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 
 namespace Paxos.Coordination.Messaging;
@@ -66,8 +67,10 @@ internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession sessio
     {
         while (!lost.IsCancellationRequested)
         {
-            var deletion = store.WatchAsync(key, isPrefix: false, ct: Lost)
-                .FirstAsync(change => change is { Kind: not RegisterEventKind.Progress, Value: null }, Lost).AsTask();
+            var changes = store is ReplicatedRegisters replicated
+                ? replicated.WatchAsync(key, isPrefix: false, after: null, new WatchMode { IsInternal = true }, Lost)
+                : store.WatchAsync(key, isPrefix: false, ct: Lost);
+            var deletion = changes.FirstAsync(change => change is { Kind: not RegisterEventKind.Progress, Value: null }, Lost).AsTask();
             await ((Task)deletion).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (deletion.IsCompletedSuccessfully)
                 lost.Cancel();

@@ -18,6 +18,9 @@ internal readonly record struct WatchMode
     /// <summary>True: a reset has the node's own state, and needs no quorum.</summary>
     public bool IsLocal { get; init; }
 
+    /// <summary>True: the library has opened the watch for itself, so it does not count towards the limits of the app.</summary>
+    public bool IsInternal { get; init; }
+
     /// <summary>
     /// For a caller that can go to another node: the watch waits this long for a quorum, and not at all for a node that starts. Null: it
     /// waits as long as waiting can help.
