@@ -1,7 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
-using Akka.Event;
 using Paxos.Actors;
-using Paxos.Actors.Exceptions;
 using Paxos.Actors.Messaging;
 using Paxos.Remoting;
 
@@ -23,63 +22,36 @@ public sealed class CoordinationGateway
 }
 
 /// <remarks>Invariant: a grant says that it is held only while this instance of the actor keeps its request.</remarks>
-internal sealed class CoordinationGatewayActor(IPaxos paxos) : UntypedActor, IDrainable
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, and holds may use it after the actor has stopped.")]
+internal sealed class CoordinationGatewayActor(IPaxos paxos) : GatewayActor(paxos, DefaultMaxWaiting)
 {
-    private readonly Dictionary<IActorRef, List<Hold>> holds = [];
-    private readonly ILoggingAdapter log = Context.GetLogger();
-    private IActorRef? calls;
+    // After an outage, all keys must be written again. If they did so at once, they would use up the app's calls.
+    private const int MaxKeysCreatedAtOnce = 32;
 
-    protected override void OnReceive(object message)
+    private readonly SemaphoreSlim keyCreations = new(MaxKeysCreatedAtOnce);
+
+    protected override void OnRequest(GatewayRequest request)
     {
-        switch (message)
+        switch (request)
         {
-            case HoldRequest request when ProblemOf(request) is { } problem:
-                Reply(request, new RequestFailed(request, new ArgumentException(problem)));
+            case HoldRequest asked when ProblemOf(asked) is { } problem:
+                Refuse(asked, problem);
                 break;
-            case HoldRequest request:
-                Reply(request, new HoldRequested(request.Name));
-                Begin(request);
+            case HoldRequest asked:
+                Reply(asked, new HoldRequested(asked.Name));
+                Gateway.Of(asked.Holder).Ask(new Hold(asked, Gateway, keyCreations));
                 break;
-            case Release { Holder: null } release:
-                Reply(release, new RequestFailed(release, new ArgumentException("The holder is null.")));
+            case Release { Holder: null }:
+                Refuse(request, "The holder is null.");
                 break;
             case Release release:
-                Remove(release.Holder, hold => hold.Request.Name == release.Name).ForEach(hold => hold.Release());
+                Gateway.Find(release.Holder)?.Named<Hold>(release.Name).ForEach(hold => hold.Release(Sender));
                 Reply(release, new Released(release.Name));
                 break;
-            case Terminated terminated:
-                Remove(terminated.ActorRef, _ => true).ForEach(hold => hold.Release());
-                break;
-            case Hold.Report { Hold.HasEnded: true }:
-                break;
-            case Hold.Acquired(var hold, var held):
-                hold.OnGranted(held);
-                break;
-            case Hold.Lost(var hold):
-                hold.OnLost();
-                break;
-            case Hold.Failed(var hold, var cause):
-                Remove(hold.Request.Holder, hold.Equals);
-                hold.Fail(cause);
-                break;
-            case Drain drain when calls is null:
-                drain.Done.TrySetResult();
-                break;
-            case GatewayRequest or Drain:
-                calls ??= Context.ActorOf(LocalProps.Create(() => new GatewayActor(paxos, GatewayActor.DefaultMaxWaiting, Self)), "calls");
-                calls.Forward(message);
-                break;
             default:
-                Unhandled(message);
+                base.OnRequest(request);
                 break;
         }
-    }
-
-    // Akka also calls this before a restart.
-    protected override void PostStop()
-    {
-        foreach (var hold in holds.Values.SelectMany(ofHolder => ofHolder))
-            hold.Fail(new NotAppliedException(NotAppliedReason.NoQuorum, "The gateway has stopped."));
     }
 
     private static string? ProblemOf(HoldRequest request) => request switch
@@ -89,31 +61,4 @@ internal sealed class CoordinationGatewayActor(IPaxos paxos) : UntypedActor, IDr
         _ => "The holder must be an actor of this process, such as Self. The sender of an Ask "
             + "is a temporary actor that stops after the first reply, so it cannot be a holder.",
     };
-
-    private void Reply(GatewayRequest request, GatewayReply reply) => Sender.Tell(reply with { Request = request.Request });
-
-    private void Begin(HoldRequest request)
-    {
-        holds.TryAdd(Context.Watch(request.Holder), []);
-        var ofHolder = holds[request.Holder];
-        if (ofHolder.Find(each => each.Request.Name == request.Name && each.Request.Kind == request.Kind) is { } earlier)
-        {
-            earlier.Repeat(request);
-            return;
-        }
-        var hold = new Hold(paxos, request, Self, log);
-        ofHolder.Add(hold);
-        hold.Start();
-    }
-
-    private List<Hold> Remove(IActorRef holder, Predicate<Hold> matches)
-    {
-        if (!holds.TryGetValue(holder, out var ofHolder))
-            return [];
-        var removed = ofHolder.FindAll(matches);
-        ofHolder.RemoveAll(matches);
-        if (ofHolder.Count == 0)
-            holds.Remove(Context.Unwatch(holder));
-        return removed;
-    }
 }

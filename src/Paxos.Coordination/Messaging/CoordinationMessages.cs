@@ -66,6 +66,10 @@ public sealed record PutEphemeral<T>(string Name, T Value, IActorRef Holder, obj
 }
 
 /// <summary>Ends the holder's requests with this name: it releases a lock, resigns from an election, and deletes a key.</summary>
+/// <remarks>
+/// The release takes effect when the holder's earlier calls to this gateway have ended or are revoked, but at the latest after
+/// <see cref="LockOptions.Timeout"/>. The same holds if the holder stops.
+/// </remarks>
 public sealed record Release(string Name, IActorRef Holder, object? Request = null) : GatewayRequest(Request);
 
 /// <summary>Subscribes to <see cref="CurrentLeader"/>. An <see cref="Unsubscribe"/> with the election's name ends that.</summary>

@@ -9,6 +9,7 @@ namespace Paxos.Coordination.Tests;
 public sealed class CoordinationGatewaySpec
 {
     private const string Name = "job";
+    private const int LastWrites = 50;
 
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(1), AfterOutage = TimeSpan.FromSeconds(40);
 
@@ -45,7 +46,7 @@ public sealed class CoordinationGatewaySpec
     [InlineData("key")]
     public Task A_restarted_holder_keeps_its_grant_and_a_stopped_one_releases_it(string kind) => RunAsync("a", async app =>
     {
-        var holder = app.System.ActorOf(Props.Create(() => new Holder(app.Gateway, kind, app.Probe.Ref)));
+        var holder = app.System.ActorOf(Props.Create(() => new Holder(app.Gateway, kind, app.Probe.Ref, 0)));
         var first = await app.Probe.ExpectMsgAsync<Granted>();
 
         holder.Tell("fail");
@@ -78,7 +79,7 @@ public sealed class CoordinationGatewaySpec
     // In real time, because a simulated node lacks the shutdown phases of remoting.conf.
     [Fact]
     [Trait("Tier", "ci")]
-    public async Task An_orderly_stop_releases_what_the_actors_hold()
+    public async Task An_orderly_stop_releases_what_the_actors_hold_after_their_last_writes()
     {
         var (port, patience) = (FreePorts.Take(1)[0], TimeSpan.FromSeconds(60));
         using var directory = new TemporaryDirectory();
@@ -93,14 +94,24 @@ public sealed class CoordinationGatewaySpec
             var (gateway, inbox) = (app.ActorOf(CoordinationGateway.Props(PaxosClient.For(app))), Inbox.Create(app));
             foreach (var kind in (string[])["election", "key"])
             {
-                app.ActorOf(Props.Create(() => new Holder(gateway, kind, inbox.Receiver)));
+                app.ActorOf(Props.Create(() => new Holder(gateway, kind, inbox.Receiver, LastWrites)));
                 Assert.IsType<Granted>(await inbox.ReceiveAsync(patience));
             }
+            var resigned = paxos.Election(Name).ObserveAsync().FirstAsync(leader => leader is null).AsTask();
+            var deleted = paxos.Register<string>(Name).WatchAsync().FirstAsync(change => change.Value is null).AsTask();
+            var seen = Task.WhenAll(ReadAfterAsync(resigned, "last/election"), ReadAfterAsync(deleted, "last/key"));
 
             await app.Terminate();
 
             Assert.Null(await paxos.Election(Name).GetLeaderAsync());
             Assert.Null(await paxos.Registers.ReadAsync(Name));
+            Assert.All(await seen.WaitAsync(patience), value => Assert.Equal(LastWrites, value));
+
+            async Task<int?> ReadAfterAsync(Task release, string key)
+            {
+                await release;
+                return (await paxos.Register<int>(key).ReadAsync())?.Value;
+            }
         }
         finally
         {
@@ -116,7 +127,7 @@ public sealed class CoordinationGatewaySpec
         app.Gateway.Tell(new SubscribeLeader(Name, follower.Ref), ActorRefs.Nobody);
         await follower.ExpectMsgAsync(new CurrentLeader(Name, new("b", leader.Token)));
         Assert.Equal(app.Gateway, follower.LastSender);
-        var quitter = app.System.ActorOf(Props.Create(() => new Holder(app.Gateway, "election", app.Probe.Ref)));
+        var quitter = app.System.ActorOf(Props.Create(() => new Holder(app.Gateway, "election", app.Probe.Ref, 0)));
         await VirtualTime.DelayAsync(Soon);
         app.Gateway.Tell(new Campaign(Name, "next", app.Probe.Ref, Request: 7), ActorRefs.Nobody);
         app.System.Stop(quitter);
@@ -213,13 +224,6 @@ public sealed class CoordinationGatewaySpec
         Assert.False(grant.IsHeld);
     });
 
-    private static HoldRequest RequestOf(string kind, IActorRef holder) => kind switch
-    {
-        "lock" => new AcquireLock(Name, holder),
-        "election" => new Campaign(Name, "me", holder),
-        _ => new PutEphemeral<string>(Name, "me", holder),
-    };
-
     private static Task RunAsync(string caller, Func<App, Task> spec) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();
@@ -232,7 +236,7 @@ public sealed class CoordinationGatewaySpec
     {
         public async Task<Granted> HoldAsync(string kind)
         {
-            Probe.Send(Gateway, RequestOf(kind, Probe.Ref));
+            Probe.Send(Gateway, GatewayApp.RequestOf(kind, Probe.Ref));
             await Probe.ExpectMsgAsync(new HoldRequested(Name));
             return await Probe.ExpectMsgAsync<Granted>();
         }
@@ -245,9 +249,15 @@ public sealed class CoordinationGatewaySpec
         };
     }
 
-    private sealed class Holder(IActorRef gateway, string kind, IActorRef probe) : UntypedActor
+    private sealed class Holder(IActorRef gateway, string kind, IActorRef probe, int lastWrites) : UntypedActor
     {
-        protected override void PreStart() => gateway.Tell(RequestOf(kind, Self));
+        protected override void PreStart() => gateway.Tell(GatewayApp.RequestOf(kind, Self));
+
+        protected override void PostStop()
+        {
+            for (var value = 1; value <= lastWrites; value++)
+                gateway.Tell(new Put<int>($"last/{kind}", value));
+        }
 
         protected override void OnReceive(object message)
         {

@@ -20,6 +20,9 @@ public abstract record GatewayCall(object? Request) : GatewayRequest(Request)
     /// <summary>Empty: the command is for the registers.</summary>
     internal virtual string MachineName => "";
 
+    /// <summary>The fencing tokens that the call's writes carry.</summary>
+    internal virtual IEnumerable<ulong> FencingTokens => [];
+
     /// <summary>Returns the log of the command. Null: the app has passed an implementation of its own.</summary>
     internal virtual IRevocable? LogOf(IPaxos paxos) => (paxos.Registers as ReplicatedRegisters)?.Calls;
 
@@ -31,8 +34,12 @@ public abstract record GatewayCall(object? Request) : GatewayRequest(Request)
 
 /// <summary>
 /// A request for events. The sender gets <see cref="Subscribed"/>. The subscriber gets events until it stops or is unsubscribed, or until a
-/// <see cref="RequestFailed"/> tells it that the subscription has ended. An equal subscription replaces an earlier one.
+/// <see cref="RequestFailed"/> tells it that the subscription has ended.
 /// </summary>
+/// <remarks>
+/// A subscription replaces an earlier one of its subscriber that differs at most in <c>After</c>, the codec and <see cref="AutoResume"/>.
+/// So an actor may subscribe in <c>PreStart</c>, which runs again after each restart.
+/// </remarks>
 public abstract record GatewaySubscription(IActorRef Subscriber, object? Request) : GatewayRequest(Request)
 {
     /// <summary>
@@ -42,6 +49,9 @@ public abstract record GatewaySubscription(IActorRef Subscriber, object? Request
     public bool AutoResume { get; init; }
 
     internal abstract (string? Machine, string Key) Target { get; }
+
+    /// <summary>The subscription without the options that may differ if the subscriber asks for the same events again.</summary>
+    internal virtual GatewaySubscription Identity => FromReset() with { AutoResume = false };
 
     /// <summary>Returns the same subscription, but one that begins with a reset.</summary>
     internal virtual GatewaySubscription FromReset() => this;

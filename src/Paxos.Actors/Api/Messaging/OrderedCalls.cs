@@ -33,11 +33,8 @@ internal sealed class OrderedCalls(IPaxos paxos)
     public async Task<GatewayReply> RunAsync(GatewayCall call, IActorRef sender)
     {
         // A local read may miss any earlier write, and must work without a quorum.
-        foreach (var earlier in call.IsLocal ? [] : GivenUpBy(sender))
-        {
-            await RevokeAsync(earlier).ConfigureAwait(false);
-            End(sender, earlier);
-        }
+        if (!call.IsLocal)
+            await RevokeGivenUpAsync(sender).ConfigureAwait(false);
         if (call.IsRead || call.LogOf(paxos) is not { } log)
             return await call.RunAsync(paxos, default).ConfigureAwait(false);
         for (var attempts = 0; attempts < MaxAttempts; attempts++)
@@ -46,6 +43,17 @@ internal sealed class OrderedCalls(IPaxos paxos)
                 return reply;
         }
         throw new NotAppliedException(NotAppliedReason.Overloaded, "Calls of other senders keep timing out. Try again later.");
+    }
+
+    /// <summary>Revokes the sender's commands that have got no answer.</summary>
+    /// <exception cref="NotAppliedException">The cluster has not confirmed the revocation.</exception>
+    public async Task RevokeGivenUpAsync(IActorRef sender)
+    {
+        foreach (var earlier in GivenUpBy(sender))
+        {
+            await RevokeAsync(earlier).ConfigureAwait(false);
+            End(sender, earlier);
+        }
     }
 
     // Returns null if the command was refused because its generation is revoked.

@@ -21,9 +21,8 @@ internal static class Outages
         _ => failure is OutcomeUnknownException or SessionExpiredException,
     };
 
-    /// <summary>Logs the first failure of an outage, of which the actor is not told.</summary>
-    public static void Warn(ILoggingAdapter log, string what, Exception failure) =>
-        log.Warning("{0}", UntrustedText.Printable($"{what} {failure.Message}", MaxLoggedCharacters));
+    /// <summary>Logs a problem of which the actor is not told. The text may contain keys and names of the app.</summary>
+    public static void Warn(ILoggingAdapter log, string text) => log.Warning("{0}", UntrustedText.Printable(text, MaxLoggedCharacters));
 
     public static Task PauseAsync(IPaxos paxos, CancellationToken ct) =>
         Task.Delay(RetryAfter, IHasContext.PlatformOf(paxos.Registers).Time, ct);

@@ -31,6 +31,8 @@ public record Put<T>(string Key, T Value, object? Request = null) : GatewayCall(
     /// <inheritdoc cref="Get{T}.Codec"/>
     public ICodec<T>? Codec { get; init; }
 
+    internal override IEnumerable<ulong> FencingTokens => Options.FencingToken is { } token ? [token] : [];
+
     private protected virtual Condition Condition => Options.Condition;
 
     internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options)
@@ -51,6 +53,8 @@ public sealed record CompareAndSet<T>(string Key, ulong Version, T Value, object
 public sealed record Delete(string Key, object? Request = null) : GatewayCall(Request)
 {
     public RegisterOptions Options { get; init; }
+
+    internal override IEnumerable<ulong> FencingTokens => Options.FencingToken is { } token ? [token] : [];
 
     internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options) =>
         await RegistersOf(paxos, options).RemoveAsync(Key, Options).ConfigureAwait(false) switch
@@ -75,6 +79,10 @@ public sealed record Transact(RegisterTransaction Transaction, object? Request =
 {
     public string? IdempotencyKey { get; init; }
 
+    // The gateway's actor reads this before the call is checked, so it must not throw.
+    internal override IEnumerable<ulong> FencingTokens =>
+        (Transaction?.Then ?? []).Concat(Transaction?.Else ?? []).Select(step => step?.Command.Fence ?? 0);
+
     internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options) =>
         new Transacted(await RegistersOf(paxos, options).TransactAsync(Transaction, IdempotencyKey).ConfigureAwait(false));
 }
@@ -95,6 +103,8 @@ public sealed record Subscribe<T>(string Key, IActorRef Subscriber, object? Requ
     public Consistency Consistency { get; init; }
 
     internal override (string? Machine, string Key) Target => (null, Key);
+
+    internal override GatewaySubscription Identity => this with { After = null, Codec = null, AutoResume = false };
 
     internal override GatewaySubscription FromReset() => this with { After = null };
 

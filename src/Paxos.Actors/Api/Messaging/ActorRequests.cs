@@ -1,0 +1,179 @@
+using Akka.Actor;
+using Paxos.Actors.Exceptions;
+
+namespace Paxos.Actors.Messaging;
+
+/// <summary>Owns what one actor has asked of one gateway: its calls, its subscriptions and its holds.</summary>
+/// <remarks>
+/// <para>The calls run in order. A subscription or a hold (a <see cref="StandingRequest"/>) begins at once, and delays no call.</para>
+/// <para>Invariant: the actor has at most one standing request for each thing, however often it restarts and asks again.</para>
+/// <para>Invariant: a hold is given up only after <see cref="CallsEndedAsync"/>, or after the hold's timeout.</para>
+/// </remarks>
+internal sealed class ActorRequests(IActorRef actor, GatewayContext gateway, ICanWatch watcher)
+{
+    // Only the first call runs, because the log may reorder calls that are in flight together.
+    private readonly Queue<QueuedCall> calls = [];
+
+    // By name. A request that has just ended stays for a moment, because a repetition must inherit its pace.
+    private readonly Dictionary<string, List<StandingRequest>> standing = new(StringComparer.Ordinal);
+
+    private QueuedCall? lastCall;
+    private RepeatPace? suspectedSubscription;
+    private bool hasWarned;
+
+    /// <summary>True if the actor keeps failing at the first value of a subscription, and has just got that value again.</summary>
+    public bool HasJustFailed => suspectedSubscription is { WouldBeFailing: true };
+
+    public void Call(GatewayCall call)
+    {
+        if (calls.Count >= gateway.MaxWaiting)
+        {
+            var message = $"{gateway.MaxWaiting} calls of this sender are unanswered. Try again later.";
+            gateway.Tell(actor, call, new RequestFailed(call, new NotAppliedException(NotAppliedReason.Overloaded, message)));
+            return;
+        }
+        calls.Enqueue(lastCall = new QueuedCall(call));
+        gateway.UnansweredCalls++;
+        gateway.Fenced.Add(call, actor);
+        if (calls.Count == 1)
+            _ = RunAsync(call);
+    }
+
+    /// <summary>Completes when the calls that the actor has made so far have their replies. It does not wait for later calls.</summary>
+    public Task CallsEndedAsync() =>
+        lastCall is null ? Task.CompletedTask : (lastCall.Ended ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+
+    /// <summary>Begins a standing request, or lets it replace the earlier request for the same thing.</summary>
+    public void Ask(StandingRequest asked)
+    {
+        if (standing.Count == 0)
+            watcher.Watch(actor);
+        standing.TryAdd(asked.Name, []);
+        var ofName = standing[asked.Name];
+        var earlier = ofName.Find(asked.IsSameAs);
+        if (earlier is not null)
+        {
+            OnRepeat(earlier);
+            if (!earlier.HasEnded)
+            {
+                earlier.Repeat(asked);
+                return;
+            }
+            ofName.Remove(earlier);
+        }
+        ofName.Add(asked);
+        asked.Begin(this, earlier?.Pace ?? new RepeatPace(gateway.Time));
+    }
+
+    public void Unsubscribe(string? machine, string key)
+    {
+        foreach (var subscription in Named<Subscription>(key).Where(each => each.Target == (machine, key)))
+        {
+            subscription.End();
+            // An actor that unsubscribes in PostStop does so at each restart.
+            ForgetSoon(subscription);
+        }
+    }
+
+    /// <summary>Returns a copy of the list of requests with this name and type.</summary>
+    public List<T> Named<T>(string? name)
+        where T : StandingRequest => [.. standing.GetValueOrDefault(name ?? "")?.OfType<T>() ?? []];
+
+    /// <summary>Forgets a request that has ended, unless the actor repeats it right away.</summary>
+    public void ForgetSoon(StandingRequest request) => gateway.After(RepeatPace.ReactionTime, () => Forget(request));
+
+    public void Forget(StandingRequest request)
+    {
+        if (!standing.TryGetValue(request.Name, out var ofName) || !ofName.Remove(request))
+            return;
+        if (ofName.Count == 0)
+            standing.Remove(request.Name);
+        if (standing.Count == 0)
+            watcher.Unwatch(actor);
+        LeaveIfIdle();
+    }
+
+    /// <summary>Ends the standing requests of an actor that has stopped. Its calls still run.</summary>
+    public void OnStopped()
+    {
+        foreach (var request in standing.Values.SelectMany(ofName => ofName))
+            request.End();
+        standing.Clear();
+        LeaveIfIdle();
+    }
+
+    public void OnGatewayStopped()
+    {
+        var stopped = new NotAppliedException(NotAppliedReason.NoQuorum, "The gateway has stopped.");
+        if (calls.Count > 0)
+            Answer(new RequestFailed(calls.Peek().Call, new OutcomeUnknownException("The gateway stopped during the call.")));
+        while (calls.TryPeek(out var waiting))
+            Answer(new RequestFailed(waiting.Call, stopped));
+        foreach (var request in standing.Values.SelectMany(ofName => ofName).Where(request => !request.HasEnded))
+            request.Fail(stopped);
+    }
+
+    private async Task RunAsync(GatewayCall call)
+    {
+        GatewayReply reply;
+        try
+        {
+            reply = await gateway.Calls.RunAsync(call, actor).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            reply = new RequestFailed(call, e);
+        }
+        gateway.Post(() => OnCallEnded(reply));
+    }
+
+    private void OnCallEnded(GatewayReply reply)
+    {
+        Answer(reply);
+        if (calls.TryPeek(out var next))
+            _ = RunAsync(next.Call);
+        else
+            LeaveIfIdle();
+    }
+
+    private void Answer(GatewayReply reply)
+    {
+        var first = calls.Dequeue();
+        if (first == lastCall)
+            lastCall = null;
+        gateway.UnansweredCalls--;
+        if (reply is not RequestFailed { Cause: OutcomeUnknownException })
+            gateway.Fenced.Remove(first.Call, actor);
+        gateway.Tell(actor, first.Call, reply);
+        first.Ended?.SetResult();
+    }
+
+    private void OnRepeat(StandingRequest request)
+    {
+        request.Pace.OnRepeat();
+        if (request is Subscription { Pace.IsSuspected: true })
+            suspectedSubscription = request.Pace;
+        if (!request.Pace.IsFailing || hasWarned)
+            return;
+        hasWarned = true;
+        Outages.Warn(
+            gateway.Log,
+            $"The actor {actor.Path} keeps repeating its request for '{request.Name}' right after the answer, so it probably fails and "
+            + "restarts each time. Its answers are delayed, and a lock or a leadership that it keeps asking for passes to the next "
+            + "candidate. Look for the actor's exception in this log.");
+    }
+
+    private void LeaveIfIdle()
+    {
+        if (calls.Count == 0 && standing.Count == 0)
+            gateway.Forget(actor);
+    }
+
+    private sealed class QueuedCall(GatewayCall call)
+    {
+        public GatewayCall Call => call;
+
+        /// <summary>Null unless a release waits for this call.</summary>
+        public TaskCompletionSource? Ended { get; set; }
+    }
+}
