@@ -6,15 +6,17 @@ using Paxos.Coordination.Messaging;
 
 namespace Paxos.Hosting;
 
-/// <summary>Puts both gateways into the <see cref="ActorRegistry"/>. As an extension, it does so before anything asks for them.</summary>
+/// <summary>Puts the gateway into the <see cref="ActorRegistry"/>. As an extension, it does so before anything asks for it.</summary>
 internal sealed class RegisteredGateway : IExtension
 {
-    // System actors, because the app may have actors of these names.
+    // One actor serves under both keys, so that a release waits for the holder's writes whichever key the app has used for them.
+    // It is a system actor, because the app may have an actor of this name.
     private RegisteredGateway(ExtendedActorSystem system)
     {
         var (registry, paxos) = (ActorRegistry.For(system), PaxosOf(system)!);
-        registry.Register<PaxosGateway>(system.SystemActorOf(PaxosGateway.Props(paxos), "paxos-gateway"));
-        registry.Register<CoordinationGateway>(system.SystemActorOf(CoordinationGateway.Props(paxos), "paxos-coordination"));
+        var gateway = system.SystemActorOf(CoordinationGateway.Props(paxos), "paxos-gateway");
+        registry.Register<PaxosGateway>(gateway);
+        registry.Register<CoordinationGateway>(gateway);
     }
 
     /// <summary>Returns what the app calls. Null: the system has no Paxos.</summary>
