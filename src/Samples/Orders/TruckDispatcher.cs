@@ -51,11 +51,13 @@ internal sealed class TruckDispatcher(PaxosExtension paxos, IRegister<Truck> las
         log.LogInformation("Copy {Node} sends the trucks.", self);
         while (true)
         {
-            var next = new Truck(((await last.ReadAsync(leading.Token))?.Value.Number ?? 0) + 1, self);
+            var previous = await last.ReadAsync(leading.Token);
+            var next = new Truck((previous?.Value.Number ?? 0) + 1, self);
             await warehouse.SendTruckAsync(next.Number, leading.Token);
-            // The truck has left, so this write is not canceled. If the process was paused meanwhile and another copy has taken over, the
-            // fencing token keeps this write from overwriting a newer number.
-            await last.PutAsync(next, new() { FencingToken = leadership.Token }, CancellationToken.None);
+            // The truck has left, so this write is not canceled. The fencing token refuses it if a later dispatcher has written. The
+            // version refuses it if a former dispatcher has written since the read, and the next round then continues from that number.
+            var ifUnchanged = new RegisterOptions { Condition = new(previous?.Version ?? 0), FencingToken = leadership.Token };
+            await last.PutAsync(next, ifUnchanged, CancellationToken.None);
             await Task.Delay(Interval, leading.Token);
         }
     }

@@ -31,7 +31,7 @@ public sealed class TruckSpec
     // No test in real time finds this bug, because it needs a pause of 15 s between a read and a write.
     [Fact]
     [Trait("Tier", "ci")]
-    public async Task Without_the_fencing_token_it_falls()
+    public async Task Without_the_fencing_token_and_the_version_it_falls()
     {
         var failed = await Assert.ThrowsAsync<SpecFailedException>(() => VirtualTime.RunAsync(Seeds, () => ExploreAsync(isFenced: false)));
         Assert.Matches("(?s)The number has fallen.*PAXOS_SEED=.*Pause of", failed.Message);
@@ -66,8 +66,9 @@ public sealed class TruckSpec
 
         public async Task<Versioned<Truck>?> PutAsync(Truck value, RegisterOptions options, CancellationToken ct)
         {
-            var written = await real.PutAsync(value, isFenced ? options : options with { FencingToken = null }, ct);
-            numbers.Add(written!.Version, value.Number);
+            var written = await real.PutAsync(value, isFenced ? options : default, ct);
+            if (written is not null)
+                numbers.Add(written.Version, value.Number);
             return written;
         }
 
