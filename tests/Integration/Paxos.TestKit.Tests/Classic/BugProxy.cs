@@ -1,6 +1,8 @@
 using Akka.Actor;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Messaging;
 using Paxos.Coordination.Messaging;
+using Paxos.TestKit.Clusters;
 
 namespace Paxos.TestKit.Tests.Classic;
 
@@ -30,24 +32,35 @@ internal sealed class PlanHistory
     public ulong Newest { get; set; }
 
     public List<ConfirmedPlan> Confirmed { get; } = [];
+
+    public List<NotAppliedReason> Refusals { get; } = [];
+
+    /// <summary>The writes that an instance of the assigner began during its previous write, or right after that one failed.</summary>
+    public int HastyWrites { get; set; }
 }
 
 /// <summary>Sits between an assigner and its gateway. It records the writes, and alters messages as if the assigner had a bug.</summary>
 internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory history) : UntypedActor
 {
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(900);
+
     // As in the gateway, only the first write is in progress.
     private readonly Queue<Put<string[]>> writes = [];
     private IActorRef assigner = ActorRefs.Nobody;
     private Granted? grant;
     private (string[] Plan, ulong? Token, PutSuccess Reply)? stored;
     private ulong newestBefore;
+    private bool hasPassedReset;
+
+    // The last write of the assigner's current instance, and the earliest time for its next one.
+    private (Put<string[]>? Put, TimeSpan NextAt) last;
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
             case Paxos.Coordination.Messaging.Campaign campaign:
-                assigner = campaign.Holder;
+                (assigner, last, hasPassedReset) = (campaign.Holder, default, false);
                 gateway.Tell(campaign with { Holder = Self });
                 break;
             case Subscribe<string> subscribe:
@@ -58,13 +71,21 @@ internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory h
                 history.Newest = Math.Max(history.Newest, plan.Version);
                 break;
             case Changed<string> changed when bug == AssignerBug.IgnoredReset:
-                assigner.Tell(changed with { IsReset = false });
+                // The assigner begins with its first reset.
+                assigner.Tell(changed with { IsReset = changed.IsReset && !hasPassedReset });
+                hasPassedReset |= changed.IsReset;
+                break;
+            case GrantLost when bug == AssignerBug.IgnoredLoss:
+            case Changed<string[]> or RequestFailed { Original: Subscribe<string[]> }:
                 break;
             case Granted granted:
                 grant = granted;
                 assigner.Tell(bug == AssignerBug.IgnoredLoss ? new Granted(granted.Name, granted.Token) : granted);
                 break;
             case Put<string[]> put:
+                if (VirtualTime.Elapsed < last.NextAt)
+                    history.HastyWrites++;
+                last = (put, TimeSpan.MaxValue);
                 writes.Enqueue(put);
                 if (writes.Count == 1)
                     Send(put);
@@ -83,7 +104,7 @@ internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory h
         newestBefore = history.Newest;
         var skipsWrites = bug is AssignerBug.UnknownTakenForFailure or AssignerBug.NoneButSkipsWrites;
         if (skipsWrites && stored is var (plan, token, reply) && token == put.Options.FencingToken && plan.SequenceEqual(put.Value))
-            Self.Tell(reply);
+            Self.Tell(reply with { Request = put.Request });
         else
             gateway.Tell(bug == AssignerBug.IgnoredLoss ? put with { Options = default } : put);
     }
@@ -98,6 +119,10 @@ internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory h
         }
         if (answer is RequestFailed { MayHaveBeenApplied: true } && bug != AssignerBug.UnknownTakenForFailure)
             stored = null;
+        if (answer is RequestFailed { Cause: NotAppliedException refusal })
+            history.Refusals.Add(refusal.Reason);
+        if (ReferenceEquals(put, last.Put))
+            last.NextAt = VirtualTime.Elapsed + (answer is RequestFailed ? MinPause : TimeSpan.Zero);
         assigner.Tell(answer);
         if (writes.TryPeek(out var next))
             Send(next);

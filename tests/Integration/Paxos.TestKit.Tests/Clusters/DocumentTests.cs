@@ -25,6 +25,12 @@ public sealed class DocumentTests
     }
 
     [Fact]
+    public void The_page_on_actors_shows_the_partitions_app_as_it_stands() => Assert.Contains(
+        $"```csharp\n{Code("../Classic/Partitions.cs")}```",
+        File.ReadAllText(Path.Combine(Repository.Root, "docs", "guide", "actors.md")),
+        StringComparison.Ordinal);
+
+    [Fact]
     public void The_README_of_the_package_shows_the_first_spec() => Assert.Contains(
         $"```csharp\n{Code("LostPromisesSpec.cs")}```",
         File.ReadAllText(Path.Combine(Repository.Root, "src", "Paxos.TestKit", "README.md")),
