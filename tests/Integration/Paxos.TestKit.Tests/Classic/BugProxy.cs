@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Messaging;
+using Paxos.Coordination;
 using Paxos.Coordination.Messaging;
 using Paxos.TestKit.Clusters;
 
@@ -44,6 +45,9 @@ internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory h
 {
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(900);
 
+    // A skipped write needs several writes of one leader. With the default timeout, takeovers fill most of a run.
+    private static readonly LockOptions ShortLeadership = new() { Timeout = TimeSpan.FromSeconds(3) };
+
     // As in the gateway, only the first write is in progress.
     private readonly Queue<Put<string[]>> writes = [];
     private IActorRef assigner = ActorRefs.Nobody;
@@ -55,13 +59,15 @@ internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory h
     // The last write of the assigner's current instance, and the earliest time for its next one.
     private (Put<string[]>? Put, TimeSpan NextAt) last;
 
+    private bool SkipsWrites => bug is AssignerBug.UnknownTakenForFailure or AssignerBug.NoneButSkipsWrites;
+
     protected override void OnReceive(object message)
     {
         switch (message)
         {
             case Paxos.Coordination.Messaging.Campaign campaign:
                 (assigner, last, hasPassedReset) = (campaign.Holder, default, false);
-                gateway.Tell(campaign with { Holder = Self });
+                gateway.Tell(campaign with { Holder = Self, Options = SkipsWrites ? ShortLeadership : campaign.Options });
                 break;
             case Subscribe<string> subscribe:
                 gateway.Tell(subscribe with { Subscriber = Self });
@@ -102,8 +108,7 @@ internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory h
     private void Send(Put<string[]> put)
     {
         newestBefore = history.Newest;
-        var skipsWrites = bug is AssignerBug.UnknownTakenForFailure or AssignerBug.NoneButSkipsWrites;
-        if (skipsWrites && stored is var (plan, token, reply) && token == put.Options.FencingToken && plan.SequenceEqual(put.Value))
+        if (SkipsWrites && stored is var (plan, token, reply) && token == put.Options.FencingToken && plan.SequenceEqual(put.Value))
             Self.Tell(reply with { Request = put.Request });
         else
             gateway.Tell(bug == AssignerBug.IgnoredLoss ? put with { Options = default } : put);

@@ -81,18 +81,17 @@ public sealed class PartitionsSpec(ITestOutputHelper output)
         Assert.All(rates, rate => Assert.InRange(rate.Value, Seeds / 4, Seeds));
     }
 
-    // The last bug shows only if the plan changes back during the assigner's pause, so it needs a longer run.
     [Theory]
     [Trait("Tier", "nightly")]
-    [InlineData(AssignerBug.IgnoredReset, "does not share", 45)]
-    [InlineData(AssignerBug.IgnoredLoss, "has overwritten", 45)]
-    [InlineData(AssignerBug.UnknownTakenForFailure, "believes", 90)]
-    public async Task A_quarter_of_the_seeds_find_the_bug(AssignerBug bug, string symptom, int seconds)
+    [InlineData(AssignerBug.IgnoredReset, "does not share")]
+    [InlineData(AssignerBug.IgnoredLoss, "has overwritten")]
+    [InlineData(AssignerBug.UnknownTakenForFailure, "believes")]
+    public async Task A_quarter_of_the_seeds_find_the_bug(AssignerBug bug, string symptom)
     {
         var found = 0;
         for (var seed = 1; seed <= Seeds; seed++)
         {
-            if (await Record.ExceptionAsync(() => RunAsync(seed, bug, seconds)) is { } failure)
+            if (await Record.ExceptionAsync(() => RunAsync(seed, bug)) is { } failure)
             {
                 Assert.Contains(symptom, failure.Message.Split('\n')[0], StringComparison.Ordinal);
                 found++;
