@@ -51,6 +51,26 @@ public sealed class PartitionsSpec(ITestOutputHelper output)
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
+    public Task The_actors_do_not_restart_in_a_tight_loop_on_a_failed_node() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1);
+        await cluster.StopAsync("a");
+        // The node fails, because it cannot delete this as a file when it opens the log.
+        Directory.CreateDirectory(Path.Combine(cluster.DirectoryOf("a"), "snapshots", "default.incoming"));
+        cluster.Start("a");
+        var (system, incidents) = (cluster.System("a"), new Incidents());
+        var gateway = system.ActorOf(CoordinationGateway.Props(cluster["a"]));
+        incidents.Supervise(system, Props.Create<Assigner>(gateway, "a"), "assigner");
+        incidents.Supervise(system, Props.Create<Worker>(gateway, "a", TextWriter.Null), "worker");
+
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(60));
+
+        Assert.Equal(["assigner", "worker"], incidents.Restarts.Select(restart => restart.Actor).Distinct().Order());
+        Assert.InRange(incidents.Restarts.Count, 10, 200);
+    });
+
+    [Fact]
     [Trait("Tier", "nightly")]
     public async Task The_correct_app_passes_all_seeds_with_overload_and_a_full_quota()
     {
