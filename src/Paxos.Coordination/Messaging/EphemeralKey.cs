@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Paxos.Actors.Exceptions;
 using Paxos.Actors.Log;
 using Paxos.Actors.Registers;
 
@@ -9,6 +10,7 @@ namespace Paxos.Coordination.Messaging;
 internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession session, string key, byte[] value) : IHeldLock
 {
     private static readonly TimeSpan WatchAgainAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WriteAgainAfter = TimeSpan.FromMilliseconds(100);
 
     private readonly CancellationTokenSource lost = CancellationTokenSource.CreateLinkedTokenSource(session.Ended);
     private Task lastChange = Task.CompletedTask;
@@ -53,12 +55,29 @@ internal sealed class EphemeralKey(IRegisterStore store, IRegisterSession sessio
         {
             (var before, value) = (value, encode(store));
             if (!before.AsSpan().SequenceEqual(value))
-                await WriteAsync(Lost).ConfigureAwait(false);
+                await WriteChangeAsync().ConfigureAwait(false);
         }
         // The write may still arrive after a later one, so its session must end. The next session reports a value that is invalid.
         catch (Exception)
         {
             lost.Cancel();
+        }
+    }
+
+    // A write that is refused as overloaded cannot arrive later, so the key may stay.
+    private async Task WriteChangeAsync()
+    {
+        while (true)
+        {
+            try
+            {
+                await WriteAsync(Lost).ConfigureAwait(false);
+                return;
+            }
+            catch (NotAppliedException e) when (e.Reason == NotAppliedReason.Overloaded)
+            {
+                await Task.Delay(WriteAgainAfter, IHasContext.PlatformOf(store).Time, Lost).ConfigureAwait(false);
+            }
         }
     }
 

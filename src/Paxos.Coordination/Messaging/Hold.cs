@@ -2,13 +2,14 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Messaging;
+using Paxos.Actors.Registers;
 
 namespace Paxos.Coordination.Messaging;
 
 /// <summary>Pursues one <see cref="HoldRequest"/>: it acquires, waits for the loss, and acquires again until it is ended.</summary>
 /// <remarks>
 /// <para>The asynchronous methods run outside the gateway's actor, and post their results to it.</para>
-/// <para>Invariant: a grant is given back only when the calls that were made under it cannot be applied any more.</para>
+/// <para>Invariant: a grant is given back only when the calls made under it cannot be applied any more, or after its timeout.</para>
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The source of the token holds nothing that must be released.")]
 internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreSlim keyCreations) : StandingRequest
@@ -22,34 +23,43 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
 
     // The last grant of which the holder has been told.
     private Grant? grant;
+    private StandingRequest? lastRepetition;
+    private IActorRef? releaser;
 
     public override string Name => request.Name;
 
     private bool IsKey => request.Kind == typeof(EphemeralKey);
 
+    private bool IsShuttingDown => (gateway.Paxos.Registers as IHasContext)?.Context?.Holdings.Ending.IsCancellationRequested == true;
+
     public override bool IsSameAs(StandingRequest other) => other is Hold { request: var its } && its.Kind == request.Kind;
 
     public override void Repeat(StandingRequest again)
     {
-        request = ((Hold)again).request;
+        (request, lastRepetition) = (((Hold)again).request, again);
         if (grant is not { IsCurrent: true } current)
             return;
         request.Update(current.Held);
-        if (!IsKey && (Pace.IsFailing || Owner.HasJustFailed))
+        // One answer serves all repetitions of a pause.
+        gateway.After(Pace.Pause, () =>
         {
-            // The holder cannot do its work, so another candidate gets its turn.
-            OnLost();
-            current.Withdrawn.Cancel();
+            if (ReferenceEquals(again, lastRepetition))
+                TellGranted(current);
+        });
+    }
+
+    public override void MakeWay()
+    {
+        if (IsKey || grant is not { IsCurrent: true })
             return;
-        }
-        current.IsOwed = true;
-        gateway.After(Pace.Pause, () => TellIfOwed(current));
+        OnLost();
+        grant.Withdrawn.Cancel();
     }
 
     /// <param name="sender">The sender of the <see cref="Messaging.Release"/>, whose earlier calls must not be overtaken either.</param>
     public void Release(IActorRef sender)
     {
-        lastCalls.TrySetResult(SettleAsync(sender));
+        releaser = sender;
         End();
         Owner.Forget(this);
     }
@@ -57,7 +67,7 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
     public override void End()
     {
         base.End();
-        lastCalls.TrySetResult(SettleAsync(request.Holder));
+        lastCalls.TrySetResult(EarlierCallsEndedAsync());
         released.Cancel();
         ended.Cancel();
     }
@@ -65,29 +75,31 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
     public override void Fail(Exception cause)
     {
         base.Fail(cause);
-        lastCalls.TrySetResult(SettleAsync(request.Holder));
+        lastCalls.TrySetResult(EarlierCallsEndedAsync());
         ended.Cancel();
         OnLost();
         TellHolder(new RequestFailed(request, cause));
     }
 
-    protected override void Start() => gateway.After(Pace.Pause, () => _ = RunAsync());
+    // A key that has been lost comes back at once, even if its holder keeps failing.
+    protected override void Start() => gateway.After(IsKey && grant is not null ? TimeSpan.Zero : Pace.Pause, () => _ = RunAsync());
 
     private void OnGranted(Grant acquired)
     {
         if (HasEnded)
             return;
+        // A key that was lost has not waited for the calls of its grant, so they stay noted.
+        if (grant is not { CallsEnded: null })
+            gateway.Indirect.Open(request.Holder, acquired.Held.Token);
         grant = acquired;
-        gateway.Fenced.Open(acquired.Held.Token);
         request.Update(acquired.Held);
-        TellIfOwed(acquired);
+        TellGranted(acquired);
     }
 
-    private void TellIfOwed(Grant told)
+    private void TellGranted(Grant told)
     {
-        if (HasEnded || !told.IsCurrent || !told.IsOwed)
+        if (HasEnded || !told.IsCurrent)
             return;
-        told.IsOwed = false;
         Pace.OnAnswer();
         TellHolder(new Granted(Name, told.Held.Token) { Check = () => !HasEnded && told.IsCurrent && told.Held.IsHeld });
     }
@@ -103,21 +115,23 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
     private void TellHolder(GatewayReply news) => gateway.Tell(request.Holder, request, news);
 
     // The first call for a grant fixes which calls count as earlier ones.
-    private Task SettleAsync(IActorRef releaser) => grant is null
-        ? Task.CompletedTask
-        : grant.Settled ??= AwaitCallsAsync([request.Holder, releaser, .. gateway.Fenced.Close(grant.Held.Token)], grant);
+    private Task EarlierCallsEndedAsync() => grant is null ? Task.CompletedTask : grant.CallsEnded ??= AwaitCallsAsync(grant);
 
-    private async Task AwaitCallsAsync(IActorRef[] senders, Grant ending)
+    private async Task AwaitCallsAsync(Grant ending)
     {
-        // A grant that is lost anyway protects nothing any more.
-        if (await gateway.SettleAsync(senders, ending.Options.Timeout).ConfigureAwait(false) || !ending.Held.IsHeld)
+        var holder = request.Holder;
+        IActorRef[] senders = [holder, releaser ?? holder, .. gateway.Indirect.Close(holder, ending.Held.Token)];
+        var haveEnded = await gateway.AwaitCallsAsync(senders, ending.Options.Timeout).ConfigureAwait(false);
+        // If the grant has expired meanwhile, its release changes nothing, and needs no warning.
+        if (haveEnded || !ending.Held.IsHeld)
             return;
         Outages.Warn(
             gateway.Log,
-            $"'{Name}' is released, although calls of its holder {request.Holder.Path} have not ended within its timeout. They may be "
+            $"'{Name}' is released, although calls of its holder {holder.Path} have not ended within its timeout. They may be "
             + "applied while the next holder works.");
     }
 
+    // Runs until one grant has ended, and then begins again.
     private async Task RunAsync()
     {
         var hasWarned = false;
@@ -125,9 +139,9 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
         {
             try
             {
-                var pause = await HoldUntilLostAsync().ConfigureAwait(false);
-                hasWarned = false;
-                await Task.Delay(pause, gateway.Time, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await HoldUntilLostAsync().ConfigureAwait(false);
+                gateway.Post(Start);
+                return;
             }
             catch (Exception e) when (Outages.MayPass(gateway.Paxos, e))
             {
@@ -147,26 +161,24 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
         }
     }
 
-    // Returns the pause before the next attempt.
-    private async Task<TimeSpan> HoldUntilLostAsync()
+    private async Task HoldUntilLostAsync()
     {
         var acquired = await AcquireAsync().ConfigureAwait(false);
         await using var release = acquired.Held.ConfigureAwait(false);
         gateway.Post(() => OnGranted(acquired));
         await AwaitEndAsync(acquired).ConfigureAwait(false);
+        // A key that is merely lost must be written again without a delay.
+        if (IsKey && !HasEnded && !IsShuttingDown)
+            return;
         if (!IsKey)
             await AwaitMarginAsync(acquired).ConfigureAwait(false);
 
         // The holder's last calls may still be in the gateway's mailbox, so this question must queue behind them.
-        var (earlierCalls, pause) = (new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously), TimeSpan.Zero);
-        gateway.Post(() =>
-        {
-            pause = IsKey ? TimeSpan.Zero : Pace.Pause;
-            earlierCalls.SetResult(SettleAsync(request.Holder));
-        });
-        var settled = await Task.WhenAny(lastCalls.Task, earlierCalls.Task).Unwrap().ConfigureAwait(false);
-        await settled.ConfigureAwait(false);
-        return pause;
+        // A gateway that stops does not answer it, but sets lastCalls.
+        var earlierCalls = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
+        gateway.Post(() => earlierCalls.SetResult(EarlierCallsEndedAsync()));
+        var answer = await Task.WhenAny(lastCalls.Task, earlierCalls.Task).ConfigureAwait(false);
+        await answer.Unwrap().ConfigureAwait(false);
     }
 
     private async Task<Grant> AcquireAsync()
@@ -225,10 +237,7 @@ internal sealed class Hold(HoldRequest first, GatewayContext gateway, SemaphoreS
         /// <summary>False once the holder has been sent <see cref="GrantLost"/>. Any thread may read it.</summary>
         public bool IsCurrent { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = true;
 
-        /// <summary>True if the holder has asked, and has not been sent <see cref="Granted"/> since.</summary>
-        public bool IsOwed { get; set; } = true;
-
         /// <summary>Completes when the earlier calls have ended. Null: the grant is not being given back.</summary>
-        public Task? Settled { get; set; }
+        public Task? CallsEnded { get; set; }
     }
 }

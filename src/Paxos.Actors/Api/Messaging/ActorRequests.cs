@@ -7,22 +7,23 @@ namespace Paxos.Actors.Messaging;
 /// <remarks>
 /// <para>The calls run in order. A subscription or a hold (a <see cref="StandingRequest"/>) begins at once, and delays no call.</para>
 /// <para>Invariant: the actor has at most one standing request for each thing, however often it restarts and asks again.</para>
-/// <para>Invariant: a hold is given up only after <see cref="CallsEndedAsync"/>, or after the hold's timeout.</para>
+/// <para>A hold that ends waits for the actor's earlier calls (<see cref="CallsEndedAsync"/>), for at most its own timeout.</para>
 /// </remarks>
 internal sealed class ActorRequests(IActorRef actor, GatewayContext gateway, ICanWatch watcher)
 {
     // Only the first call runs, because the log may reorder calls that are in flight together.
     private readonly Queue<QueuedCall> calls = [];
 
-    // By name. A request that has just ended stays for a moment, because a repetition must inherit its pace.
+    // By name. A request that has just failed stays for a moment, because a repetition must inherit its pace.
     private readonly Dictionary<string, List<StandingRequest>> standing = new(StringComparer.Ordinal);
 
     private QueuedCall? lastCall;
-    private RepeatPace? suspectedSubscription;
-    private bool hasWarned;
 
-    /// <summary>True if the actor keeps failing at the first value of a subscription, and has just got that value again.</summary>
-    public bool HasJustFailed => suspectedSubscription is { WouldBeFailing: true };
+    // When a repetition has last shown that the actor keeps failing, or null.
+    private long? failedAt;
+
+    // True while the other repetitions of that restart may still arrive.
+    private bool IsRestarting => failedAt is { } at && gateway.Time.GetElapsedTime(at) < RepeatPace.ReactionTime;
 
     public void Call(GatewayCall call)
     {
@@ -32,9 +33,8 @@ internal sealed class ActorRequests(IActorRef actor, GatewayContext gateway, ICa
             gateway.Tell(actor, call, new RequestFailed(call, new NotAppliedException(NotAppliedReason.Overloaded, message)));
             return;
         }
-        calls.Enqueue(lastCall = new QueuedCall(call));
+        calls.Enqueue(lastCall = new QueuedCall(call, gateway.Indirect.Add(call, actor)));
         gateway.UnansweredCalls++;
-        gateway.Fenced.Add(call, actor);
         if (calls.Count == 1)
             _ = RunAsync(call);
     }
@@ -70,8 +70,7 @@ internal sealed class ActorRequests(IActorRef actor, GatewayContext gateway, ICa
         foreach (var subscription in Named<Subscription>(key).Where(each => each.Target == (machine, key)))
         {
             subscription.End();
-            // An actor that unsubscribes in PostStop does so at each restart.
-            ForgetSoon(subscription);
+            Forget(subscription);
         }
     }
 
@@ -79,7 +78,7 @@ internal sealed class ActorRequests(IActorRef actor, GatewayContext gateway, ICa
     public List<T> Named<T>(string? name)
         where T : StandingRequest => [.. standing.GetValueOrDefault(name ?? "")?.OfType<T>() ?? []];
 
-    /// <summary>Forgets a request that has ended, unless the actor repeats it right away.</summary>
+    /// <summary>Forgets a request that has failed, unless the actor repeats it right away.</summary>
     public void ForgetSoon(StandingRequest request) => gateway.After(RepeatPace.ReactionTime, () => Forget(request));
 
     public void Forget(StandingRequest request)
@@ -143,25 +142,34 @@ internal sealed class ActorRequests(IActorRef actor, GatewayContext gateway, ICa
             lastCall = null;
         gateway.UnansweredCalls--;
         if (reply is not RequestFailed { Cause: OutcomeUnknownException })
-            gateway.Fenced.Remove(first.Call, actor);
+            IndirectCalls.Remove(first.Marks, actor);
         gateway.Tell(actor, first.Call, reply);
         first.Ended?.SetResult();
     }
 
+    // An actor that fails at one answer cannot do any of its work. So it makes way with each request that its restart repeats.
     private void OnRepeat(StandingRequest request)
     {
         request.Pace.OnRepeat();
-        if (request is Subscription { Pace.IsSuspected: true })
-            suspectedSubscription = request.Pace;
-        if (!request.Pace.IsFailing || hasWarned)
-            return;
-        hasWarned = true;
-        Outages.Warn(
-            gateway.Log,
-            $"The actor {actor.Path} keeps repeating its request for '{request.Name}' right after the answer, so it probably fails and "
-            + "restarts each time. Its answers are delayed, and a lock or a leadership that it keeps asking for passes to the next "
-            + "candidate. Look for the actor's exception in this log.");
+        if (IsRestarting)
+        {
+            request.MakeWay();
+        }
+        else if (request.Pace.HasJustFailed)
+        {
+            if (failedAt is null)
+                WarnOfFailures(request.Name);
+            failedAt = gateway.Time.GetTimestamp();
+            foreach (var repeated in standing.Values.SelectMany(ofName => ofName).Where(each => each.Pace.IsJustRepeated))
+                repeated.MakeWay();
+        }
     }
+
+    private void WarnOfFailures(string name) => Outages.Warn(
+        gateway.Log,
+        $"The actor {actor.Path} keeps repeating its request for '{name}' right after the answer, so it probably fails and restarts each "
+        + "time. Its answers are delayed, and a lock or a leadership that it keeps asking for passes to the next candidate. Look for the "
+        + "actor's exception in this log.");
 
     private void LeaveIfIdle()
     {
@@ -169,9 +177,11 @@ internal sealed class ActorRequests(IActorRef actor, GatewayContext gateway, ICa
             gateway.Forget(actor);
     }
 
-    private sealed class QueuedCall(GatewayCall call)
+    private sealed class QueuedCall(GatewayCall call, IndirectCalls.MarkUse[] marks)
     {
         public GatewayCall Call => call;
+
+        public IndirectCalls.MarkUse[] Marks => marks;
 
         /// <summary>Null unless a release waits for this call.</summary>
         public TaskCompletionSource? Ended { get; set; }

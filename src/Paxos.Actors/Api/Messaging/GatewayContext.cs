@@ -22,7 +22,7 @@ internal sealed class GatewayContext(IPaxos paxos, IActorContext context, int ma
 
     public OrderedCalls Calls { get; } = new(paxos);
 
-    public FencedCalls Fenced { get; } = new();
+    public IndirectCalls Indirect { get; } = new();
 
     /// <summary>The number of unanswered calls of all senders.</summary>
     public int UnansweredCalls { get; set; }
@@ -52,11 +52,11 @@ internal sealed class GatewayContext(IPaxos paxos, IActorContext context, int ma
 
     /// <summary>Completes when the calls that these actors have made so far have ended or are revoked.</summary>
     /// <returns>False if that has not happened within the time limit.</returns>
-    public async Task<bool> SettleAsync(IEnumerable<IActorRef> senders, TimeSpan within)
+    public async Task<bool> AwaitCallsAsync(IEnumerable<IActorRef> senders, TimeSpan within)
     {
         using var limit = new CancellationTokenSource(within, Time);
         var ct = limit.Token;
-        var all = Task.WhenAll([.. senders.Distinct().Select(sender => SettleAsync(sender, ct))]).MayBeAbandoned();
+        var all = Task.WhenAll([.. senders.Distinct().Select(sender => AwaitCallsOfAsync(sender, ct))]).MayBeAbandoned();
         await all.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return all.IsCompletedSuccessfully;
     }
@@ -69,7 +69,7 @@ internal sealed class GatewayContext(IPaxos paxos, IActorContext context, int ma
             requests.OnGatewayStopped();
     }
 
-    private async Task SettleAsync(IActorRef sender, CancellationToken ct)
+    private async Task AwaitCallsOfAsync(IActorRef sender, CancellationToken ct)
     {
         if (Find(sender) is { } requests)
             await requests.CallsEndedAsync().ConfigureAwait(false);

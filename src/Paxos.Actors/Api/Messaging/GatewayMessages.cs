@@ -13,6 +13,8 @@ public abstract record GatewayRequest(object? Request) : INoSerializationVerific
 /// <summary>A request that is one call of the cluster.</summary>
 public abstract record GatewayCall(object? Request) : GatewayRequest(Request)
 {
+    internal Author Author { get; } = Author.Current;
+
     internal virtual bool IsRead => false;
 
     internal virtual bool IsLocal => false;
@@ -38,7 +40,8 @@ public abstract record GatewayCall(object? Request) : GatewayRequest(Request)
 /// </summary>
 /// <remarks>
 /// A subscription replaces an earlier one of its subscriber that differs at most in <c>After</c>, the codec and <see cref="AutoResume"/>.
-/// So an actor may subscribe in <c>PreStart</c>, which runs again after each restart.
+/// So an actor may subscribe in <c>PreStart</c>, which runs again after each restart. If it keeps subscribing within 250 ms of the first
+/// event, without an <see cref="Unsubscribe"/> in between, it probably fails at that event. The event then comes with growing pauses.
 /// </remarks>
 public abstract record GatewaySubscription(IActorRef Subscriber, object? Request) : GatewayRequest(Request)
 {

@@ -79,9 +79,7 @@ public sealed record Transact(RegisterTransaction Transaction, object? Request =
 {
     public string? IdempotencyKey { get; init; }
 
-    // The gateway's actor reads this before the call is checked, so it must not throw.
-    internal override IEnumerable<ulong> FencingTokens =>
-        (Transaction?.Then ?? []).Concat(Transaction?.Else ?? []).Select(step => step?.Command.Fence ?? 0);
+    internal override IEnumerable<ulong> FencingTokens => Transaction.Then.Concat(Transaction.Else).Select(step => step.Command.Fence);
 
     internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options) =>
         new Transacted(await RegistersOf(paxos, options).TransactAsync(Transaction, IdempotencyKey).ConfigureAwait(false));

@@ -1,6 +1,6 @@
 namespace Paxos.Actors.Messaging;
 
-/// <summary>Decides how long the answer to a repeated subscription or hold waits, so that an actor that fails at it does not spin.</summary>
+/// <summary>Delays the answers to a repeated subscription or hold, so that an actor that fails at each answer does not spin.</summary>
 /// <remarks>
 /// <para>
 /// An answer is a grant, the first event of a subscription, or a failure. An actor that fails at it is restarted, and repeats its request
@@ -28,6 +28,9 @@ internal sealed class RepeatPace(TimeProvider time)
     // An actor that also asks by itself cuts its pauses short, so the time counts too.
     private static readonly TimeSpan FailingAfter = TimeSpan.FromSeconds(5);
 
+    // Akka's scheduler ticks every 10 ms. An actor that asks more often is restarting, for example at each reply to a read.
+    private static readonly TimeSpan ShortestTimer = TimeSpan.FromMilliseconds(8);
+
     // A period that was measured too short would hide a loop of restarts forever.
     private static readonly TimeSpan TimerKeptFor = TimeSpan.FromMinutes(1);
 
@@ -35,7 +38,7 @@ internal sealed class RepeatPace(TimeProvider time)
 
     private Phase phase = Phase.Asked;
     private TimeSpan answeredAt;
-    private TimeSpan repeatedAt;
+    private TimeSpan? repeatedAt;
 
     // When the gateway begins to answer the last repetition.
     private TimeSpan dueAt;
@@ -43,6 +46,10 @@ internal sealed class RepeatPace(TimeProvider time)
     // The prompt repetitions in a row, and the time of the first one that got a pause.
     private int streak;
     private TimeSpan firstPausedAt;
+
+    // The beginning of the last pause, and the repetitions since.
+    private TimeSpan pausedAt;
+    private int repeatsInPause;
 
     // The period with which the actor has asked by itself, and until when that is taken into account.
     private (TimeSpan Period, TimeSpan Until) timer;
@@ -62,14 +69,10 @@ internal sealed class RepeatPace(TimeProvider time)
     /// <summary>The time for which the answer to the last repetition must still wait.</summary>
     public TimeSpan Pause => dueAt - Now is var rest && rest > TimeSpan.Zero ? rest : TimeSpan.Zero;
 
-    /// <summary>True if the actor has promptly repeated its request after each answer, for several seconds.</summary>
-    public bool IsFailing { get; private set; }
+    /// <summary>True if the last repetition has followed its answer promptly, as all have for several seconds.</summary>
+    public bool HasJustFailed { get; private set; }
 
-    /// <summary>True if the actor has failed so often that its next prompt repetition may make it <see cref="IsFailing"/>.</summary>
-    public bool IsSuspected => streak - FreeRepeats >= PausesUntilFailing;
-
-    /// <summary>True if any repetition at this moment shows that the actor keeps failing at the answers to this request.</summary>
-    public bool WouldBeFailing => IsSuspected && IsJustAnswered && Now - firstPausedAt >= FailingAfter;
+    public bool IsJustRepeated => Now - repeatedAt < ReactionTime;
 
     private bool IsJustAnswered => Now - answeredAt < ReactionTime;
 
@@ -79,29 +82,39 @@ internal sealed class RepeatPace(TimeProvider time)
     {
         // The actor has taken the answer before this one without a restart.
         if (phase == Phase.Answered)
-            (streak, IsFailing) = (0, false);
+            streak = 0;
         (phase, answeredAt) = (Phase.Answered, Now);
     }
 
     public void OnRepeat()
     {
         var now = Now;
+        (repeatedAt, HasJustFailed) = (now, false);
         if (phase == Phase.Answered)
-        {
-            IsFailing = IsPrompt(now) && WouldBeFailing;
-            streak = IsPrompt(now) ? streak + 1 : 0;
-            var pauses = streak - FreeRepeats;
-            if (pauses == 1)
-                firstPausedAt = now;
-            (phase, dueAt) = pauses > 0 ? (Phase.Paused, now + LengthOf(pauses)) : (Phase.Asked, now);
-        }
-        else if (phase == Phase.Paused && !IsJustAnswered)
-        {
-            // No answer has caused this repetition, so delaying it would only harm the actor.
-            timer = (now - repeatedAt, now + TimerKeptFor);
-            (phase, dueAt) = (Phase.Asked, now);
-        }
-        repeatedAt = now;
+            OnFirstRepeat(now);
+        else if (phase == Phase.Paused)
+            OnRepeatInPause(now);
+    }
+
+    private void OnFirstRepeat(TimeSpan now)
+    {
+        streak = IsPrompt(now) ? streak + 1 : 0;
+        var pauses = streak - FreeRepeats;
+        if (pauses == 1)
+            firstPausedAt = now;
+        HasJustFailed = pauses > PausesUntilFailing && now - firstPausedAt >= FailingAfter;
+        (phase, dueAt) = pauses > 0 ? (Phase.Paused, now + LengthOf(pauses)) : (Phase.Asked, now);
+        (pausedAt, repeatsInPause) = (now, 0);
+    }
+
+    private void OnRepeatInPause(TimeSpan now)
+    {
+        var period = (now - pausedAt) / ++repeatsInPause;
+        if (IsJustAnswered || period < ShortestTimer)
+            return;
+        // No answer has caused this repetition, so delaying it would only harm the actor.
+        timer = (period, now + TimerKeptFor);
+        (phase, dueAt) = (Phase.Asked, now);
     }
 
     private static TimeSpan LengthOf(int pause) =>

@@ -28,6 +28,11 @@ internal abstract class StandingRequest
     /// <summary>Goes on with the options of a repetition, and answers it when <see cref="Pace"/> permits.</summary>
     public abstract void Repeat(StandingRequest again);
 
+    /// <summary>Gives up what other actors may be waiting for, because this actor keeps failing. The request goes on.</summary>
+    public virtual void MakeWay()
+    {
+    }
+
     /// <summary>Ends the request, because the actor has asked for that or has stopped.</summary>
     public virtual void End() => hasEnded = true;
 

@@ -46,6 +46,24 @@ public sealed class InternalCallsSpec
         await app.Cluster.UntilAsync(() => news.Count(each => each is Granted { IsHeld: true }) == Holds, "all keys are back");
     }, Settings);
 
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task Keys_stay_if_more_of_them_change_at_once_than_the_limit_permits() => RunAsync("client", async app =>
+    {
+        List<object> news = [];
+        var holder = app.Start(_ => { }, (_, message) => news.Add(message));
+        foreach (var value in (string[])["old", "new"])
+        {
+            for (var number = 0; number < Holds; number++)
+                app.Gateway.Tell(new PutEphemeral<string>($"name/{number}", value, holder), holder);
+            await SleepAsync(1);
+        }
+
+        var keys = (await app.Other.Registers.RangeAsync("name/")).Items;
+        Assert.Equal(Holds, keys.Count(key => key.Value.Span.SequenceEqual("new"u8)));
+        Assert.DoesNotContain(news, each => each is GrantLost);
+    }, Settings);
+
     private static async Task<List<object>> HoldManyAsync(GatewayApp app, string kind)
     {
         List<object> news = [];

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Messaging;
@@ -60,6 +61,34 @@ public sealed class ReleaseOrderSpec
         await next;
         Assert.Equal(Writes, (await app.Other.Register<int>("count").ReadAsync())?.Value);
     });
+
+    [Theory]
+    [InlineData("lock", "ask")]
+    [InlineData("key", "ask")]
+    [InlineData("lock", "forward")]
+    [Trait("Tier", "ci")]
+    public Task A_release_waits_for_a_write_that_the_holder_has_sent_under_another_sender(string kind, string style) =>
+        RunAsync("member", async app =>
+        {
+            var holder = app.Start(context => app.Gateway.Tell(RequestOf(kind, context.Self)), (context, message) =>
+            {
+                if (message is not "work")
+                    return;
+                if (style == "ask")
+                    app.Gateway.Ask(new Put<int>("count", 1)).PipeTo(context.Self);
+                else
+                    app.Gateway.Forward(new Put<int>("count", 1));
+                context.Stop(context.Self);
+            });
+            await SleepAsync(0.5);
+            var next = app.PassesOnAsync(kind);
+            var lost = app.Cluster.Network.Lose<Submit>(from: app.Process, times: 1, group: "default");
+
+            holder.Tell("work");
+
+            await next;
+            Assert.Equal((1, 1), (lost.Fired, (await app.Other.Register<int>("count").ReadAsync())?.Value));
+        });
 
     [Theory]
     [InlineData("release")]
@@ -134,6 +163,32 @@ public sealed class ReleaseOrderSpec
 
         await next;
         Assert.InRange((await app.Other.Register<int>("count").ReadAsync())!.Value, 0, Writes);
+    });
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task A_deleted_key_comes_back_while_its_holder_has_many_calls_waiting() => RunAsync("member", async app =>
+    {
+        var (holder, _) = await HoldAsync(app, "key");
+        for (var value = 1; value <= 10 * Writes; value++)
+            holder.Send(app.Gateway, new Put<int>("count", value));
+
+        await app.Other.Registers.DeleteAsync(Name);
+
+        await holder.FishForMessageAsync<Granted>(_ => true);
+        Assert.InRange((await app.Other.Register<int>("count").ReadAsync())!.Value, 1, Writes);
+    });
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task A_transaction_whose_steps_cannot_be_read_fails_alone() => RunAsync("member", async app =>
+    {
+        var (holder, grant) = await HoldAsync(app, "lock");
+
+        holder.Send(app.Gateway, new Transact(new() { Then = default(ImmutableArray<RegisterStep>) }));
+
+        Assert.IsType<InvalidOperationException>((await holder.ExpectMsgAsync<RequestFailed>()).Cause);
+        Assert.True(grant.IsHeld);
     });
 
     private static async Task<(SimulatedProbe Holder, Granted Grant)> HoldAsync(GatewayApp app, string kind, TimeSpan? timeout = null)

@@ -109,9 +109,12 @@ public sealed class RestartingActorSpec
             Assert.Single(news, each => each.Message is GrantLost);
         });
 
-    [Fact]
+    [Theory]
+    [InlineData("first value", 20)]
+    [InlineData("grant of its key", 20)]
+    [InlineData("read", 0)]
     [Trait("Tier", "ci")]
-    public Task A_leader_makes_way_if_it_has_long_been_failing_at_a_subscription() => RunAsync("member", async app =>
+    public Task A_leader_makes_way_if_it_fails_at_another_answer(string failsAt, int secondsBefore) => RunAsync("member", async app =>
     {
         var earlier = await app.Other.Election(Name).CampaignAsync("earlier");
         var isGranted = false;
@@ -119,10 +122,20 @@ public sealed class RestartingActorSpec
             context =>
             {
                 app.Gateway.Tell(RequestOf("election", context.Self));
-                app.Gateway.Tell(new Subscribe<int>("key", context.Self));
+                app.Gateway.Tell(failsAt switch
+                {
+                    "first value" => new Subscribe<int>("key", context.Self),
+                    "read" => new Get<int>("key"),
+                    _ => RequestOf("key", context.Self, "key"),
+                });
             },
-            (_, message) => isGranted |= message is Changed<int> ? throw new InvalidOperationException() : message is Granted);
-        await SleepAsync(20);
+            (_, message) =>
+            {
+                isGranted |= message is Granted { Name: Name };
+                if (message is Changed<int> or NotFound or Granted { Name: "key" })
+                    throw new InvalidOperationException("The supervisor restarts this actor.");
+            });
+        await SleepAsync(secondsBefore + 0.1);
         var (next, began) = (app.PassesOnAsync("election"), VirtualTime.Elapsed);
 
         await earlier.ResignAsync();
@@ -130,11 +143,11 @@ public sealed class RestartingActorSpec
 
         Assert.True(isGranted);
         Assert.InRange((VirtualTime.Elapsed - began).TotalSeconds, 3, 10);
+        Assert.Single(app.Warnings(Warning));
     });
 
     [Theory]
     [InlineData("first value")]
-    [InlineData("first value, and unsubscribes")]
     [InlineData("event after its revision")]
     [InlineData("leader")]
     [InlineData("invalid subscription")]
@@ -147,23 +160,18 @@ public sealed class RestartingActorSpec
         await app.Other.Register<int>("key").WriteAsync(1);
         List<double> answers = [];
         var actor = app.Start(
-            context =>
+            context => app.Gateway.Tell(failsAt switch
             {
-                if (failsAt.EndsWith("unsubscribes"))
-                    app.Gateway.Tell(new Unsubscribe("key", context.Self));
-                app.Gateway.Tell(failsAt switch
-                {
-                    "event after its revision" => new Subscribe<int>("key", context.Self) { After = version },
-                    "leader" => new SubscribeLeader(Name, context.Self),
-                    "invalid subscription" => new Subscribe<int>("/", context.Self),
-                    "invalid hold" => new Campaign(Name, new string('x', 5000), context.Self),
-                    "key" => RequestOf("key", context.Self),
-                    _ => new Subscribe<int>("key", context.Self),
-                });
-            },
+                "event after its revision" => new Subscribe<int>("key", context.Self) { After = version },
+                "leader" => new SubscribeLeader(Name, context.Self),
+                "invalid subscription" => new Subscribe<int>("/", context.Self),
+                "invalid hold" => new Campaign(Name, new string('x', 5000), context.Self),
+                "key" => RequestOf("key", context.Self),
+                _ => new Subscribe<int>("key", context.Self),
+            }),
             (_, message) =>
             {
-                if (message is Subscribed or Unsubscribed or HoldRequested)
+                if (message is Subscribed or HoldRequested)
                     return;
                 Assert.IsNotType<GrantLost>(message);
                 answers.Add(VirtualTime.Elapsed.TotalSeconds);
@@ -224,22 +232,33 @@ public sealed class RestartingActorSpec
     });
 
     [Fact]
-    public Task An_actor_that_releases_after_each_grant_is_not_delayed() => RunAsync("member", async app =>
+    public Task An_actor_that_ends_its_request_after_each_answer_is_not_delayed() => RunAsync("member", async app =>
     {
-        var grants = 0;
+        var (grants, values) = (0, 0);
         app.Start(
-            context => app.Gateway.Tell(RequestOf("lock", context.Self)),
+            context =>
+            {
+                app.Gateway.Tell(RequestOf("lock", context.Self));
+                app.Gateway.Tell(new Subscribe<int>("key", context.Self));
+            },
             (context, message) =>
             {
-                if (message is not Granted || ++grants == 20)
-                    return;
-                app.Gateway.Tell(new Release(Name, context.Self));
-                app.Gateway.Tell(RequestOf("lock", context.Self));
+                if (message is Granted && ++grants < 20)
+                {
+                    app.Gateway.Tell(new Release(Name, context.Self));
+                    app.Gateway.Tell(RequestOf("lock", context.Self));
+                }
+                if (message is Changed<int> && ++values < 20)
+                {
+                    app.Gateway.Tell(new Unsubscribe("key", context.Self));
+                    app.Gateway.Tell(new Subscribe<int>("key", context.Self));
+                }
             });
 
+        // Less than the first pause.
         await SleepAsync(0.39);
 
-        Assert.Equal(20, grants);
+        Assert.Equal((20, 20), (grants, values));
     });
 
     private static void AskOnTimer(GatewayApp app, TimeSpan period, params GatewayRequest[] requests)
