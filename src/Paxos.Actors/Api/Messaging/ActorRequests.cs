@@ -18,6 +18,7 @@ internal sealed class ActorRequests(IActorRef actor, GatewayContext gateway, ICa
     private readonly Dictionary<string, List<StandingRequest>> standing = new(StringComparer.Ordinal);
 
     private QueuedCall? lastCall;
+    private RepeatPace.Shared? paces;
 
     // When a repetition has last shown that the actor keeps failing, or null.
     private long? failedAt;
@@ -62,7 +63,7 @@ internal sealed class ActorRequests(IActorRef actor, GatewayContext gateway, ICa
             ofName.Remove(earlier);
         }
         ofName.Add(asked);
-        asked.Begin(this, earlier?.Pace ?? new RepeatPace(gateway.Time));
+        asked.Begin(this, earlier?.Pace ?? new RepeatPace(paces ??= new(gateway.Time)));
     }
 
     public void Unsubscribe(string? machine, string key)

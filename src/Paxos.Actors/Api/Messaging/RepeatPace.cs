@@ -10,7 +10,7 @@ namespace Paxos.Actors.Messaging;
 /// A fast timer causes prompt repetitions too. The first pause tells the two apart: a timer goes on asking, while a restarted actor waits.
 /// </para>
 /// </remarks>
-internal sealed class RepeatPace(TimeProvider time)
+internal sealed class RepeatPace(RepeatPace.Shared actor)
 {
     /// <summary>A repetition is prompt if it follows the answer within this time.</summary>
     public static readonly TimeSpan ReactionTime = TimeSpan.FromMilliseconds(250);
@@ -34,10 +34,8 @@ internal sealed class RepeatPace(TimeProvider time)
     // A period that was measured too short would hide a loop of restarts forever.
     private static readonly TimeSpan TimerKeptFor = TimeSpan.FromMinutes(1);
 
-    private readonly long origin = time.GetTimestamp();
-
     private Phase phase = Phase.Asked;
-    private TimeSpan answeredAt;
+    private TimeSpan? answeredAt;
     private TimeSpan? repeatedAt;
 
     // When the gateway begins to answer the last repetition.
@@ -76,13 +74,15 @@ internal sealed class RepeatPace(TimeProvider time)
 
     private bool IsJustAnswered => Now - answeredAt < ReactionTime;
 
-    private TimeSpan Now => time.GetElapsedTime(origin);
+    private TimeSpan Now => actor.Now;
 
     public void OnAnswer()
     {
         // The actor has taken the answer before this one without a restart.
         if (phase == Phase.Answered)
             streak = 0;
+        if (streak > 0 || (answeredAt is null && repeatedAt is not null))
+            actor.RiskyAnswerAt = Now;
         (phase, answeredAt) = (Phase.Answered, Now);
     }
 
@@ -110,7 +110,7 @@ internal sealed class RepeatPace(TimeProvider time)
     private void OnRepeatInPause(TimeSpan now)
     {
         var period = (now - pausedAt) / ++repeatsInPause;
-        if (IsJustAnswered || period < ShortestTimer)
+        if (now - actor.RiskyAnswerAt < ReactionTime || period < ShortestTimer)
             return;
         // No answer has caused this repetition, so delaying it would only harm the actor.
         timer = (period, now + TimerKeptFor);
@@ -122,4 +122,18 @@ internal sealed class RepeatPace(TimeProvider time)
 
     // An actor with a timer may fail too. Its restart then asks again well before its timer does.
     private bool IsPrompt(TimeSpan now) => IsJustAnswered && (now >= timer.Until || now - dueAt < timer.Period / 8);
+
+    /// <summary>What the paces of one actor have in common.</summary>
+    public sealed class Shared(TimeProvider time)
+    {
+        private readonly long origin = time.GetTimestamp();
+
+        public TimeSpan Now => time.GetElapsedTime(origin);
+
+        /// <summary>
+        /// When the actor last got an answer at which it may well fail. A restart repeats all requests, and the others must not take that
+        /// for a timer.
+        /// </summary>
+        public TimeSpan? RiskyAnswerAt { get; set; }
+    }
 }

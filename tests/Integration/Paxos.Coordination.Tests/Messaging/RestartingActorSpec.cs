@@ -3,6 +3,7 @@ using Akka.Actor;
 using Paxos.Actors.Messaging;
 using Paxos.Actors.Registers;
 using Paxos.Coordination.Messaging;
+using Paxos.Protocol;
 using Paxos.TestKit.Clusters;
 using static Paxos.Coordination.Tests.GatewayApp;
 
@@ -184,6 +185,36 @@ public sealed class RestartingActorSpec
         Assert.Contains(actor.Path.ToString(), Assert.Single(app.Warnings(Warning)));
     });
 
+    // The delay keeps the answers from arriving together, so that each one restarts the actor during the pauses of the others.
+    [Theory]
+    [InlineData(1)]
+    [InlineData(20)]
+    [InlineData(70)]
+    [Trait("Tier", "ci")]
+    public Task An_actor_that_fails_at_each_of_several_answers_does_not_spin(int delayMs) => RunAsync("client", async app =>
+    {
+        app.Cluster.Network.Delay<Message>(TimeSpan.FromMilliseconds(delayMs), from: app.Process);
+        var starts = 0;
+        app.Start(
+            context =>
+            {
+                starts++;
+                app.Gateway.Tell(RequestOf("election", context.Self));
+                app.Gateway.Tell(RequestOf("key", context.Self, "key"));
+                app.Gateway.Tell(new Subscribe<int>("first", context.Self));
+                app.Gateway.Tell(new Subscribe<int>("second", context.Self));
+            },
+            (_, message) => Assert.False(message is Granted or Changed<int>));
+        await SleepAsync(15);
+        var before = starts;
+
+        await SleepAsync(20);
+
+        // Each of the four requests has one answer in five seconds.
+        Assert.InRange(starts - before, 4, 4 * 5);
+        Assert.Single(app.Warnings(Warning));
+    });
+
     [Fact]
     [Trait("Tier", "ci")]
     public Task A_failing_actor_keeps_its_key_and_can_change_it_at_once() => RunAsync("client", async app =>
@@ -225,10 +256,10 @@ public sealed class RestartingActorSpec
         Assert.False(next.IsCompleted);
         Assert.All(grants, grant => Assert.True(grant.IsHeld));
         Assert.Empty(app.Warnings(Warning));
-        // Only the one pause that shows the timer can merge a few answers.
+        // Until the gateway has recognized the timer, its first two pauses merge a few answers.
         var asked = news.Count(each => each.Message is Subscribed);
-        Assert.InRange(grants.Count(grant => grant.Token > 0), asked - 1 - (300 / periodMs), asked);
-        Assert.InRange(news.Count(each => each.Message is Changed<int>), asked - 1 - (300 / periodMs), asked);
+        Assert.InRange(grants.Count(grant => grant.Token > 0), asked - 1 - (1000 / periodMs), asked);
+        Assert.InRange(news.Count(each => each.Message is Changed<int>), asked - 1 - (1000 / periodMs), asked);
     });
 
     [Fact]
