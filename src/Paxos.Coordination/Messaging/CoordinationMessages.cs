@@ -13,8 +13,8 @@ namespace Paxos.Coordination.Messaging;
 /// <remarks>
 /// The request ends with a <see cref="Release"/>, when the holder stops, or with a <see cref="RequestFailed"/> to the holder. If the holder
 /// asks again, for example after a restart by its supervisor, it keeps its grant or its place in the queue. A holder that keeps asking
-/// within 250 ms of <see cref="Granted"/> probably fails at each grant. Its answers come with growing pauses, and after about six seconds it
-/// loses its lock or leadership, and queues again.
+/// within 250 ms of <see cref="Granted"/> probably fails at each grant. Its answers come with growing pauses, and after about six seconds
+/// it loses its lock or leadership, and queues again.
 /// </remarks>
 /// <param name="Holder">An actor of the gateway's actor system. It must not be the temporary sender of an Ask.</param>
 public abstract record HoldRequest(string Name, IActorRef Holder, object? Request) : GatewayRequest(Request)
@@ -70,8 +70,8 @@ public sealed record PutEphemeral<T>(string Name, T Value, IActorRef Holder, obj
 /// <summary>Ends the holder's requests with this name: it releases a lock, resigns from an election, and deletes a key.</summary>
 /// <remarks>
 /// The release takes effect when the holder's earlier calls to this gateway have ended or are revoked, but at the latest after
-/// <see cref="LockOptions.Timeout"/>. The same holds if the holder stops. The holder's calls are those that it has sent or created, also for
-/// an Ask, and all writes of registers with the grant's fencing token.
+/// <see cref="LockOptions.Timeout"/>. The same holds if the holder stops. The holder's calls are those that it has sent or created, also
+/// for an Ask, and all writes of registers with the grant's fencing token.
 /// </remarks>
 public sealed record Release(string Name, IActorRef Holder, object? Request = null) : GatewayRequest(Request);
 
