@@ -37,6 +37,10 @@ have_app
 start_app
 measure_all app >/dev/null # the warm-up
 measure_all app
+for load in 1.5 3; do
+  result=$(curl -sSf -X POST "$(http "${ids[0]}")/overload/$load/$duration")
+  echo "app update deadline=1s load=$load: $result"
+done
 for id in "${ids[@]}"; do kill_hard "$id"; done
 
 install_etcd || cannot_run "etcd's packages are missing, and could not be installed."

@@ -35,4 +35,38 @@ internal static class HotKey
             return longestMs;
         }
     }
+
+    /// <summary>
+    /// Measures the key's capacity, and then lets updates with a deadline of one second arrive at a multiple of it. Returns the capacity,
+    /// the share of it that succeeds, and the share of the applied updates whose callers had given up.
+    /// </summary>
+    public static async Task<string> OverloadAsync(IPaxos paxos, double load, int seconds)
+    {
+        var capacity = int.Parse((await RunAsync(paxos, "update", callers: 200, seconds)).Split(' ')[0]);
+        var counter = paxos.Register<int>("hot");
+        var before = (await counter.ReadAsync())!.Value;
+        var (succeeded, succeededInTime, clock) = (0, 0, Stopwatch.StartNew());
+        List<Task> calls = [];
+        for (; clock.Elapsed.TotalSeconds < seconds; await Task.Delay(1))
+        {
+            while (calls.Count < clock.Elapsed.TotalSeconds * capacity * load)
+                calls.Add(CallAsync());
+        }
+        await Task.WhenAll(calls);
+        var applied = Math.Max(1, (await counter.ReadAsync())!.Value - before);
+        var (served, abandoned) = ((double)succeededInTime / seconds / Math.Max(1, capacity), (double)(applied - succeeded) / applied);
+        return FormattableString.Invariant($"capacity {capacity} op/s, served {served:F2} of it, applied for nobody {abandoned:F3}\n");
+
+        async Task CallAsync()
+        {
+            using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+            Task update = counter.UpdateAsync(old => old + 1, ct: deadline.Token);
+            await update.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!update.IsCompletedSuccessfully)
+                return;
+            Interlocked.Increment(ref succeeded);
+            if (clock.Elapsed.TotalSeconds < seconds)
+                Interlocked.Increment(ref succeededInTime);
+        }
+    }
 }

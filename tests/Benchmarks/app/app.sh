@@ -27,6 +27,7 @@ build_app() {
     -e 's/(UseSleepingScheduler = )true/\1builder.Configuration["TICKS"] is null/' \
     -e 's/akka => akka\.WithPaxos/akka => _ = builder.Configuration["journal"] == "none" ? akka.WithTimer() : akka.Tuned().WithPaxos/' \
     -e '/^app\.Run/i app.MapPost("/hot/{op}/{callers}/{seconds}", HotKey.RunAsync);' \
+    -e '/^app\.Run/i app.MapPost("/overload/{load}/{seconds}", HotKey.OverloadAsync);' \
     -e 's|^app\.Run|app.MapPost("/load/{op}/{callers}/{total}", Load.RunAsync);\n&|' >"$app_folder/Program.cs"
   dotnet publish "$app_folder" --nologo -v q -p:RunAnalyzers=false -o "$app_folder/bin/out"
 }

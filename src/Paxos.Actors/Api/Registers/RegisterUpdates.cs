@@ -26,7 +26,7 @@ public static class RegisterUpdates
 
         async Task<Versioned<T>?> InTurnAsync(Register<T> own, UpdateQueues queues)
         {
-            using var turn = queues.Enter(own.Key);
+            using var turn = queues.Enter(own.Key, ct);
             return await new QueuedUpdate<T>(own, update, options, turn, ct).RunAsync(maxAttempts).ConfigureAwait(false);
         }
 

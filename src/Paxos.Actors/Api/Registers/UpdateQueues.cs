@@ -5,7 +5,7 @@ using Paxos.Actors.State;
 
 namespace Paxos.Actors.Registers;
 
-/// <summary>Lets the callers of one process update a key one at a time, in the order of their calls. Any thread may use it.</summary>
+/// <summary>Lets the callers of one process update a key one at a time. Any thread may use it.</summary>
 /// <remarks>The turns only avoid conflicts. An update is atomic because its write is conditional.</remarks>
 /// <param name="node">The board of a member, or null on a client.</param>
 internal sealed class UpdateQueues(SessionContext context, StatusBoard? node = null)
@@ -30,7 +30,7 @@ internal sealed class UpdateQueues(SessionContext context, StatusBoard? node = n
 
     /// <summary>Appends a caller to the key's queue. The caller awaits <see cref="Turn.BeginAsync"/>, and disposes of the turn.</summary>
     /// <exception cref="NotAppliedException">The node serves no calls, so the caller need not wait for the earlier ones.</exception>
-    public Turn Enter(string key)
+    public Turn Enter(string key, CancellationToken ct)
     {
         if (node?.Refusal is var (reason, message))
             throw new NotAppliedException(reason, message);
@@ -41,22 +41,32 @@ internal sealed class UpdateQueues(SessionContext context, StatusBoard? node = n
                 var pace = lastEmptied is { } last && last.Key == key ? last.Pace : new UpdatePace(context.Platform);
                 queues.Add(key, queue = new KeyQueue(key, pace));
             }
-            var place = queue.Callers.AddLast(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-            var isFirst = queue.Callers.Count == 1;
+            var place = new WaitingUpdates.Place(context.Platform.NowMs, ct);
+            var isFirst = (queue.Current ??= place) == place;
             if (isFirst)
                 queue.Pace.OnIdleEnded();
+            else
+                queue.Waiting.Add(place);
             return new Turn(this, queue, place, isQueued: !isFirst);
         }
     }
 
-    private void Leave(KeyQueue queue, LinkedListNode<TaskCompletionSource> place)
+    private void Leave(KeyQueue queue, WaitingUpdates.Place place)
     {
         lock (gate)
         {
-            queue.Callers.Remove(place);
-            if (queue.Callers.First is { } first)
+            var nowMs = context.Platform.NowMs;
+            if (place.Cancellation.IsCancellationRequested)
+                queue.Waiting.OnGaveUp(place, nowMs);
+            if (queue.Current != place)
             {
-                first.Value.TrySetResult();
+                queue.Waiting.Remove(place);
+                return;
+            }
+            queue.Current = queue.Waiting.TakeNext(nowMs);
+            if (queue.Current is { } next)
+            {
+                next.HasTurn.SetResult();
                 return;
             }
             queues.Remove(queue.Key);
@@ -64,10 +74,13 @@ internal sealed class UpdateQueues(SessionContext context, StatusBoard? node = n
         }
     }
 
-    /// <summary>The callers of one key. The first one has the turn, and only that caller changes the other properties.</summary>
+    /// <summary>The callers of one key. The gate guards the first two properties, and only the current caller changes the others.</summary>
     internal sealed record KeyQueue(string Key, UpdatePace Pace)
     {
-        public LinkedList<TaskCompletionSource> Callers { get; } = [];
+        /// <summary>The caller that has the turn.</summary>
+        public WaitingUpdates.Place? Current { get; set; }
+
+        public WaitingUpdates Waiting { get; } = new();
 
         /// <summary>The value that the last turn has written. It is null if that turn has failed.</summary>
         public RegisterItem? LastWritten { get; set; }
@@ -82,10 +95,9 @@ internal sealed class UpdateQueues(SessionContext context, StatusBoard? node = n
     }
 
     /// <summary>The place of one caller in a queue.</summary>
-    internal sealed class Turn(UpdateQueues owner, KeyQueue queue, LinkedListNode<TaskCompletionSource> place, bool isQueued) : IDisposable
+    internal sealed class Turn(UpdateQueues owner, KeyQueue queue, WaitingUpdates.Place place, bool isQueued) : IDisposable
     {
         private readonly SessionContext context = owner.Context;
-        private readonly long enteredAtMs = owner.Context.Platform.NowMs;
         private readonly long lossesAtEntry = queue.Losses;
 
         public KeyQueue Queue => queue;
@@ -93,8 +105,13 @@ internal sealed class UpdateQueues(SessionContext context, StatusBoard? node = n
         /// <summary>The attempts that the queue has lost in a row since this caller entered it.</summary>
         public long Losses => queue.Losses - Math.Max(lossesAtEntry, queue.LossesAtLastWrite);
 
-        /// <summary>Completes when all earlier callers have left.</summary>
-        public Task BeginAsync(CancellationToken ct) => WhileQueueMovesAsync(place.Value.Task, ct);
+        /// <summary>Completes when the caller has the turn.</summary>
+        public async Task BeginAsync(CancellationToken ct)
+        {
+            await WhileQueueMovesAsync(place.HasTurn.Task, ct).ConfigureAwait(false);
+            // A caller that has given up must leave the last turn's value to the next one.
+            ct.ThrowIfCancellationRequested();
+        }
 
         /// <summary>Awaits a read. The time that the caller has spent in a stalled queue counts towards the read's timeout.</summary>
         public async Task<RegisterItem?> ReadAsync(Task<RegisterItem?> read, CancellationToken ct)
@@ -119,7 +136,7 @@ internal sealed class UpdateQueues(SessionContext context, StatusBoard? node = n
         {
             while (isQueued && !awaited.IsCompleted)
             {
-                var stalledMs = context.Platform.NowMs - Math.Max(enteredAtMs, queue.ProgressAtMs);
+                var stalledMs = context.Platform.NowMs - Math.Max(place.EnteredAtMs, queue.ProgressAtMs);
                 var leftMs = (long)context.OperationTimeout.TotalMilliseconds - stalledMs;
                 if (leftMs <= 0)
                 {
