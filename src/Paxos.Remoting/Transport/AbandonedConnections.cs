@@ -12,7 +12,9 @@ namespace Paxos.Remoting;
 /// <remarks>The peer's <see cref="HandoffWatch"/> then closes the other connection too, and both systems connect again.</remarks>
 internal sealed class AbandonedConnections : UntypedActor
 {
-    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(DeadLetter));
+    /// <summary>Subscribes before it returns, so that no connection is missed.</summary>
+    public static void Start(ExtendedActorSystem system) =>
+        system.EventStream.Subscribe(system.SystemActorOf(LocalProps.Create(() => new AbandonedConnections())), typeof(DeadLetter));
 
     protected override void OnReceive(object message)
     {

@@ -4,27 +4,44 @@ using Akka.Remote;
 namespace Paxos.Remoting;
 
 /// <summary>
-/// Repairs a fault of Akka.Remote (apache/pekko#3206). If two systems open a connection to each other, Akka.Remote reads only from the
-/// second connection. When the second connection ends, Akka.Remote does not read from the first one again, although the other system may
-/// send there. So this actor closes the first connection too, and both systems connect again.
+/// Ensures that a connection that Akka.Remote has stopped reading does not outlive the connection that it reads instead. When a second
+/// connection from a system arrives, Akka.Remote stops reading the first one, whichever system has opened it. It does not resume when the
+/// second one ends, although the other system may still send on the first one (apache/pekko#3206). So this actor closes the first
+/// connection too, and both systems connect again.
 /// </summary>
+/// <remarks>
+/// The events name only an address, so the end of any incoming connection counts. That cannot close connections in a loop, because only
+/// those are closed that were there when another one arrived, and each arrival counts once.
+/// </remarks>
 internal sealed class HandoffWatch(SocketTransport transport) : UntypedActor
 {
     private readonly Dictionary<Address, List<Connection>> unread = [];
 
-    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(AssociationEvent));
+    /// <summary>Subscribes before it returns, because the actor may start only after the first connection has arrived.</summary>
+    public static void Start(SocketTransport transport)
+    {
+        var system = (ExtendedActorSystem)transport.System;
+        system.EventStream.Subscribe(system.SystemActorOf(LocalProps.Create(() => new HandoffWatch(transport))), typeof(AssociationEvent));
+    }
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
             case AssociatedEvent { IsInbound: true, RemoteAddress: var other }:
-                unread[other] = transport.ConnectionsTo(other);
-                transport.Claims.ConnectionsFrom(other).ForEach(connection => connection.IsReadByAkka = true);
+                OnArrival(other);
                 break;
             case DisassociatedEvent { IsInbound: true, RemoteAddress: var other } when unread.Remove(other, out var connections):
                 connections.ForEach(connection => connection.Close());
                 break;
         }
+    }
+
+    private void OnArrival(Address other)
+    {
+        // The new connection is left out. If the other system has restarted, the next event is the end of its old connection.
+        var incoming = transport.Claims.ConnectionsFrom(other);
+        unread[other] = [.. transport.ConnectionsTo(other), .. incoming.Where(connection => connection.IsReadByAkka)];
+        incoming.ForEach(connection => connection.IsReadByAkka = true);
     }
 }

@@ -112,8 +112,8 @@ internal sealed class SocketTransport : Transport
             named => new Thread(() => Accept(named.Result)) { IsBackground = true, Name = "paxos-remoting-accept" }.UnsafeStart(),
             CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
         CreatorCheckExemption.InstallIfNeeded((ExtendedActorSystem)System);
-        ((ExtendedActorSystem)System).SystemActorOf(LocalProps.Create(() => new HandoffWatch(this)));
-        ((ExtendedActorSystem)System).SystemActorOf(LocalProps.Create(() => new AbandonedConnections()));
+        HandoffWatch.Start(this);
+        AbandonedConnections.Start((ExtendedActorSystem)System);
         return (local, listener);
     }
 
