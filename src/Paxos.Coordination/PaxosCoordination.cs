@@ -36,7 +36,8 @@ public static class PaxosCoordination
             }
             catch (OperationCanceledException)
             {
-                await new HeldLock(keeper, lease).DisposeAsync().ConfigureAwait(false);
+                // The release needs the cluster, so only an orderly stop waits for it.
+                _ = keeper.GiveUpAsync(lease);
                 throw;
             }
             // If this process was cut off for too long, its place in the queue is lost, and it asks again.

@@ -37,10 +37,12 @@ public sealed class LockSpec
         using var impatient = new CancellationTokenSource();
         var cancelled = Lock(cluster, "b").AcquireAsync(impatient.Token);
         await cluster.UntilAsync(async () => (await Keeper(cluster).GetAsync("lock/reports", default)).Waiting == 1, "b waits");
-        // Node a may see the place before b has its answer. A call without an answer is withdrawn in the background, as in the next spec.
+        // Node a may see the place before b has its answer. The next spec cancels a call without an answer.
         await Task.Delay(TimeSpan.FromMilliseconds(100), VirtualTime.Clock);
         await impatient.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+        // The release runs in the background, and takes one round trip.
+        await Task.Delay(TimeSpan.FromMilliseconds(100), VirtualTime.Clock);
         Assert.Equal(0, (await Keeper(cluster).GetAsync("lock/reports", default)).Waiting);
         await held.DisposeAsync();
         Assert.NotNull(await Lock(cluster, "c").TryAcquireAsync());
