@@ -47,6 +47,9 @@ internal sealed class RegisterSession(ReplicatedRegisters store, LogSession sess
 
     private sealed class Translation(ReplicatedRegisters store) : ISessionCalls
     {
+        // The session that an opening without an answer may have opened. A repetition must not open another one.
+        private ulong? idInDoubt;
+
         public SessionContext Sessions => store.Context;
 
         public async Task<Value> SendAsync(Command command, CancellationToken ct)
@@ -55,7 +58,7 @@ internal sealed class RegisterSession(ReplicatedRegisters store, LogSession sess
             {
                 var result = new CanonicalWriter(CanonicalWriter.MaxNumberBytes);
                 if (command is Command.Open open)
-                    result.Number(await store.CreateSessionAsync(open.TimeoutMs, ct).ConfigureAwait(false));
+                    result.Number(await CreateAsync(open.TimeoutMs, ct).ConfigureAwait(false));
                 else if (command is Command.KeepAlive renewal)
                     await store.RenewSessionAsync(renewal.Session, ct).ConfigureAwait(false);
                 else
@@ -66,6 +69,25 @@ internal sealed class RegisterSession(ReplicatedRegisters store, LogSession sess
             catch (SessionExpiredException e) when (e.RegisterSession is null)
             {
                 throw new NotAppliedException(NotAppliedReason.NoQuorum, e.Message);
+            }
+        }
+
+        private async Task<ulong> CreateAsync(ulong timeoutMs, CancellationToken ct)
+        {
+            var id = idInDoubt ?? store.NewSessionId();
+            try
+            {
+                return await store.CreateSessionAsync(id, timeoutMs, ct).ConfigureAwait(false);
+            }
+            catch (OutcomeUnknownException)
+            {
+                idInDoubt = id;
+                throw;
+            }
+            // The id is in use, so the earlier opening was applied.
+            catch (NotAppliedException e) when (e.Reason == NotAppliedReason.Contended && idInDoubt is not null)
+            {
+                return id;
             }
         }
     }

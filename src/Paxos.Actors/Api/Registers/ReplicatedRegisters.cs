@@ -79,9 +79,13 @@ internal sealed class ReplicatedRegisters(IRegisterCalls calls, Func<RegisterCom
     public Task<IRegisterSession> OpenSessionAsync(TimeSpan timeout, CancellationToken ct = default) => RegisterSession.OpenAsync(this, timeout, ct);
 
     /// <summary>Opens a session that the caller must renew, and returns its id.</summary>
-    public async Task<ulong> CreateSessionAsync(ulong timeoutMs, CancellationToken ct)
+    public Task<ulong> CreateSessionAsync(ulong timeoutMs, CancellationToken ct) => CreateSessionAsync(NewSessionId(), timeoutMs, ct);
+
+    public ulong NewSessionId() => 1 + (BitConverter.ToUInt64(Context.Platform.UniqueBytes(sizeof(ulong))) % MaxSessionId);
+
+    /// <summary>Opens the session with this id, and returns the id. If the id is in use, the call fails as contended.</summary>
+    public async Task<ulong> CreateSessionAsync(ulong id, ulong timeoutMs, CancellationToken ct)
     {
-        var id = 1 + (BitConverter.ToUInt64(Context.Platform.UniqueBytes(sizeof(ulong))) % MaxSessionId);
         try
         {
             await ApplyAsync(new RegisterCommand.OpenSession(timeoutMs) { Session = id }, idempotencyKey: null, ct).ConfigureAwait(false);

@@ -97,7 +97,7 @@ internal sealed class LogSession
             }
             catch (OperationCanceledException)
             {
-                _ = platform.Time.Detached(() => CloseLateAsync(calls, opening));
+                _ = platform.Time.Detached(() => SessionWithdrawal.RunAsync(calls, open, opening));
                 throw;
             }
         }
@@ -142,6 +142,9 @@ internal sealed class LogSession
         await CloseAsync(calls, Number).ConfigureAwait(false);
     }
 
+    /// <summary>Returns the number in the result of <see cref="Command.Open"/>.</summary>
+    public static ulong NumberIn(Value result) => new CanonicalReader(result.Bytes.Span).Number();
+
     private static async Task CloseAsync(ISessionCalls calls, ulong number)
     {
         try
@@ -154,22 +157,11 @@ internal sealed class LogSession
         }
     }
 
-    // The caller has stopped waiting. Without this, the session would stay open until its timeout.
-    private static async Task CloseLateAsync(ISessionCalls calls, Task<Value> opening)
-    {
-        using var holding = calls.Sessions.Holdings.Add();
-        await ((Task)opening).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (opening.IsCompletedSuccessfully)
-            await CloseAsync(calls, NumberIn(await opening.ConfigureAwait(false))).ConfigureAwait(false);
-    }
-
     // A lost sign of life is repeated several times before the session ends.
     private static TimeSpan IntervalOf(TimeSpan timeout) => TimeSpan.FromTicks(Math.Min(TimeSpan.TicksPerSecond, timeout.Ticks / 6));
 
     // A lock of the session may soon belong to another session. The app must stop using the lock before that.
     private static bool MayHaveEnded(TimeSpan silence, TimeSpan timeout) => silence + (IntervalOf(timeout) * 2) >= timeout;
-
-    private static ulong NumberIn(Value result) => new CanonicalReader(result.Bytes.Span).Number();
 
     private Command.Apply Next(Value payload)
     {
