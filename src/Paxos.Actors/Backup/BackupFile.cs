@@ -58,14 +58,17 @@ internal sealed class BackupFile : IDisposable
     }
 
     /// <summary>Reads everything, and compares all checksums.</summary>
-    public void Check()
+    public void Check(CancellationToken ct = default)
     {
+        var buffer = new byte[BufferBytes];
         foreach (var group in Contents.Groups)
         {
             using var snapshot = OpenGroup(group);
-            snapshot.CopyTo(Stream.Null);
+            while (snapshot.Read(buffer) > 0)
+                ct.ThrowIfCancellationRequested();
         }
-        _ = ReadDecisions().Count();
+        foreach (var _ in ReadDecisions())
+            ct.ThrowIfCancellationRequested();
     }
 
     /// <summary>Returns the state of a group, with its header.</summary>

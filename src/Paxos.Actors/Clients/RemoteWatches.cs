@@ -44,6 +44,7 @@ internal sealed class RemoteWatches(ClientCalls client)
                         break;
                     if (position.Take(@event))
                         yield return @event;
+                    ct.ThrowIfCancellationRequested();
                 }
                 if (isBehind)
                 {

@@ -12,12 +12,14 @@ public static class PaxosBackup
     /// <summary>Reads the whole backup.</summary>
     /// <exception cref="InvalidDataException">The file is damaged, incomplete, or of a newer version.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public static BackupSummary Check(string file)
+    public static BackupSummary Check(string file) => Check(file, CancellationToken.None);
+
+    private static BackupSummary Check(string file, CancellationToken ct)
     {
         try
         {
             using var backup = BackupFile.Open(file);
-            backup.Check();
+            backup.Check(ct);
             return Summary(backup);
         }
         catch (InvalidDataException e)
@@ -49,7 +51,7 @@ public static class PaxosBackup
         Platform platform, string file, string directory, RestoreOptions options, NodeId node, string? cluster, string? protocol, CancellationToken ct)
     {
         NewDirectory.Require(directory);
-        var summary = Check(file);
+        var summary = Check(file, ct);
         using var backup = BackupFile.Open(file);
         var contents = backup.Contents;
         var name = cluster ?? contents.Cluster;
