@@ -15,13 +15,13 @@ internal sealed class ClientOutages(ActorSystem system, ClientSettings settings,
     private TimeSpan? quarantinedAt;
     private Task? exit;
 
-    /// <summary>True if the client has had no member for longer than a failover takes.</summary>
-    public bool IsLasting => Now - servedAt > settings.SilentAfter;
-
     /// <inheritdoc cref="KnownMembers.QuarantineProblem"/>
     public string? Quarantines { get; private set; }
 
     private TimeSpan Now => system.Scheduler.MonotonicClock;
+
+    // True if the client has had no member for longer than a failover takes.
+    private bool IsLasting => Now - servedAt > settings.SilentAfter;
 
     public void OnTick(SelectedMember? home)
     {

@@ -54,6 +54,7 @@ internal sealed class ClientSettings
         MaxInFlightBytes = reader.AtLeastOne("max-in-flight-bytes");
         PingInterval = reader.Timer("ping-interval");
         SilentAfter = reader.Timer("silent-after");
+        RetryGate = system.Settings.Config.GetTimeSpan("akka.remote.retry-gate-closed-for", TimeSpan.Zero);
         Quarantine = new QuarantineSettings(new SettingReader(paxos, "paxos"));
         var log = new SettingReader(paxos.GetConfig("log"), "paxos.log");
         SessionMaxInFlight = log.AtLeastOne("session-max-in-flight");
@@ -89,6 +90,9 @@ internal sealed class ClientSettings
     public TimeSpan PingInterval { get; }
 
     public TimeSpan SilentAfter { get; }
+
+    /// <summary>How long Akka.Remote drops the messages to an address after a failed connection.</summary>
+    public TimeSpan RetryGate { get; }
 
     public int SessionMaxInFlight { get; }
 

@@ -1,42 +1,90 @@
 using Akka.Actor;
-using Paxos.Actors.Wire;
-using Lineage = Paxos.Protocol.Lineage;
-using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
 
-/// <summary>A serving member's answer to a ping.</summary>
-internal sealed record MemberPong(Proto.Replies Content, Address Address, IActorRef Receptionist, TimeSpan HeardAt)
+/// <summary>The pongs that may select a member.</summary>
+/// <param name="HasMoved">True: the client has just left its cluster for an unrelated one, from which these pongs come.</param>
+internal readonly record struct ChosenPongs(IReadOnlyList<MemberPong> Pongs, bool HasMoved = false)
 {
-    public Lineage? Lineage => FormationFormat.FromProto(Content.Lineage);
-
-    /// <summary>A restore under another name is a copy, such as staging, and does not replace its origin.</summary>
-    /// <param name="name">Empty: it is unknown.</param>
-    public bool HasOtherNameThan(string name) => name is not "" && Content.Cluster is not "" && Content.Cluster != name;
+    public static ChosenPongs None => new([]);
 }
 
-/// <summary>Chooses the cluster with which a client begins, because another cluster may have got the address of a contact.</summary>
+/// <summary>Makes each choice of a client's cluster, because another cluster may have got the address of a contact.</summary>
 /// <remarks>
-/// Invariant: no call leaves before each contact has answered, or has had <see cref="Patience"/> since the first answer. A member that does
-/// not confirm the name in the settings never counts.
+/// Invariants: no call leaves before each contact has answered, or has had <see cref="Patience"/> since the first answer. A member that
+/// does not confirm the name in the settings never counts. The client follows a restore under the same name at once. It takes any other
+/// cluster only after <see cref="OwnClusterWait"/>, and then by the rule of the first choice.
 /// </remarks>
 /// <param name="warn">Gets a line for each member that the client ignores.</param>
-internal sealed class ClusterChoice(ClientSettings settings, Action<string> warn)
+internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluster, KnownMembers members, Action<string> warn)
 {
     public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(400);
 
     private readonly HashSet<Address> answered = [];
 
-    // In the order of each member's first answer.
+    // For the first choice, in the order of each member's first answer.
     private readonly OrderedDictionary<Address, MemberPong> candidates = [];
+    private readonly OwnClusterWait wait = new(settings);
+    private bool isMade;
 
-    public bool IsMade { get; private set; }
+    /// <summary>True if the first choice has a candidate, and waits for the other contacts.</summary>
+    public bool IsPending => candidates.Count > 0;
 
     /// <summary>Why the last member was ignored for its name. Null: none was, since the last one with the right name.</summary>
     public string? WrongName { get; private set; }
 
-    /// <summary>Returns true if the member confirms the name in the settings, or if they have none.</summary>
-    public bool Admits(MemberPong pong)
+    /// <param name="hasMember">True if the client still has a member of its own cluster.</param>
+    public ChosenPongs OnPong(MemberPong pong, bool hasMember)
+    {
+        if (!Admits(pong))
+            return ChosenPongs.None;
+        if (!isMade)
+        {
+            candidates[pong.Address] = pong;
+            return ChosenPongs.None;
+        }
+        var isForeign = cluster.IsForeign(pong.Lineage);
+        if (!isForeign && !pong.HasOtherNameThan(cluster.Name))
+        {
+            wait.OnOwn(pong);
+            return new([pong]);
+        }
+        if (!hasMember && !(isForeign && settings.RefusesOtherClusters) && TryToLeave(pong) is { } chosen)
+            return chosen;
+        WarnOfStranger(pong);
+        return ChosenPongs.None;
+    }
+
+    /// <summary>Notes any answer, also that of a node which does not serve. Call this after <see cref="OnPong"/>.</summary>
+    /// <param name="place">The address of the ping.</param>
+    public ChosenPongs OnAnswer(Address member, Address place)
+    {
+        if (isMade)
+            return ChosenPongs.None;
+        answered.UnionWith([member, place]);
+        return answered.IsSupersetOf(members.All) ? MakeFirst() : ChosenPongs.None;
+    }
+
+    /// <summary>Makes the first choice, if it is pending.</summary>
+    public ChosenPongs MakeFirst()
+    {
+        if (!IsPending)
+            return ChosenPongs.None;
+        var chosen = Take(Vote(candidates.Values));
+        candidates.Clear();
+        isMade = true;
+        return chosen;
+    }
+
+    /// <summary>The sender of this pong gets the calls. It may belong to a restore, or be the first to name its cluster.</summary>
+    public void OnSelected(MemberPong pong)
+    {
+        cluster.Use(pong.Lineage);
+        cluster.Name = pong.Content.Cluster is "" ? cluster.Name : pong.Content.Cluster;
+    }
+
+    // Returns true if the member confirms the name in the settings, or if they have none.
+    private bool Admits(MemberPong pong)
     {
         var theirs = pong.Content.Cluster;
         WrongName = settings.Cluster is not { } name || name == theirs ? null
@@ -48,40 +96,54 @@ internal sealed class ClusterChoice(ClientSettings settings, Action<string> warn
         return WrongName is null;
     }
 
-    /// <summary>Notes any answer, also that of a node which does not serve.</summary>
-    /// <param name="askedAt">The address of the ping, if the answer has it.</param>
-    public void OnAnswer(Address member, Address? askedAt) => answered.UnionWith([member, askedAt ?? member]);
-
-    /// <summary>Keeps the pong until the choice is made. Returns true for the first member.</summary>
-    public bool Add(MemberPong pong)
+    private ChosenPongs? TryToLeave(MemberPong stranger)
     {
-        var isFirst = candidates.Count == 0;
-        candidates[pong.Address] = pong;
-        return isFirst;
+        wait.OnStranger(stranger);
+        if (!wait.IsOver(members.All, stranger.HeardAt))
+            return null;
+        var result = Vote(wait.Strangers);
+        // The client does not give up its sessions for a cluster that cannot serve it.
+        var isOfUse = result.Winners.Any(pong => pong.Content.Leader is not "" || !cluster.IsForeign(pong.Lineage));
+        return isOfUse ? Take(result) : null;
     }
 
-    public bool HasHeard(IEnumerable<Address> contacts) => candidates.Count > 0 && answered.IsSupersetOf(contacts);
-
-    /// <summary>Makes the choice, and returns the pongs of that cluster. A member that sends no lineage fits any cluster.</summary>
-    public List<MemberPong> Make()
+    private ChosenPongs Take(VoteResult result)
     {
-        IsMade = true;
-        var all = candidates.Values.Where(pong => pong.Lineage is not null).ToList();
-        // A restored cluster gets the votes of its predecessor.
-        var ranking = all.Select(pong => Newest(pong).Lineage!.Value).CountBy(lineage => lineage)
-            .OrderByDescending(votes => votes.Value).ToList();
-        var reason = ranking is [var first, var second, ..] && first.Value == second.Value
+        var advice = result.IsTie
             ? "As many contacts belong to each of the two clusters, so the app uses the one that has answered first. "
               + "Set paxos.client.cluster."
             : "Correct the contacts, or set paxos.client.cluster.";
-        var byFit = candidates.Values.ToLookup(pong => pong.Lineage is not { } lineage || lineage == ranking[0].Key);
-        foreach (var other in byFit[false])
-            warn($"The node at {other.Address} belongs to another cluster than the one that this app uses, and is ignored. {reason}");
-        return [.. byFit[true]];
+        result.Losers.ForEach(loser => WarnOfStranger(loser, $" {advice}"));
+        var lineage = result.Winners.Select(pong => pong.Lineage).FirstOrDefault(lineage => lineage is not null);
+        var hasMoved = cluster.IsForeign(lineage);
+        cluster.Use(lineage);
+        cluster.Name = result.Name;
+        wait.OnOwn(result.Winners.MaxBy(pong => pong.HeardAt)!);
+        return new(result.Winners, hasMoved);
+    }
+
+    private void WarnOfStranger(MemberPong pong, string advice = "") =>
+        warn($"The node at {pong.Address} belongs to another cluster than the one that this app uses, and is ignored.{advice}");
+
+    // The cluster of most members wins. A member that sends no lineage fits any cluster.
+    private static VoteResult Vote(IReadOnlyCollection<MemberPong> pongs)
+    {
+        var all = pongs.Where(pong => pong.Lineage is not null).ToList();
+        // A restored cluster gets the votes of its predecessor.
+        var ranking = all.Select(pong => Newest(pong).Lineage!.Value).CountBy(lineage => lineage)
+            .OrderByDescending(votes => votes.Value).ToList();
+        var fitting = pongs.Where(pong => pong.Lineage is not { } lineage || lineage == ranking[0].Key).ToList();
+        // Clusters that were founded without an id differ only in their names.
+        var name = fitting.Select(pong => pong.Content.Cluster).Where(name => name is not "").CountBy(name => name)
+            .OrderByDescending(votes => votes.Value).FirstOrDefault().Key ?? "";
+        fitting.RemoveAll(pong => pong.HasOtherNameThan(name));
+        return new(fitting, [.. pongs.Except(fitting)], name, ranking is [var first, var second, ..] && first.Value == second.Value);
 
         MemberPong Newest(MemberPong own) => all
             .Where(other => other.Lineage!.Value.Succeeds(own.Lineage!.Value) && !other.HasOtherNameThan(own.Content.Cluster))
             .DefaultIfEmpty(own)
             .MaxBy(other => other.Lineage!.Value.Floor)!;
     }
+
+    private sealed record VoteResult(List<MemberPong> Winners, List<MemberPong> Losers, string Name, bool IsTie);
 }

@@ -7,7 +7,6 @@ using Paxos.Actors.Platforms;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Remoting;
-using Lineage = Paxos.Protocol.Lineage;
 using Proto = Paxos.Actors.Wire.Proto;
 
 namespace Paxos.Actors.Clients;
@@ -42,8 +41,8 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
     public PaxosClientActor(ClientSettings settings, KnownCluster cluster)
     {
         (this.settings, this.cluster) = (settings, cluster);
-        choice = new ClusterChoice(settings, line => strangers.Warn(line));
         members = new KnownMembers(Context.System, settings);
+        choice = new ClusterChoice(settings, cluster, members, line => strangers.Warn(line));
         outages = new ClientOutages(Context.System, settings, members, log);
         pending = new PendingCalls(settings);
         routes = new ServiceRoutes(settings, cluster);
@@ -107,8 +106,8 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
             case Discovered found:
                 members.OnDiscovered(found, Home);
                 break;
-            case ChoiceIsDue when !choice.IsMade:
-                Choose();
+            case ChoiceIsDue:
+                Follow(choice.MakeFirst());
                 break;
             case Tick:
                 OnTick();
@@ -162,44 +161,30 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         if (!replies.IsServing)
             Abandon(address);
         else if (replies.Items.Count == 0)
-            Screen(new MemberPong(replies, address, receptionist, Monotonic));
-        if (choice.IsMade)
-            return;
-        choice.OnAnswer(address, AkkaTransport.AddressIn(Context.System, replies.SentTo));
-        if (choice.HasHeard(members.All))
-            Choose();
+            Screen(new MemberPong(replies, address, receptionist, Monotonic) { Place = members.PlaceOf(address) });
+        Follow(choice.OnAnswer(address, members.PlaceOf(address)));
     }
 
     private void Screen(MemberPong pong)
     {
-        if (!choice.Admits(pong))
-            return;
-        if (choice.IsMade)
-            OnPong(pong);
-        else if (choice.Add(pong))
+        var wasPending = choice.IsPending;
+        Follow(choice.OnPong(pong, hasMember: Home is not null));
+        if (choice.IsPending && !wasPending)
             Timers.StartSingleTimer(nameof(ChoiceIsDue), new ChoiceIsDue(), ClusterChoice.Patience);
     }
 
-    private void Choose()
+    private void Follow(ChosenPongs chosen)
     {
-        var chosen = choice.Make();
-        cluster.Use(chosen.Select(pong => pong.Lineage).FirstOrDefault(lineage => lineage is not null));
-        chosen.ForEach(OnPong);
+        if (chosen.HasMoved)
+            OnMoved(chosen.Pongs[0].Address);
+        foreach (var pong in chosen.Pongs)
+            OnPong(pong);
     }
 
     // Only a pong selects a member. It has the member's clock, without which the member could not recognize a late message.
     private void OnPong(MemberPong heard)
     {
         var (pong, address, receptionist, heardAt) = heard;
-        var lineage = heard.Lineage;
-        // The client follows a restore under another name only when its own cluster is gone.
-        if (heard.HasOtherNameThan(cluster.Name) && (Home is not null || !outages.IsLasting))
-        {
-            WarnOfStranger(address);
-            return;
-        }
-        if (cluster.IsForeign(lineage) && !TryMoveTo(lineage, address, serves: pong.Leader is not ""))
-            return;
         var named = AkkaTransport.AddressIn(Context.System, pong.Leader);
         if (Home is not null && named is not null)
             sender.SendCopies(pending.Overdue.TakeRenewals(address, Monotonic), address, receptionist);
@@ -213,8 +198,7 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
             if (Home is not null)
                 Leave(Home.Address, isFailing: IsSilent || Home.Leader is null);
             routes.Home = member;
-            cluster.Use(lineage);
-            cluster.Name = pong.Cluster is "" ? cluster.Name : pong.Cluster;
+            choice.OnSelected(heard);
         }
         retries.Reroute(routes.All, Monotonic);
         if (routes.IsOwn(member))
@@ -239,27 +223,16 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
         }
     }
 
-    // The client stays as long as a member of its own cluster answers, so a stale contact does no harm.
-    private bool TryMoveTo(Lineage? other, Address member, bool serves)
+    private void OnMoved(Address member)
     {
-        if (settings.RefusesOtherClusters || Home is not null || !serves || !outages.IsLasting)
-        {
-            WarnOfStranger(member);
-            return false;
-        }
         log.Error(
             "No member of this app's cluster answers, and the node at {0} belongs to another cluster, with other data. The app uses that "
             + "one from now on. Its sessions and locks end, and its watches are reset. To prevent this, set "
             + "paxos.client.refuse-other-clusters = on.",
             member);
-        cluster.Use(other);
         foreach (var call in pending.Where(call => call.SentTo is not null || call.ClusterLeft.IsCancellationRequested))
             pending.Take(call).Fail(LeftBehind(call));
-        return true;
     }
-
-    private void WarnOfStranger(Address member) =>
-        strangers.Warn($"The node at {member} belongs to another cluster than the one that this app uses, and is ignored.");
 
     private static PaxosException LeftBehind(PendingCall call) => call.SentTo is null
         ? new NotAppliedException(NotAppliedReason.NotMember, "The call was for a cluster that this app has left for another one.")
