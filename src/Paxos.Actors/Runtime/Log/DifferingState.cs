@@ -10,9 +10,10 @@ internal sealed class StateNotKeptException(string advice, Exception? cause = nu
 
 /// <summary>Keeps the state of a replica that has differed from others, because it may be the only right one.</summary>
 /// <remarks>
-/// Invariant: from a difference until a majority confirms the replica, a file with the suffix .differs exists. While it does, no snapshot
-/// of another node replaces the state before the state is in a file with the suffix .aside. Only an operator removes that file. A saved
-/// state is dropped only if the replica has computed it again, because the node may have restarted with the faulty release.
+/// Invariant: from a difference in results until a majority has the replica's results, a file with the suffix .differs exists. While it
+/// does, no snapshot of another node replaces the state before the state is in a file with the suffix .aside. Only an operator removes that
+/// file. A saved state is dropped only if the replica has computed it again, because the node may have restarted with the faulty release.
+/// A difference that is only in the hash never stops the replica, so such a state is kept only if there is room for it.
 /// </remarks>
 internal sealed class DifferingState
 {
@@ -25,11 +26,15 @@ internal sealed class DifferingState
     private readonly ILoggingAdapter logger;
     private readonly Lock gate = new();
     private readonly DurableFile files = new();
+    private readonly DifferenceMark inHash;
 
-    // The slot of the newest difference. It is also set if the disk has refused the file.
+    // Release 0.3.0 wrote .differs for a hash too. This mark says that the file is for results.
+    private readonly DifferenceMark inResults;
+
+    // The slot of the newest difference in results. It is also set if the disk has refused the file.
     private ulong? since;
 
-    private ulong lastConfirmed;
+    private ulong lastAgreed;
 
     // The state that an earlier process has saved, until the replica has reached its slot with the same digest.
     private (ulong Slot, ulong? Digest)? unmatched;
@@ -44,6 +49,10 @@ internal sealed class DifferingState
         (this.log, this.replica, this.wake, this.logger) = (log, replica, wake, logger);
         CleanUp.Try(Snapshots.RestoreDirectory);
         since = Snapshots.Beside(Differs) is [var (slot, _), ..] ? slot : null;
+        inHash = new DifferenceMark(Snapshots, ".hash-differs");
+        inResults = new DifferenceMark(Snapshots, ".results-differ");
+        if (since is null)
+            inResults.Clear();
         if (Saved() is (var saved, { } path))
             unmatched = (saved, DigestIn(path));
         ShowAside();
@@ -51,12 +60,19 @@ internal sealed class DifferingState
 
     private SnapshotFiles Snapshots => log.Snapshots;
 
+    private bool MayBeOnlyInHash => inResults.Slot is null && replica.StateHashAt(replica.AppliedSlot) is not null;
+
     /// <summary>Another replica differs. This one still serves, so it saves its state in the background.</summary>
     /// <param name="isOnlyInState">True: no result depends on the difference yet, so an empty file is enough.</param>
     public void OnDisagreement(bool isOnlyInState)
     {
+        if (isOnlyInState)
+        {
+            TryToRemember(() => inHash.Set(replica.AppliedSlot));
+            return;
+        }
         Mark();
-        if (!isOnlyInState && saving.IsCompleted)
+        if (saving.IsCompleted)
             TryToRemember(SaveInBackground);
     }
 
@@ -80,28 +96,57 @@ internal sealed class DifferingState
     }
 
     /// <summary>Call this after each step of the learner, before its effects.</summary>
+    /// <param name="agreed">See <see cref="DigestComparison.AgreedSlot"/>.</param>
     /// <param name="confirmed">See <see cref="DigestComparison.ConfirmedSlot"/>.</param>
-    public void OnStep(ulong confirmed)
+    public void OnStep(ulong agreed, ulong confirmed)
     {
+        if (confirmed >= inHash.Slot)
+            inHash.Clear();
         if (unmatched is (var slot, { } digest) && replica.RecentDigestAt(slot) == digest)
             unmatched = null;
         if (!saving.IsCompleted)
             return;
-        if (confirmed > lastConfirmed && confirmed >= since)
-            CleanUp.Try(OnConfirmed);
-        lastConfirmed = confirmed;
+        if (agreed > lastAgreed && agreed >= since)
+            CleanUp.Try(OnAgreed);
+        lastAgreed = agreed;
     }
 
     /// <summary>Call this before the snapshot of another node replaces the state.</summary>
     /// <exception cref="StateNotKeptException">The state must stay.</exception>
     public void KeepAside()
     {
-        if (since is null)
-            return;
+        if (since is not null)
+            KeepOrStop();
+        else if (inHash.Slot is not null)
+            KeepIfThereIsRoom();
+        inHash.Clear();
+    }
+
+    private void KeepIfThereIsRoom()
+    {
+        try
+        {
+            if (replica.AppliedSlot == 0 || Snapshots.Beside(Aside) is not [])
+                return;
+            Snapshots.WriteBeside(replica.AppliedSlot, Aside, replica.Freeze());
+            ShowAside();
+        }
+        // Freeze is the app's code.
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            logger.Warning(
+                "Group {0}: this replica had another hash than others, and takes their state without keeping its own aside. {1}",
+                log.Group.Group, StopAdvice.Describe(e));
+        }
+    }
+
+    private void KeepOrStop()
+    {
         try
         {
             var state = Save();
-            if (state is not null && Snapshots.Beside(Aside) is [var (_, first), ..])
+            // If the kind of the difference is unknown, the replica must neither stop nor lose its state. So it keeps a second file.
+            if (state is not null && !MayBeOnlyInHash && Snapshots.Beside(Aside) is [var (_, first), ..])
                 throw new StateNotKeptException(StopAdvice.OfSecondState(first, log));
             End(state);
         }
@@ -113,6 +158,7 @@ internal sealed class DifferingState
 
     private void Mark()
     {
+        TryToRemember(() => inResults.Set(replica.AppliedSlot));
         if (since is not null)
             return;
         since = replica.AppliedSlot;
@@ -138,7 +184,7 @@ internal sealed class DifferingState
     }
 
     // Beside an earlier state, the file keeps its name until the operator has made room.
-    private void OnConfirmed()
+    private void OnAgreed()
     {
         if (unmatched is null || Snapshots.Beside(Aside) is [])
             End(unmatched is null ? null : Saved().Path);
@@ -149,6 +195,7 @@ internal sealed class DifferingState
         if (stateToKeep is not null)
             files.Move(stateToKeep, Path.ChangeExtension(stateToKeep, Aside), overwrite: false);
         Forget(but: null);
+        inResults.Clear();
         (since, unmatched) = (null, null);
         if (stateToKeep is not null)
             ShowAside();
@@ -211,8 +258,12 @@ internal sealed class DifferingState
 
     private void ShowAside()
     {
-        if (Snapshots.Beside(Aside) is not [var (slot, path), ..])
-            return;
+        foreach (var (slot, path) in Snapshots.Beside(Aside))
+            ShowAside(slot, path);
+    }
+
+    private void ShowAside(ulong slot, string path)
+    {
         var text = $"In group {log.Group.Group}, the replica of this node had differed from others before it got its present state. Its "
             + $"state of slot {slot} is kept in {path}, and may have acknowledged commands that the cluster lacks. Check it as in "
             + "'A state that was kept aside' in docs/operations/troubleshooting.md, and then move the file away.";

@@ -256,7 +256,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         limits.Show(replica);
         report.OnStep();
         digests.OnApplied(replica, Voters, effects);
-        differing.OnStep(digests.ConfirmedSlot);
+        differing.OnStep(digests.AgreedSlot, digests.ConfirmedSlot);
         if (digests.BeginWait(replica, Voters) is { } pause)
             Timers.StartSingleTimer(Chore.Digests, Chore.Digests, node.Draw(pause / 2, pause));
         if (ticks.BeginWait(replica, node.Now) is { } silence)
@@ -337,7 +337,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
                 Context.Parent.Tell(new ReplicaStopped(StopAdvice.Of(m, log)));
                 break;
             case Disagreement m:
-                if (m.Nodes.Any(other => other.Slot > digests.ConfirmedSlot))
+                if (m.Nodes.Any(other => other.Slot > (m.IsOnlyInState ? digests.ConfirmedSlot : digests.AgreedSlot)))
                     differing.OnDisagreement(m.IsOnlyInState);
                 report.On(m);
                 break;

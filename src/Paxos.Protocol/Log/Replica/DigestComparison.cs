@@ -64,6 +64,9 @@ internal sealed class DigestComparison(NodeId self)
     /// <summary>The highest slot after which a majority of the voters had the digest of this replica, and no other hash.</summary>
     public ulong ConfirmedSlot { get; private set; }
 
+    /// <summary>The highest slot after which a majority of the voters had the digest of this replica, whatever their hashes were.</summary>
+    public ulong AgreedSlot { get; private set; }
+
     /// <summary>
     /// Sends the newest mark of the replica to the other nodes, and compares the digests of the slots that it has reached.
     /// </summary>
@@ -183,6 +186,8 @@ internal sealed class DigestComparison(NodeId self)
         }
         var majority = configuration.Voters.Length / 2 + 1;
         var isWithMost = votes.GetValueOrDefault(own) >= majority;
+        if (isWithMost)
+            AgreedSlot = Math.Max(AgreedSlot, slot);
         if (isWithMost && slot > ConfirmedSlot && configuration.Voters.Count(Confirms) >= majority)
             ConfirmedSlot = slot;
         if (isWithMost || (agree < majority && spoke < configuration.Voters.Length))
