@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Akka.Event;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 
@@ -25,10 +26,11 @@ internal sealed class OrderDesk : ReceiveActor
 {
     private static readonly RestartSettings Backoff = RestartSettings.Create(TimeSpan.FromSeconds(0.1), TimeSpan.FromSeconds(10), 0.2);
 
+    private readonly ILoggingAdapter log = Context.GetLogger();
     private readonly PaxosExtension paxos;
     private readonly IRegister<ShopSettings> register;
 
-    // Null until the watch has begun.
+    // Null until the watch has delivered readable settings.
     private ShopSettings? settings;
 
     public OrderDesk(PaxosExtension paxos)
@@ -44,8 +46,13 @@ internal sealed class OrderDesk : ReceiveActor
     // A watch waits for its node, and begins with the current value.
     private async IAsyncEnumerable<ShopSettings> WatchAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        await foreach (var change in register.WatchAsync(ct: ct))
-            yield return change.Value?.Value ?? new ShopSettings(IsOpen: true);
+        await foreach (var change in register.WatchWithUnreadableAsync(ct: ct))
+        {
+            if (change.Unreadable is { } problem)
+                log.Warning("The desk keeps its settings. {0}", problem.Message);
+            else
+                yield return change.Value?.Value ?? new ShopSettings(IsOpen: true);
+        }
     }
 
     private async Task<ClaimResult> ClaimAsync(Claim claim, ShopSettings? known) =>

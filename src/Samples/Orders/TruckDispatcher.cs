@@ -35,7 +35,9 @@ internal sealed class TruckDispatcher(PaxosExtension paxos, IRegister<Truck> las
             {
                 await LeadAsync(paxos.Settings.Node.ToString(), stoppingToken);
             }
-            catch (Exception e) when (!stoppingToken.IsCancellationRequested && e is PaxosException or OperationCanceledException)
+            // After a FormatException, no truck leaves until somebody corrects the register, because the next number is unknown.
+            catch (Exception e) when (
+                !stoppingToken.IsCancellationRequested && e is PaxosException or OperationCanceledException or FormatException)
             {
                 log.LogWarning("The dispatcher campaigns again: {Reason}", e.Message);
                 await Task.Delay(Interval, stoppingToken);
@@ -52,6 +54,8 @@ internal sealed class TruckDispatcher(PaxosExtension paxos, IRegister<Truck> las
         while (true)
         {
             var previous = await last.ReadAsync(leading.Token);
+            if (previous is { Value: null })
+                throw new FormatException($"The register '{last.Key}' holds null at version {previous.Version}.");
             var next = new Truck((previous?.Value.Number ?? 0) + 1, self);
             await warehouse.SendTruckAsync(next.Number, leading.Token);
             // The truck has left, so this write is not canceled. The fencing token refuses it if a later dispatcher has written. The

@@ -39,9 +39,10 @@ public abstract record GatewayCall(object? Request) : GatewayRequest(Request)
 /// <see cref="RequestFailed"/> tells it that the subscription has ended.
 /// </summary>
 /// <remarks>
-/// A subscription replaces an earlier one of its subscriber that differs at most in <c>After</c>, the codec and <see cref="AutoResume"/>.
-/// So an actor may subscribe in <c>PreStart</c>, which runs again after each restart. If it keeps subscribing within 250 ms of the first
-/// event, without an <see cref="Unsubscribe"/> in between, it probably fails at that event. The event then comes with growing pauses.
+/// A subscription replaces an earlier one of its subscriber that differs at most in <c>After</c>, the codec, <c>WithUnreadable</c> and
+/// <see cref="AutoResume"/>. So an actor may subscribe in <c>PreStart</c>, which runs again after each restart. If it keeps subscribing
+/// within 250 ms of the first event, without an <see cref="Unsubscribe"/> in between, it probably fails at that event. The event then comes
+/// with growing pauses.
 /// </remarks>
 public abstract record GatewaySubscription(IActorRef Subscriber, object? Request) : GatewayRequest(Request)
 {

@@ -19,7 +19,8 @@ public sealed record Get<T>(string Key, object? Request = null) : GatewayCall(Re
 
     internal override async Task<GatewayReply> RunAsync(IPaxos paxos, CallOptions options) =>
         await paxos.Registers.ReadAsync(Key, Consistency).ConfigureAwait(false) is { } item
-            ? new GetSuccess<T>(Key, (Codec ?? Codecs.For<T>()).Decode(item.Value), item.Version)
+        && new RegisterDecoder<T>(paxos.Registers, Codec).Decode(Key, item.Version, item.Value) is var (value, version)
+            ? new GetSuccess<T>(Key, value, version)
             : new NotFound(Key);
 }
 
@@ -85,7 +86,9 @@ public sealed record Transact(RegisterTransaction Transaction, object? Request =
         new Transacted(await RegistersOf(paxos, options).TransactAsync(Transaction, IdempotencyKey).ConfigureAwait(false));
 }
 
-/// <summary>Subscribes to <see cref="Changed{T}"/>. A value that the codec refuses is a failure of the watch.</summary>
+/// <summary>
+/// Subscribes to <see cref="Changed{T}"/>. Without <see cref="WithUnreadable"/>, a value that the codec refuses is a failure of the watch.
+/// </summary>
 public sealed record Subscribe<T>(string Key, IActorRef Subscriber, object? Request = null) : GatewaySubscription(Subscriber, Request)
 {
     /// <summary>True: <see cref="Key"/> is a prefix.</summary>
@@ -100,23 +103,25 @@ public sealed record Subscribe<T>(string Key, IActorRef Subscriber, object? Requ
     /// <summary>How fresh a reset is. <see cref="Consistency.Local"/> needs no quorum.</summary>
     public Consistency Consistency { get; init; }
 
+    /// <summary>True: a value that the codec refuses is a change with <see cref="Change{T}.Unreadable"/>, and the watch goes on.</summary>
+    public bool WithUnreadable { get; init; }
+
     internal override (string? Machine, string Key) Target => (null, Key);
 
-    internal override GatewaySubscription Identity => this with { After = null, Codec = null, AutoResume = false };
+    internal override GatewaySubscription Identity => this with { After = null, Codec = null, AutoResume = false, WithUnreadable = false };
 
     internal override GatewaySubscription FromReset() => this with { After = null };
 
     internal override async IAsyncEnumerable<GatewayReply> WatchAsync(IPaxos paxos, [EnumeratorCancellation] CancellationToken ct)
     {
-        var codec = Codec ?? Codecs.For<T>();
+        var decoder = new RegisterDecoder<T>(paxos.Registers, Codec);
         var batches = paxos.Registers.BatchesAsync(Key, IsPrefix, After, Consistency, ct);
         await foreach (var (revision, isReset, events) in batches.ConfigureAwait(false))
         {
-            if (isReset || events.Count > 0)
-                yield return new Changed<T>(Key, revision, isReset, [.. events.Select(each => new Change<T>(each.Key, ValueOf(each), revision, isReset))]);
+            IReadOnlyList<Change<T>> changes = [.. events.Select(each => decoder.ChangeOf(each, revision, isReset, WithUnreadable))];
+            if (isReset || changes.Count > 0)
+                yield return new Changed<T>(Key, revision, isReset, changes);
         }
-
-        Versioned<T>? ValueOf(RegisterEvent change) => change.Value is { } bytes ? new(codec.Decode(bytes), change.Version) : null;
     }
 }
 

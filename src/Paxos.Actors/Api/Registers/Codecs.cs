@@ -16,6 +16,9 @@ internal static class Codecs
         _ => (object)new JsonCodec<T>(),
     });
 
+    /// <summary>Returns the codec for registers. It also reads JSON as people write it, because anybody may store a value.</summary>
+    public static ICodec<T> ForRegister<T>() => For<T>() is not JsonCodec<T> and var plain ? plain : new JsonCodec<T> { IsLenient = true };
+
     /// <summary>
     /// Returns the codec for the results and notifications of a state machine. They arise when the command is written already, so their type
     /// is checked now.

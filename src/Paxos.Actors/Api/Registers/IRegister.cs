@@ -18,10 +18,6 @@ public interface ICodec<T>
     T Decode(ReadOnlyMemory<byte> bytes);
 }
 
-/// <param name="Value">The new value. Null: the register is absent.</param>
-/// <param name="IsReset">True if earlier changes may be missing. <paramref name="Value"/> is then the current value.</param>
-public sealed record Change<T>(string Key, Versioned<T>? Value, ulong Revision, bool IsReset);
-
 /// <summary>A replicated register with linearizable operations.</summary>
 /// <remarks>The methods throw the exceptions of <see cref="IRegisterStore"/>.</remarks>
 public interface IRegister<T>
@@ -74,10 +70,20 @@ public interface IRegister<T>
     /// The watch begins after this version, like <c>after</c> of <see cref="IRegisterStore.WatchAsync"/>. Null: it begins with the current
     /// value.
     /// </param>
+    /// <exception cref="FormatException">The codec cannot read a value. <see cref="WatchWithUnreadableAsync"/> goes on instead.</exception>
     IAsyncEnumerable<Change<T>> WatchAsync(ulong? from = null, CancellationToken ct = default);
 
     /// <summary>Like <see cref="WatchAsync"/>, but a reset has the node's own copy. That needs no quorum, and may be very old.</summary>
     IAsyncEnumerable<Change<T>> WatchLocalAsync(ulong? from = null, CancellationToken ct = default) => WatchAsync(from, ct);
+
+    /// <summary>
+    /// Like <see cref="WatchAsync"/>, but reports a value that the codec refuses in <see cref="Change{T}.Unreadable"/>, and goes on.
+    /// </summary>
+    /// <remarks>A decorator must forward this method, because the default implementation throws at such a value.</remarks>
+    /// <param name="consistency"><see cref="Consistency.Local"/>: like <see cref="WatchLocalAsync"/>.</param>
+    IAsyncEnumerable<Change<T>> WatchWithUnreadableAsync(
+        ulong? from = null, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
+        consistency == Consistency.Local ? WatchLocalAsync(from, ct) : WatchAsync(from, ct);
 
     /// <summary>
     /// Writes the value with a condition, a time to live, an idempotency key, a session or a fencing token. Without any of them, use

@@ -202,7 +202,7 @@ public static class RegisterStoreExtensions
     /// <inheritdoc cref="PaxosExtension.Register"/>
     public static IRegister<T> Register<T>(this IRegisterStore store, string key, ICodec<T>? codec = null) => InstanceName.Problem(key) is { } problem
         ? throw new ArgumentException(problem, nameof(key))
-        : new Register<T>(store, key, codec ?? Codecs.For<T>());
+        : new Register<T>(store, key, codec);
 
     /// <summary>
     /// Copies all registers with the prefix into memory, and keeps the copy current until it is disposed. When the call returns, the copy has
@@ -211,5 +211,5 @@ public static class RegisterStoreExtensions
     /// <param name="ct">Cancels only the opening.</param>
     /// <exception cref="ArgumentException">The prefix spans groups.</exception>
     public static Task<RegisterView<T>> OpenViewAsync<T>(this IRegisterStore store, string prefix, ICodec<T>? codec = null, CancellationToken ct = default) =>
-        RegisterView<T>.OpenAsync(store, prefix, codec ?? Codecs.For<T>(), ct);
+        RegisterView<T>.OpenAsync(store, prefix, new RegisterDecoder<T>(store, codec), ct);
 }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Paxos.Actors.Registers.Json;
@@ -7,7 +8,8 @@ namespace Paxos.Actors.Registers;
 
 /// <summary>
 /// Encodes values with System.Text.Json, and refuses a value that would not be read back whole. With the default options, it is the default
-/// codec of all types except strings and bytes.
+/// codec of state machines for all types except strings and bytes. The default codec of registers writes the same bytes, but also reads
+/// names in any letter case, a byte order mark, comments and trailing commas.
 /// </summary>
 /// <example><code>new JsonCodec&lt;(string, int)&gt;(new JsonSerializerOptions { IncludeFields = true })</code></example>
 public sealed class JsonCodec<T> : ICodec<T>
@@ -38,6 +40,9 @@ public sealed class JsonCodec<T> : ICodec<T>
 
     /// <summary>The members that JSON cannot read, each with its remedy. A value works as long as they are null.</summary>
     internal IEnumerable<string> UnreadableMembers => new ReadCheck(options).Problems(typeof(T));
+
+    /// <summary>True: the codec decodes with <see cref="LenientJson"/>. It must have the default options.</summary>
+    internal bool IsLenient { get; init; }
 
     private JsonSerializerOptions Strict => field ??= new(options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
 
@@ -72,20 +77,23 @@ public sealed class JsonCodec<T> : ICodec<T>
         }
     }
 
-    public T Decode(ReadOnlyMemory<byte> bytes)
+    public T Decode(ReadOnlyMemory<byte> bytes) => Decode(bytes, onUnknown: null);
+
+    /// <param name="onUnknown">Gets the path of the first property that is ignored, such as "$.Zip".</param>
+    internal T Decode(ReadOnlyMemory<byte> bytes, Action<string>? onUnknown)
     {
         try
         {
-            return JsonSerializer.Deserialize<T>(bytes.Span, options)!;
+            return IsLenient ? LenientJson.Read(bytes, json => Deserialize(json, onUnknown)) : Deserialize(bytes, onUnknown);
         }
-        // JSON cannot create this type, for example an abstract type without declared derived types.
-        catch (Exception e) when (e is JsonException or NotSupportedException)
+        // NotSupportedException: JSON cannot create this type, for example an abstract type without declared derived types.
+        catch (Exception e) when (e is JsonException or NotSupportedException || (IsLenient && e is DecoderFallbackException))
         {
             throw new FormatException($"The bytes are not a {typeof(T).Name} in JSON: {e.Message}", e);
         }
     }
 
-    /// <summary>Returns the path of a property that <see cref="Decode"/> ignores in these bytes, such as "$.Zip", or null.</summary>
+    /// <summary>Returns the path of a property that decoding ignores in these bytes, such as "$.Zip", or null.</summary>
     internal string? UnknownProperty(ReadOnlyMemory<byte> bytes)
     {
         try
@@ -101,6 +109,25 @@ public sealed class JsonCodec<T> : ICodec<T>
 
     /// <summary>Returns a codec with the same bytes that refuses nothing. Nodes of all versions must give a command the same result.</summary>
     internal JsonCodec<T> Unchecked() => new(options) { IsChecked = false };
+
+    // A usual value needs only one pass, because a pass that refuses unknown properties gives the same result.
+    private T Deserialize(ReadOnlyMemory<byte> json, Action<string>? onUnknown)
+    {
+        string? unknown = null;
+        try
+        {
+            if (onUnknown is not null)
+                return JsonSerializer.Deserialize<T>(json.Span, IsLenient ? LenientJson.Complete : Strict)!;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            unknown = (e as JsonException)?.Path ?? "$";
+        }
+        var value = JsonSerializer.Deserialize<T>(json.Span, IsLenient ? LenientJson.Options : options)!;
+        if (unknown is not null)
+            onUnknown!(unknown);
+        return value;
+    }
 
     // The log waits for each result, so only the 1st, 2nd, 4th, 8th and so on are compared. TypeChange checks the type.
     private byte[] EncodeUnchecked(T value, Action<string>? onChange)

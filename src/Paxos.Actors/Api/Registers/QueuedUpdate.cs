@@ -50,7 +50,7 @@ internal sealed class QueuedUpdate<T>(
 
     private async Task<Versioned<T>?> TryWriteAsync(RegisterItem? old)
     {
-        var value = update(old is null ? default : register.Codec.Decode(old.Value));
+        var value = update(old is null ? default : register.DecodeForUpdate(old));
         // A copy, because a codec may return memory of the value, which the caller gets and may change.
         var bytes = register.Encode(value).ToArray();
         var (expected, sentAt) = (old?.Version ?? 0, pace.Time.GetTimestamp());
@@ -65,8 +65,6 @@ internal sealed class QueuedUpdate<T>(
             return null;
         turn.Queue.LossesAtLastWrite = turn.Queue.Losses;
         turn.Queue.LastWritten = new RegisterItem(register.Key, written.Version, bytes);
-        if (old is not null && register.Codec is JsonCodec<T> json)
-            (register.Store as IHasContext)?.ValueWarnings?.CheckUpdate(register.Key, old.Value, json);
         return new Versioned<T>(value, written.Version);
     }
 

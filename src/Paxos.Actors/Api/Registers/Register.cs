@@ -2,16 +2,16 @@ using System.Runtime.CompilerServices;
 
 namespace Paxos.Actors.Registers;
 
-internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T> codec) : IRegister<T>
+internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T>? codec) : IRegister<T>
 {
+    private readonly RegisterDecoder<T> decoder = new(store, codec);
+
     public string Key => key;
 
     public IRegisterStore Store => store;
 
-    public ICodec<T> Codec => codec;
-
     public async Task<Versioned<T>?> ReadAsync(CancellationToken ct = default) =>
-        await store.ReadAsync(key, ct: ct).ConfigureAwait(false) is { } item ? new Versioned<T>(codec.Decode(item.Value), item.Version) : null;
+        await store.ReadAsync(key, ct: ct).ConfigureAwait(false) is { } item ? decoder.Decode(key, item.Version, item.Value) : null;
 
     public async Task<Versioned<T>> WriteAsync(T value, CancellationToken ct = default) =>
         new(value, (await store.WriteAsync(key, Encode(value), ct: ct).ConfigureAwait(false)).Version);
@@ -32,22 +32,27 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T> co
         (await store.RemoveAsync(key, options, ct).ConfigureAwait(false)).Happened;
 
     public IAsyncEnumerable<Change<T>> WatchAsync(ulong? from = null, CancellationToken ct = default) =>
-        WatchAsync(from, Consistency.Linearizable, ct);
+        WatchAsync(from, Consistency.Linearizable, withUnreadable: false, ct);
 
     public IAsyncEnumerable<Change<T>> WatchLocalAsync(ulong? from = null, CancellationToken ct = default) =>
-        WatchAsync(from, Consistency.Local, ct);
+        WatchAsync(from, Consistency.Local, withUnreadable: false, ct);
 
-    public ReadOnlyMemory<byte> Encode(T value) => ValueWarnings.Watch(store, codec).Encode(value);
+    public IAsyncEnumerable<Change<T>> WatchWithUnreadableAsync(
+        ulong? from = null, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
+        WatchAsync(from, consistency, withUnreadable: true, ct);
+
+    public T DecodeForUpdate(RegisterItem item) => decoder.Decode(key, item.Version, item.Value, isUpdate: true).Value;
+
+    public ReadOnlyMemory<byte> Encode(T value) => ValueWarnings.Watch(store, decoder.Codec).Encode(value);
 
     private async IAsyncEnumerable<Change<T>> WatchAsync(
-        ulong? from, Consistency consistency, [EnumeratorCancellation] CancellationToken ct)
+        ulong? from, Consistency consistency, bool withUnreadable, [EnumeratorCancellation] CancellationToken ct)
     {
         await foreach (var @event in store.EventsAsync(key, isPrefix: false, from, consistency, ct).ConfigureAwait(false))
         {
             if (@event.Kind == RegisterEventKind.Progress)
                 continue;
-            var value = @event.Value is { } bytes ? new Versioned<T>(codec.Decode(bytes), @event.Version) : null;
-            yield return new Change<T>(key, value, @event.Revision, @event.Kind == RegisterEventKind.Reset);
+            yield return decoder.ChangeOf(@event, @event.Revision, @event.Kind == RegisterEventKind.Reset, withUnreadable);
         }
     }
 }

@@ -9,7 +9,7 @@ public static class RegisterUpdates
     /// Reads the register, computes a new value, and writes it if nobody else has written meanwhile. Otherwise it begins again. The updates
     /// of one key in one process take turns, so they do not use up each other's attempts.
     /// </summary>
-    /// <remarks>A stored JSON property that the type lacks is dropped. The first such update of each type logs a warning.</remarks>
+    /// <remarks>A stored JSON property that the type lacks is dropped. One warning is logged for each type.</remarks>
     /// <param name="update">Gets the default of the type if the register is absent. It may run several times, so it must have no effects.</param>
     /// <param name="options">A time to live, a session or a fencing token for the write.</param>
     /// <exception cref="NotAppliedException">With <see cref="NotAppliedReason.Contended"/>: all attempts have lost to other writers.</exception>

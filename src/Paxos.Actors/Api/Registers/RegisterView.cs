@@ -21,12 +21,12 @@ public sealed class RegisterView<T> : IAsyncDisposable
     private CancellationToken outdated;
     private bool isDisposed;
 
-    private RegisterView(IRegisterStore store, string prefix, ICodec<T> codec)
+    private RegisterView(IRegisterStore store, string prefix, RegisterDecoder<T> decoder)
     {
         context = (store as IHasContext)?.Context;
         ending = CancellationTokenSource.CreateLinkedTokenSource(context?.Stopped ?? default);
         clusterLeft = context?.ClusterLeft ?? (() => default);
-        Task Start() => RunAsync(store, prefix, codec, ending.Token).MayBeAbandoned();
+        Task Start() => RunAsync(store, prefix, decoder, ending.Token).MayBeAbandoned();
         // An app's own store may depend on the ambient state, for example to choose a tenant.
         Completion = context is null ? Start() : context.Platform.Time.Detached(Start);
     }
@@ -65,10 +65,11 @@ public sealed class RegisterView<T> : IAsyncDisposable
         ending.Dispose();
     }
 
-    internal static async Task<RegisterView<T>> OpenAsync(IRegisterStore store, string prefix, ICodec<T> codec, CancellationToken ct)
+    internal static async Task<RegisterView<T>> OpenAsync(
+        IRegisterStore store, string prefix, RegisterDecoder<T> decoder, CancellationToken ct)
     {
         var revision = await CurrentRevisionAsync(store, prefix, ct).ConfigureAwait(false);
-        var view = new RegisterView<T>(store, prefix, codec);
+        var view = new RegisterView<T>(store, prefix, decoder);
         try
         {
             await view.WaitUntilAsync(state => IsLoaded(state) && state.Revision >= revision, ct).ConfigureAwait(false);
@@ -103,7 +104,7 @@ public sealed class RegisterView<T> : IAsyncDisposable
 
     private static bool IsLoaded(RegisterViewState<T> state) => !ReferenceEquals(state, RegisterViewState<T>.Empty);
 
-    private async Task RunAsync(IRegisterStore store, string prefix, ICodec<T> codec, CancellationToken ct)
+    private async Task RunAsync(IRegisterStore store, string prefix, RegisterDecoder<T> decoder, CancellationToken ct)
     {
         try
         {
@@ -111,7 +112,7 @@ public sealed class RegisterView<T> : IAsyncDisposable
             {
                 var left = clusterLeft();
                 ulong? after = IsLoaded(Current) && !outdated.IsCancellationRequested ? Current.Revision : null;
-                await FollowAsync(store.WatchBatchesAsync(prefix, isPrefix: true, after, ct), codec, left).ConfigureAwait(false);
+                await FollowAsync(store.WatchBatchesAsync(prefix, isPrefix: true, after, ct), decoder, left).ConfigureAwait(false);
                 // A refused watch fails at once, so this loop would spin without a pause.
                 await Task.Delay(PauseBeforeRetry, IHasContext.PlatformOf(store).Time, ct).ConfigureAwait(false);
             }
@@ -127,7 +128,7 @@ public sealed class RegisterView<T> : IAsyncDisposable
     }
 
     // Returns normally when the watch should be opened again, and throws otherwise.
-    private async Task FollowAsync(IAsyncEnumerable<RegisterBatch> batches, ICodec<T> codec, CancellationToken left)
+    private async Task FollowAsync(IAsyncEnumerable<RegisterBatch> batches, RegisterDecoder<T> decoder, CancellationToken left)
     {
         try
         {
@@ -137,7 +138,7 @@ public sealed class RegisterView<T> : IAsyncDisposable
                 if (left.IsCancellationRequested || (batch.Revision < before.State.Revision && !outdated.IsCancellationRequested))
                     return;
                 outdated = left;
-                published = new Published(before.State.After(batch, codec));
+                published = new Published(before.State.After(batch, decoder));
                 before.IsReplaced.SetResult(true);
             }
         }

@@ -11,7 +11,7 @@ public sealed record RegisterViewState<T>(
 {
     internal static readonly RegisterViewState<T> Empty = new(0, ImmutableSortedDictionary.Create<string, Versioned<T>>(RegisterKey.ByBytes), []);
 
-    internal RegisterViewState<T> After(RegisterBatch batch, ICodec<T> codec)
+    internal RegisterViewState<T> After(RegisterBatch batch, RegisterDecoder<T> decoder)
     {
         var before = batch.IsReset ? Empty : this;
         var (items, unreadable) = (before.Items.ToBuilder(), before.Unreadable.ToBuilder());
@@ -22,7 +22,7 @@ public sealed record RegisterViewState<T>(
             try
             {
                 if (change.Value is { } bytes)
-                    items.Add(change.Key, new Versioned<T>(codec.Decode(bytes), change.Version));
+                    items.Add(change.Key, decoder.Decode(change.Key, change.Version, bytes));
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {

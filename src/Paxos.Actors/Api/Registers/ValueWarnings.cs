@@ -36,16 +36,20 @@ internal sealed class ValueWarnings(ILoggingAdapter logger)
             logger.Warning("A {0} of the state machine '{1}' ({2}) may be unreadable. {3}", part, machine, typeof(T), problem);
     }
 
-    /// <summary>Warns if an update has erased a stored property, which another release of the app may still use.</summary>
-    /// <param name="replaced">The stored value that the update has read, and has overwritten.</param>
-    public void CheckUpdate<T>(string key, ReadOnlyMemory<byte> replaced, JsonCodec<T> codec)
+    public bool HasReportedUnknown(Type type) => dropped.ContainsKey(type);
+
+    /// <summary>Warns of a stored property that the type lacks. It may be misspelled, or another release of the app may use it.</summary>
+    /// <param name="isUpdate">True if an update has read the value.</param>
+    public void ReportUnknown(Type type, string key, string path, bool isUpdate)
     {
-        if (dropped.ContainsKey(typeof(T)) || codec.UnknownProperty(replaced) is not { } path || !dropped.TryAdd(typeof(T), true))
+        if (!dropped.TryAdd(type, true))
             return;
         logger.Warning(
-            "UpdateAsync has dropped the property {0} from the register '{1}', because the type {2} lacks it. If another release of the "
-            + "app uses it, give the type a [JsonExtensionData] property. This is logged once for each type.",
-            UntrustedText.Printable(path, MaxCharacters), UntrustedText.Printable(key, MaxCharacters), typeof(T));
+            "{0} has dropped the property {1} from the register '{2}' while decoding it, because the type {3} has no property that fits "
+            + "its name and value. An update erases such a property. Correct it, or give the type a [JsonExtensionData] property if "
+            + "another release of the app uses it. This is logged once for each type.",
+            isUpdate ? "UpdateAsync" : "A read",
+            UntrustedText.Printable(path, MaxCharacters), UntrustedText.Printable(key, MaxCharacters), type);
     }
 
     private sealed class Watched<T>(JsonCodec<T> json, ValueWarnings warnings) : ICodec<T>

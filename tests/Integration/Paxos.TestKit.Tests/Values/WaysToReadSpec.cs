@@ -1,0 +1,141 @@
+using Paxos.Actors;
+using Paxos.Actors.Messaging;
+using Paxos.Actors.Registers;
+using Paxos.TestKit.Clusters;
+
+namespace Paxos.TestKit.Tests.Values;
+
+/// <summary>Every way to read a typed register decodes, warns and fails alike, on a member and on a client.</summary>
+public sealed class WaysToReadSpec
+{
+    private const string Key = "p/limits";
+    private const string Typo = """{"MaxItems":"six"}""";
+
+    private static readonly string[] Ways =
+        ["read", "update", "watch", "local watch", "watch with unreadable", "view", "get", "subscribe", "subscribe with unreadable"];
+
+    public static IEnumerable<object[]> Table =>
+        from way in Ways from process in (string[])["a", "app"] select new object[] { way, process };
+
+    [Fact]
+    public Task A_read_is_lenient_warns_once_and_names_an_unreadable_key() =>
+        Each_way_is_lenient_warns_once_and_names_an_unreadable_key("read", "a");
+
+    [Theory]
+    [Trait("Tier", "ci")]
+    [MemberData(nameof(Table))]
+    public Task Each_way_is_lenient_warns_once_and_names_an_unreadable_key(string way, string process) => RunAsync(process, async app =>
+    {
+        await app.WriteAsync(Key, "\uFEFF// staging\r\n{ \"maxItems\": 5, }");
+        Assert.Equal(5, (await ReadAsync(app, way)).MaxItems);
+        Assert.Empty(app.Warnings);
+
+        foreach (var each in new[] { way, way, "read", "update" })
+        {
+            await app.WriteAsync(Key, """{"maxItems":6,"MaxItmes":7}""");
+            Assert.Equal(6, (await ReadAsync(app, each)).MaxItems);
+            await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(10));
+            Assert.Contains($"$.MaxItmes from the register '{Key}'", Assert.Single(app.Warnings), StringComparison.Ordinal);
+        }
+
+        var version = await app.WriteAsync(Key, Typo);
+        var failure = await Assert.ThrowsAsync<FormatException>(() => ReadAsync(app, way));
+        Assert.Contains($"'{Key}' is unreadable at version {version}.", failure.Message, StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData("a", Consistency.Local)]
+    [InlineData("app", Consistency.Linearizable)]
+    public Task A_watch_goes_on_after_an_unreadable_value_that_does_not_look_deleted(string process, Consistency consistency) =>
+        RunAsync(process, async app =>
+        {
+            var start = await app.WriteAsync(Key, "{}");
+            var bad = await app.WriteAsync(Key, Typo);
+            await app.WriteAsync(Key, """{"MaxItems":7}""");
+            await app.Paxos.Registers.DeleteAsync(Key);
+
+            var changes = await app.Paxos.Register<Limits>(Key).WatchWithUnreadableAsync(start, consistency).Take(3).ToListAsync();
+
+            Assert.Equal(bad, changes[0].Revision);
+            Assert.Same(changes[0].Unreadable, Assert.Throws<FormatException>(() => changes[0].Value is null));
+            Assert.Contains("Unreadable = The register", $"{changes[0]}", StringComparison.Ordinal);
+            Assert.Equal([7, null], changes.Skip(1).Select(change => change.Value?.Value.MaxItems));
+            Assert.Equal($"Change {{ Key = {Key}, Value = , Revision = {changes[2].Revision}, IsReset = False }}", $"{changes[2]}");
+        });
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("app")]
+    public Task An_unreadable_key_does_not_hold_back_the_others_of_a_subscription(string process) => RunAsync(process, async app =>
+    {
+        await app.WriteAsync("p/bad", Typo);
+        await app.WriteAsync("p/good", "{}");
+        var probe = app.Send(self => new Subscribe<Limits>("p/", self) { IsPrefix = true, WithUnreadable = true });
+        await probe.ExpectMsgAsync<Subscribed>();
+        Assert.Equal(["p/bad unreadable", "p/good 0"], await NextAsync());
+
+        await app.Paxos.Registers.TransactAsync(new()
+        {
+            Then = [RegisterStep.Put("p/bad", "?"u8.ToArray()), RegisterStep.Put("p/good", """{"MaxItems":1}"""u8.ToArray())],
+        });
+        Assert.Equal(["p/bad unreadable", "p/good 1"], await NextAsync());
+        await app.Paxos.Registers.DeleteAsync("p/bad");
+        Assert.Equal(["p/bad "], await NextAsync());
+
+        async Task<IEnumerable<string>> NextAsync() => (await probe.ExpectMsgAsync<Changed<Limits>>()).Changes
+            .Select(change => change.Unreadable is null ? $"{change.Key} {change.Value?.Value.MaxItems}" : $"{change.Key} unreadable");
+    });
+
+    private static async Task<Limits> ReadAsync(App app, string way)
+    {
+        var register = app.Paxos.Register<Limits>(Key);
+        return way switch
+        {
+            "read" => (await register.ReadAsync())!.Value,
+            "update" => (await register.UpdateAsync(old => old!)).Value,
+            "watch" => (await register.WatchAsync().FirstAsync()).Value!.Value,
+            "local watch" => (await register.WatchLocalAsync().FirstAsync()).Value!.Value,
+            "watch with unreadable" => (await register.WatchWithUnreadableAsync().FirstAsync()).Value!.Value,
+            "view" => await ViewAsync(),
+            "get" => await ReplyAsync(app.Send(_ => new Get<Limits>(Key))),
+            _ => await ReplyAsync(app.Send(self => new Subscribe<Limits>(Key, self) { WithUnreadable = way != "subscribe" })),
+        };
+
+        async Task<Limits> ViewAsync()
+        {
+            await using var view = await app.Paxos.Registers.OpenViewAsync<Limits>("p/");
+            return view.Current.Unreadable.TryGetValue(Key, out var failure) ? throw failure : view.Current.Items[Key].Value;
+        }
+
+        static async Task<Limits> ReplyAsync(SimulatedProbe probe) => await probe.ExpectMsgAsync<GatewayReply>() switch
+        {
+            GetSuccess<Limits> found => found.Value,
+            Changed<Limits> changed => changed.Changes[0].Value!.Value,
+            RequestFailed failed => throw failed.Cause,
+            _ => await ReplyAsync(probe),
+        };
+    }
+
+    private static Task RunAsync(string process, Func<App, Task> test) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1);
+        await test(new App(cluster, process, process == "app" ? cluster.StartApp() : cluster[process]));
+    });
+
+    private sealed record Limits(int MaxItems);
+
+    private sealed record App(SimulatedCluster Cluster, string Process, IPaxos Paxos)
+    {
+        public IEnumerable<string> Warnings => Cluster.LogOf(Process).Select(entry => $"{entry.Message}")
+            .Where(line => line.Contains("has dropped", StringComparison.Ordinal));
+
+        public async Task<ulong> WriteAsync(string key, string text) => (await Cluster["a"].Register<string>(key).WriteAsync(text)).Version;
+
+        public SimulatedProbe Send(Func<Akka.Actor.IActorRef, GatewayRequest> request)
+        {
+            var probe = Cluster.CreateTestProbe(Process);
+            probe.Send(Cluster.System(Process).ActorOf(PaxosGateway.Props(Paxos)), request(probe.Ref));
+            return probe;
+        }
+    }
+}
