@@ -11,16 +11,16 @@ namespace Paxos.Actors.Registers;
 /// </remarks>
 internal sealed class WaitingUpdates
 {
-    // A caller is at risk from 1/RiskFactor of the wait after which others give up. After RiskFactor times that wait, it has shown that
-    // it has more patience, and gets its turn. So nobody waits forever.
+    // A caller is at risk from 1/RiskFactor of the wait after which the last one gave up. After RiskFactor times the longest such wait,
+    // it has shown that it has more patience, and gets its turn. So nobody waits forever.
     private const int RiskFactor = 2;
 
     private readonly LinkedList<Place> all = [];
     private readonly LinkedList<Place> withToken = [];
 
-    // The longest wait after which a caller has lately given up, and when the last caller gave up.
-    private long patienceMs;
-    private long gaveUpAtMs;
+    // The last caller that has given up, and the most patient one of those that have done so lately.
+    private GiveUp last;
+    private GiveUp longest;
 
     public void Add(Place place)
     {
@@ -39,8 +39,12 @@ internal sealed class WaitingUpdates
     }
 
     /// <summary>Notes that a caller was canceled, while it waited or in its turn.</summary>
-    public void OnGaveUp(Place place, long nowMs) =>
-        (patienceMs, gaveUpAtMs) = (Math.Max(AreGivingUp(nowMs) ? patienceMs : 0, nowMs - place.EnteredAtMs), nowMs);
+    public void OnGaveUp(Place place, long nowMs)
+    {
+        last = new GiveUp(nowMs - place.EnteredAtMs, nowMs);
+        if (last.WaitedMs >= longest.WaitedMs || !longest.IsRecent(nowMs))
+            longest = last;
+    }
 
     /// <summary>Removes and returns the caller whose turn is next, or null if nobody waits.</summary>
     public Place? TakeNext(long nowMs)
@@ -52,15 +56,18 @@ internal sealed class WaitingUpdates
         return next;
     }
 
-    private bool AreGivingUp(long nowMs) => nowMs - gaveUpAtMs < RiskFactor * patienceMs;
-
     private bool IsAtRisk(Place place, long nowMs)
     {
         var waitedMs = nowMs - place.EnteredAtMs;
         return place.InWithToken is not null
-            && AreGivingUp(nowMs)
-            && waitedMs >= patienceMs / RiskFactor
-            && waitedMs < patienceMs * RiskFactor;
+            && (last.IsRecent(nowMs) || longest.IsRecent(nowMs))
+            && waitedMs >= last.WaitedMs / RiskFactor
+            && waitedMs < longest.WaitedMs * RiskFactor;
+    }
+
+    private readonly record struct GiveUp(long WaitedMs, long AtMs)
+    {
+        public bool IsRecent(long nowMs) => nowMs - AtMs < RiskFactor * WaitedMs;
     }
 
     /// <summary>One caller of the key.</summary>

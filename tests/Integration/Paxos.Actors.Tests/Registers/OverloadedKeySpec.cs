@@ -6,7 +6,7 @@ namespace Paxos.Actors.Tests;
 /// <summary>Updates of one key arrive faster than the key can take them, and their callers give up after a deadline.</summary>
 public sealed class OverloadedKeySpec
 {
-    private const int Seconds = 6;
+    private const int Seconds = 8;
 
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(1);
 
@@ -20,6 +20,7 @@ public sealed class OverloadedKeySpec
     [InlineData("app", 1.5, "one deadline")]
     [InlineData("app", 3, "one deadline")]
     [InlineData("app", 3, "random deadlines")]
+    [InlineData("app", 3, "a few longer deadlines")]
     [InlineData("app", 3, "some without a token")]
     [InlineData("app", 3, "some with a token that is never canceled")]
     [Trait("Tier", "ci")]
@@ -53,7 +54,13 @@ public sealed class OverloadedKeySpec
             async Task CallAsync(int number)
             {
                 var (isPatient, calledAt) = (callers.StartsWith("some") && number % 20 == 0, Now);
-                var factor = callers == "random deadlines" ? 0.2 + VirtualTime.Random.NextDouble() : 1;
+                var factor = (callers, number) switch
+                {
+                    ("random deadlines", _) => 0.2 + VirtualTime.Random.NextDouble(),
+                    ("a few longer deadlines", 90) => 1.9,
+                    ("a few longer deadlines", 100) => 2.8,
+                    _ => 1,
+                };
                 using var deadline = new CancellationTokenSource(Deadline * factor, VirtualTime.Clock);
                 var ct = !isPatient ? deadline.Token : callers.EndsWith("canceled") ? never.Token : default;
                 try
