@@ -26,6 +26,7 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
     private readonly OrderedDictionary<Address, MemberPong> candidates = [];
     private readonly OwnClusterWait wait = new(settings);
     private bool isMade;
+    private TimeSpan? ownRefusalAt;
 
     /// <summary>True if the first choice has a candidate, and waits for the other contacts.</summary>
     public bool IsPending => candidates.Count > 0;
@@ -65,6 +66,13 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
         return answered.IsSupersetOf(members.All) ? MakeFirst() : ChosenPongs.None;
     }
 
+    /// <summary>Notes the answer of a node that does not serve. Such an answer has only the name of the node's cluster.</summary>
+    public void OnRefusal(string name, TimeSpan now)
+    {
+        if (name is not "" && name == cluster.Name)
+            ownRefusalAt = now;
+    }
+
     /// <summary>Makes the first choice, if it is pending.</summary>
     public ChosenPongs MakeFirst()
     {
@@ -102,6 +110,10 @@ internal sealed class ClusterChoice(ClientSettings settings, KnownCluster cluste
         if (!wait.IsOver(members.All, stranger.HeardAt))
             return null;
         var result = Vote(wait.Strangers);
+        // The own members are up, and may serve again. A cluster of their name, or a restore, may have replaced them.
+        var isUnrelated = result.Name != cluster.Name && result.Winners.Any(pong => cluster.IsForeign(pong.Lineage));
+        if (isUnrelated && stranger.HeardAt - ownRefusalAt <= settings.SilentAfter + settings.RetryGate)
+            return null;
         // The client does not give up its sessions for a cluster that cannot serve it.
         var isOfUse = result.Winners.Any(pong => pong.Content.Leader is not "" || !cluster.IsForeign(pong.Lineage));
         return isOfUse ? Take(result) : null;

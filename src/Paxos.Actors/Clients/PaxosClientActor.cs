@@ -159,9 +159,14 @@ internal sealed class PaxosClientActor : UntypedActor, IWithTimers
                 retries.OnReply(call, reply, address, replies.IsServing, Monotonic);
         }
         if (!replies.IsServing)
+        {
+            choice.OnRefusal(replies.Cluster, Monotonic);
             Abandon(address);
+        }
         else if (replies.Items.Count == 0)
+        {
             Screen(new MemberPong(replies, address, receptionist, Monotonic) { Place = members.PlaceOf(address) });
+        }
         Follow(choice.OnAnswer(address, members.PlaceOf(address)));
     }
 

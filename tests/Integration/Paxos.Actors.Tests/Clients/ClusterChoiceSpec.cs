@@ -138,6 +138,24 @@ public sealed class ClusterChoiceSpec
             Assert.True(HasLogged(cluster, "No member of the cluster answers"));
     });
 
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task A_client_stays_while_its_members_answer_but_do_not_serve() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create();
+        var (members, client) = Start(cluster, "sppp", name: "");
+        await client.Registers.WriteAsync("color", Blue);
+
+        members[1..].ForEach(member => member.IsServing = false);
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(30));
+
+        await Assert.ThrowsAsync<NotAppliedException>(() => client.Registers.WriteAsync("color", Blue));
+        Assert.Empty(members[0].Got);
+        members[1..].ForEach(member => member.IsServing = true);
+        await client.Registers.WriteAsync("color", Blue);
+        Assert.False(HasLogged(cluster, "Its sessions and locks end"));
+    });
+
     // The second text says what answers at each contact after the outage.
     [Theory]
     [InlineData("ppp", "rrr", "", 'r', 2)]

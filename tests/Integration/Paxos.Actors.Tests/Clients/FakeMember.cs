@@ -56,6 +56,8 @@ internal sealed class FakeMember
 
     public Protocol.Lineage? Lineage { get; set; }
 
+    public bool IsServing { get; set; } = true;
+
     /// <summary>The time that it takes to answer a ping.</summary>
     public TimeSpan Delay { get; set; }
 
@@ -107,7 +109,7 @@ internal sealed class FakeMember
             if (message is not Calls { Content: var calls })
                 return;
             member.last = new Heard(Sender, calls.Caller, Math.Max(calls.Number, member.Messages));
-            var replies = new Proto.Replies { Caller = calls.Caller, IsServing = true, Taken = calls.Number };
+            var replies = new Proto.Replies { Caller = calls.Caller, IsServing = member.IsServing, Taken = calls.Number };
             foreach (var call in calls.Items)
             {
                 member.Got.Add(call);
