@@ -39,7 +39,7 @@ internal sealed class HandoffWatch(SocketTransport transport) : UntypedActor
 
     private void OnArrival(Address other)
     {
-        // The new connection is left out. If the other system has restarted, the next event is the end of its old connection.
+        // The new connection is left out, because after a restart of the other system, the end of the old one must not close it.
         var incoming = transport.Claims.ConnectionsFrom(other);
         unread[other] = [.. transport.ConnectionsTo(other), .. incoming.Where(connection => connection.IsReadByAkka)];
         incoming.ForEach(connection => connection.IsReadByAkka = true);

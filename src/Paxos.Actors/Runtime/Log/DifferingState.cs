@@ -63,7 +63,7 @@ internal sealed class DifferingState
     private bool MayBeOnlyInHash => inResults.Slot is null && replica.StateHashAt(replica.AppliedSlot) is not null;
 
     /// <summary>Another replica differs. This one still serves, so it saves its state in the background.</summary>
-    /// <param name="isOnlyInState">True: no result depends on the difference yet, so an empty file is enough.</param>
+    /// <param name="isOnlyInState">True: no result depends on the difference yet, so the empty file .hash-differs is enough.</param>
     public void OnDisagreement(bool isOnlyInState)
     {
         if (isOnlyInState)
@@ -145,7 +145,7 @@ internal sealed class DifferingState
         try
         {
             var state = Save();
-            // If the kind of the difference is unknown, the replica must neither stop nor lose its state. So it keeps a second file.
+            // If the kind of the difference is unknown, a second file is better than a stop. The replica stops only if it cannot save.
             if (state is not null && !MayBeOnlyInHash && Snapshots.Beside(Aside) is [var (_, first), ..])
                 throw new StateNotKeptException(StopAdvice.OfSecondState(first, log));
             End(state);
