@@ -53,6 +53,7 @@ internal static class CancelableCalls
         new("IRegister.RemoveAsync", (app, ct) => app.Number.RemoveAsync(default, ct)),
         Watch("IRegister.WatchAsync", (app, ct) => app.Number.WatchAsync(ct: ct)),
         Watch("IRegister.WatchLocalAsync", (app, ct) => app.Number.WatchLocalAsync(ct: ct)),
+        Watch("IRegister.WatchWithUnreadableAsync", (app, ct) => app.Number.WatchWithUnreadableAsync(ct: ct)),
         // The second update waits for its turn.
         new("RegisterUpdates.UpdateAsync", (app, ct) => app.Paxos.Register<int>("count").UpdateAsync(count => count + 1, ct: ct)),
         new("RegisterUpdates.UpdateAsync", (app, ct) => app.Paxos.Register<int>("count").UpdateAsync(count => count + 2, ct: ct)),

@@ -9,9 +9,11 @@ using Partitions;
 using Paxos.Actors;
 using Paxos.Actors.Messaging;
 using Paxos.Actors.Registers;
+using Paxos.Actors.StateMachines;
 using Paxos.Coordination;
 using Paxos.Coordination.Messaging;
 using Paxos.Hosting;
+using Paxos.Protocol.Log;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Hosting;
 using Paxos.TestKit.Tests.Classic;
@@ -121,6 +123,42 @@ public sealed class GuideServicesSpec
             await announcing;
         });
 
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task The_report_writer_outlasts_an_outage() => RunAsync("a", async (cluster, _, system) =>
+    {
+        var (incidents, store) = (new Incidents(), new Clusters.ReportStore());
+        incidents.Supervise(system, Props.Create<Clusters.FencedReportWriter>("a", store, cluster.ClockOf("a")), "writer");
+        await cluster.UntilAsync(() => store.Author == "a", "a writes");
+
+        await OutageAsync(cluster, "a");
+
+        cluster.System("b").ActorOf(Props.Create<Clusters.FencedReportWriter>("b", store, cluster.ClockOf("b")));
+        await cluster.UntilAsync(() => store.Author == "b", "b takes over", Long);
+        Assert.Empty(incidents.Restarts);
+        Assert.False(system.WhenTerminated.IsCompleted);
+    });
+
+    [Theory]
+    [Trait("Tier", "ci")]
+    [InlineData("a")]
+    [InlineData("app")]
+    public Task The_watch_of_a_state_machine_goes_on(string process) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await SimulatedCluster.StartAsync(setup: PaxosSetup.Empty.WithMachine("stock", () => new TeaStock()));
+        IPaxos paxos = process == "app" ? cluster.StartApp() : cluster[process];
+        var watching = paxos.StateMachine<int, int>("stock").WatchAsync("tea")
+            .FirstAsync(change => change is { IsReset: false, Notification: 5 }).AsTask();
+        await cluster["b"].StateMachine<int, int>("stock").ApplyAsync(2);
+
+        await OutageAsync(cluster, process);
+        await VirtualTime.DelayAsync(Long);
+
+        Assert.False(watching.IsCompleted);
+        await cluster["b"].StateMachine<int, int>("stock").ApplyAsync(3);
+        await watching;
+    });
+
     // A service that throws ends its host, and that fails the run.
     private static Task RunServiceAsync(string process) => VirtualTime.RunAsync(async () =>
     {
@@ -173,6 +211,16 @@ public sealed class GuideServicesSpec
 
     private static Task PrintsAsync(SimulatedCluster cluster, string start) =>
         cluster.UntilAsync(() => Console.Lines.Any(line => line.StartsWith(start, StringComparison.Ordinal)), $"'{start}' is printed");
+
+    private sealed class TeaStock() : StateMachine<int, int, int>(0)
+    {
+        public override int Apply(int command, in Context context)
+        {
+            State += command;
+            Notify("tea", State);
+            return State;
+        }
+    }
 }
 
 /// <summary>Takes the place of <see cref="System.Console"/> for the examples in this namespace.</summary>
