@@ -80,11 +80,12 @@ public sealed class JsonCodec<T> : ICodec<T>
     public T Decode(ReadOnlyMemory<byte> bytes) => Decode(bytes, onUnknown: null);
 
     /// <param name="onUnknown">Gets the path of the first property that is ignored, such as "$.Zip".</param>
-    internal T Decode(ReadOnlyMemory<byte> bytes, Action<string>? onUnknown)
+    /// <param name="onUnreadable">Gets each property that the type has, but that is ignored because of its value.</param>
+    internal T Decode(ReadOnlyMemory<byte> bytes, Action<string>? onUnknown, Action<UnreadableProperty>? onUnreadable = null)
     {
         try
         {
-            return IsLenient ? LenientJson.Read(bytes, json => Deserialize(json, onUnknown)) : Deserialize(bytes, onUnknown);
+            return IsLenient ? LenientJson.Read(bytes, Deserialize, onUnknown, onUnreadable) : Deserialize(bytes, onUnknown);
         }
         // NotSupportedException: JSON cannot create this type, for example an abstract type without declared derived types.
         catch (Exception e) when (e is JsonException or NotSupportedException || (IsLenient && e is DecoderFallbackException))

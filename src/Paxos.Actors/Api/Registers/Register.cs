@@ -41,7 +41,7 @@ internal sealed class Register<T>(IRegisterStore store, string key, ICodec<T>? c
         ulong? from = null, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default) =>
         WatchAsync(from, consistency, withUnreadable: true, ct);
 
-    public T DecodeForUpdate(RegisterItem item) => decoder.Decode(key, item.Version, item.Value, isUpdate: true).Value;
+    public T DecodeForUpdate(RegisterItem item) => decoder.Decode(key, item.Version, item.Value).Value;
 
     public ReadOnlyMemory<byte> Encode(T value) => ValueWarnings.Watch(store, decoder.Codec).Encode(value);
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Event;
+using Paxos.Actors.Registers.Json;
 using Paxos.Remoting;
 
 namespace Paxos.Actors.Registers;
@@ -11,6 +12,7 @@ internal sealed class ValueWarnings(ILoggingAdapter logger)
 
     private readonly ConcurrentDictionary<Type, bool> dropped = new();
     private readonly ConcurrentDictionary<Type, bool> changed = new();
+    private readonly ConcurrentDictionary<(Type Type, Type Owner, string Name), bool> unreadable = new();
     private readonly ConcurrentDictionary<(string Machine, string Part, Type Type), bool> checkedParts = new();
 
     /// <summary>Returns a codec with the same bytes that warns in the log of the store, if the store has one.</summary>
@@ -39,17 +41,29 @@ internal sealed class ValueWarnings(ILoggingAdapter logger)
     public bool HasReportedUnknown(Type type) => dropped.ContainsKey(type);
 
     /// <summary>Warns of a stored property that the type lacks. It may be misspelled, or another release of the app may use it.</summary>
-    /// <param name="isUpdate">True if an update has read the value.</param>
-    public void ReportUnknown(Type type, string key, string path, bool isUpdate)
+    public void ReportUnknown(Type type, string key, string path)
     {
         if (!dropped.TryAdd(type, true))
             return;
+        (key, path) = (UntrustedText.Printable(key, MaxCharacters), UntrustedText.Printable(path, MaxCharacters));
+        // Alerts search for the released words "UpdateAsync has dropped the property ... from the register ...".
         logger.Warning(
-            "{0} has dropped the property {1} from the register '{2}' while decoding it, because the type {3} has no property that fits "
-            + "its name and value. An update erases such a property. Correct it, or give the type a [JsonExtensionData] property if "
-            + "another release of the app uses it. This is logged once for each type.",
-            isUpdate ? "UpdateAsync" : "A read",
-            UntrustedText.Printable(path, MaxCharacters), UntrustedText.Printable(key, MaxCharacters), type);
+            "The register '{0}' has the property {1} that the type {2} lacks. Reads ignore it, and an update erases it. Once UpdateAsync "
+            + "has dropped the property {3} from the register '{4}', its value is lost. Correct the name, or give the type a "
+            + "[JsonExtensionData] property if another release of the app uses it. This is logged once for each type.",
+            key, path, type, path, key);
+    }
+
+    /// <summary>Warns of a stored property that the type has, but cannot read.</summary>
+    public void ReportUnreadable(Type type, string key, UnreadableProperty property)
+    {
+        if (!unreadable.TryAdd((type, property.Owner, property.Name), true))
+            return;
+        logger.Warning(
+            "The register '{0}' has the property {1} with a value that does not fit {2}.{3}. Reads ignore it, and an update erases it "
+            + "unless the type has extension data. Correct the value. This is logged once for each type and property.",
+            UntrustedText.Printable(key, MaxCharacters), UntrustedText.Printable(property.Path, MaxCharacters),
+            property.Owner, property.Name);
     }
 
     private sealed class Watched<T>(JsonCodec<T> json, ValueWarnings warnings) : ICodec<T>

@@ -60,7 +60,7 @@ public sealed class StoredJsonSpec
         await ExpectAsync<Point[]>("""[{"x":"two","X":1}]""", """[{"X":1}]""");
         await ExpectAsync<Twins>("""{"id":1}""", """{"Id":0,"ID":0,"Size":0}""");
         await ExpectAsync<Limits>("""{"maxItems":"six","shop":"a"}""", """{"MaxItems":0,"Shop":"a"}""");
-        Assert.Equal(["$.x", "$[0].x", "$.id", "$.maxItems"], Warnings(cluster).Select(line => line.Split("property ")[1].Split(' ')[0]));
+        Assert.Equal(["$.x", "$[0].x", "$.id", "$.maxItems"], WarnedPaths(cluster));
 
         async Task ExpectAsync<T>(string stored, string expected)
         {
@@ -68,6 +68,77 @@ public sealed class StoredJsonSpec
             await paxos.Register<T>("key").UpdateAsync(old => old!);
             Assert.Equal(expected, (await paxos.Register<string>("key").ReadAsync())!.Value);
         }
+    });
+
+    [Fact]
+    public Task A_property_that_the_type_cannot_read_has_a_warning_of_its_own() => RunAsync(async (cluster, paxos) =>
+    {
+        for (var i = 0; i < 2; i++)
+        {
+            await ReadAsync<Pruned>(paxos, """{"count":"six"}""");
+            Assert.Equal("count", Assert.Single((await ReadAsync<Open>(paxos, """{"count":"six"}""")).Others!).Key);
+            await ReadAsync<Limits>(paxos, """{"$schema":"s","maxItems":"six"}""");
+            await ReadAsync<Limits>(paxos, """{"SHOP":1,"MAXITEMS":"six"}""");
+            await ReadAsync<Point>(paxos, """{"x":"six"}""");
+            await ReadAsync<Point>(paxos, """{"x":"six", "Y":1,"":2}""");
+        }
+
+        Assert.Equal(["$.count", "$.count", "$.maxItems", "$.$schema", "$.SHOP", "$.x", "$.Y"], WarnedPaths(cluster).Select(Dotted));
+        Assert.All(Warnings(cluster), line => Assert.StartsWith("The register 'key' has the property", line, StringComparison.Ordinal));
+        Assert.All(Warnings(cluster), line => Assert.Contains("Reads ignore it, and an update erases it", line, StringComparison.Ordinal));
+
+        static string Dotted(string path) => path.Replace("['", ".", StringComparison.Ordinal).TrimEnd('\'', ']');
+    });
+
+    [Theory]
+    [InlineData("""{"Items":[{"x":1},{"x":2},{"x":"no"}]}""", "1 2 0", "$.Items[2].x")]
+    [InlineData("""{"items":[{"x":"no"},{"x":2},{"x":[]}],"size":1}""", "0 2 0", "$.items[0].x")]
+    [InlineData("""{"size":"no","items":[{"x":1}]}""", "1", "$.size")]
+    [InlineData("""{"items":[{"x":1},5],"size":1}""", "", "$.items")]
+    public Task Only_the_failing_occurrence_is_ignored_and_named(string stored, string read, string path) =>
+        RunAsync(async (cluster, paxos) =>
+        {
+            Assert.Equal(read, string.Join(' ', (await ReadAsync<Box>(paxos, stored)).Items?.Select(item => item.X) ?? []));
+            Assert.Equal([path], WarnedPaths(cluster));
+        });
+
+    [Fact]
+    public Task The_cost_of_failing_occurrences_is_linear_in_the_size() => RunAsync(async (cluster, paxos) =>
+    {
+        var prices = Enumerable.Range(1, 600).Select(price => price % 3 == 0 ? 0 : price).ToList();
+        var items = prices.Select(price => price == 0 ? """{"price":"x"}""" : $$"""{"price":{{price}}}""");
+
+        var read = await ReadAsync<Counted[]>(paxos, $"[{string.Join(',', items)}]");
+
+        Assert.Equal(prices, read.Select(item => item.Price));
+        Assert.Equal(["$[2].price"], WarnedPaths(cluster));
+        Assert.InRange(Counted.Created, prices.Count, 6 * prices.Count);
+    });
+
+    [Fact]
+    public Task An_exception_keeps_all_that_a_filter_can_test() => RunAsync(async (_, paxos) =>
+    {
+        await paxos.Register<int>("key").WriteAsync(1);
+        var inner = new TimeoutException();
+        Exception[] table =
+        [
+            new ArgumentException("no", "size", inner), new ArgumentNullException("size"), new ArgumentOutOfRangeException("size", 7, "no"),
+            new IOException("no", hresult: 7), new FormatException("no", inner), new JsonException("no", "$.a", 1, 2, inner),
+            new FileNotFoundException("no", "file"), new ObjectDisposedException("pool"), new AggregateException(inner, inner),
+        ];
+        foreach (var thrown in table)
+        {
+            (thrown.Data["code"], thrown.HelpLink) = (7, "help");
+            var caught = await Assert.ThrowsAsync(thrown.GetType(), () => paxos.Register("key", new Throwing(thrown)).ReadAsync());
+
+            var kept = thrown.GetType().GetProperties().Where(each => each.Name is not ("Message" or "StackTrace" or "TargetSite"));
+            Assert.All(kept, property => Assert.Equal(property.GetValue(thrown), property.GetValue(caught)));
+            Assert.EndsWith(thrown.Message, caught.Message, StringComparison.Ordinal);
+            Assert.StartsWith("The register 'key'", $"{caught.Data["Register"] ?? caught.Message}", StringComparison.Ordinal);
+        }
+
+        var failure = await Assert.ThrowsAsync<FormatException>(() => ReadAsync<Point>(paxos, "?"));
+        Assert.IsAssignableFrom<JsonException>(failure.InnerException);
     });
 
     [Fact]
@@ -104,11 +175,31 @@ public sealed class StoredJsonSpec
     });
 
     private static IEnumerable<string> Warnings(SimulatedCluster cluster) =>
-        cluster.LogOf("a").Select(entry => $"{entry.Message}").Where(line => line.Contains("has dropped", StringComparison.Ordinal));
+        cluster.LogOf("a").Select(entry => $"{entry.Message}").Where(line => line.Contains("Reads ignore", StringComparison.Ordinal));
+
+    private static IEnumerable<string> WarnedPaths(SimulatedCluster cluster) =>
+        Warnings(cluster).Select(line => line.Split("property ")[1].Split(' ')[0]);
+
+    private static async Task<T> ReadAsync<T>(IPaxos paxos, string stored)
+    {
+        await paxos.Register<string>("key").WriteAsync(stored);
+        return (await paxos.Register<T>("key").ReadAsync())!.Value;
+    }
 
     private sealed record Limits(int MaxItems, string Shop);
 
     private record struct Point(int X);
+
+    private sealed record Box(Point[]? Items, int Size);
+
+    private sealed class Counted
+    {
+        public Counted() => Created++;
+
+        public static int Created { get; private set; }
+
+        public int Price { get; set; }
+    }
 
     private sealed class Twins
     {

@@ -13,31 +13,58 @@ internal static class LenientJson
     public static JsonSerializerOptions Complete => field ??= new(Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
 
     /// <param name="read">Deserializes UTF-8 with <see cref="Options"/>.</param>
-    public static T Read<T>(ReadOnlyMemory<byte> bytes, Func<ReadOnlyMemory<byte>, T> read)
+    /// <param name="onUnknown">Gets the path of the first property that the type lacks.</param>
+    /// <param name="onUnreadable">Gets each property that the type has, but that is ignored because of its value.</param>
+    public static T Read<T>(
+        ReadOnlyMemory<byte> bytes, Func<ReadOnlyMemory<byte>, Action<string>?, T> read,
+        Action<string>? onUnknown, Action<UnreadableProperty>? onUnreadable)
     {
         NameCorrections? names = null;
         try
         {
             names = new NameCorrections(LenientText.ToUtf8(bytes), typeof(T), JsonSerializerOptions.Default);
-            return read(names.ApplyAll());
+            return read(names.ApplyAll(), onUnknown);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // Releases up to 0.3.0 ignore a name in another case, whatever its value is. A value that they can read must stay readable.
-            if (IsReadable<T>(bytes))
-                return read(names?.ApplyWhile(IsReadable<T>) ?? bytes);
+            if (IsReadable(bytes, typeof(T)))
+                return names is null ? read(bytes, onUnknown) : ReadPartly(names);
             // The text of a name has invalid bytes. The serializer reports that with its position.
             if (names is null && e is InvalidOperationException)
-                return read(LenientText.ToUtf8(bytes));
+                return read(LenientText.ToUtf8(bytes), onUnknown);
             throw;
+        }
+
+        T ReadPartly(NameCorrections corrections)
+        {
+            var value = read(corrections.ApplyReadable(typeof(T), IsReadable), null);
+            if (onUnreadable is not null)
+                corrections.Rejected().ForEach(onUnreadable);
+            // A rejected property must neither use up the warning for unknown properties, nor hide one.
+            if (onUnknown is not null)
+                FindUnknown<T>(corrections.WithoutRejected(), onUnknown);
+            return value;
         }
     }
 
-    private static bool IsReadable<T>(ReadOnlyMemory<byte> bytes)
+    private static void FindUnknown<T>(ReadOnlyMemory<byte> json, Action<string> onUnknown)
     {
         try
         {
-            JsonSerializer.Deserialize<T>(bytes.Span, JsonSerializerOptions.Default);
+            JsonSerializer.Deserialize<T>(json.Span, Complete);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            onUnknown((e as JsonException)?.Path ?? "$");
+        }
+    }
+
+    private static bool IsReadable(ReadOnlyMemory<byte> bytes, Type type)
+    {
+        try
+        {
+            JsonSerializer.Deserialize(bytes.Span, type, JsonSerializerOptions.Default);
             return true;
         }
         catch (Exception e) when (e is not OutOfMemoryException)

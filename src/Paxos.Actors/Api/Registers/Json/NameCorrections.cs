@@ -23,6 +23,9 @@ internal sealed class NameCorrections
     // In the order of the text.
     private readonly List<Correction> found = [];
 
+    // The objects that contain corrections. Each comes before the object that contains it.
+    private readonly List<StoredObject> objects = [];
+
     /// <exception cref="JsonException">The text is not JSON.</exception>
     public NameCorrections(ReadOnlyMemory<byte> json, Type type, JsonSerializerOptions options)
     {
@@ -34,33 +37,104 @@ internal sealed class NameCorrections
     }
 
     /// <summary>Returns the text with the names of the type. All other bytes stay as they are.</summary>
-    public ReadOnlyMemory<byte> ApplyAll() => found.Count == 0 ? json : Apply(found);
+    public ReadOnlyMemory<byte> ApplyAll() => found.Count == 0 ? json : Apply(json.Span, 0, found);
 
-    /// <summary>Like <see cref="ApplyAll"/>, but omits the corrections of each property that would make the text unreadable.</summary>
-    public ReadOnlyMemory<byte> ApplyWhile(Func<ReadOnlyMemory<byte>, bool> isReadable)
+    /// <summary>Like <see cref="ApplyAll"/>, but rejects each correction that would make the text unreadable.</summary>
+    /// <remarks>
+    /// Each object is tried alone, at most once as a whole and once for each property of its type. So the cost is linear in the size.
+    /// </remarks>
+    public ReadOnlyMemory<byte> ApplyReadable(Type type, Func<ReadOnlyMemory<byte>, Type, bool> isReadable)
     {
-        List<Correction> accepted = [];
-        foreach (var ofProperty in found.GroupBy(correction => (correction.Owner, correction.Name)))
-        {
-            List<Correction> more = [.. accepted.Concat(ofProperty).OrderBy(correction => correction.Start)];
-            if (isReadable(Apply(more)))
-                accepted = more;
-        }
-        return Apply(accepted);
+        foreach (var stored in objects)
+            RejectUnreadable(stored, isReadable);
+        if (!isReadable(Apply(json.Span, 0, found), type))
+            Reject([.. found.Where(correction => correction.IsApplied)]);
+        return Apply(json.Span, 0, found);
     }
 
-    private ReadOnlyMemory<byte> Apply(List<Correction> corrections)
+    /// <summary>Returns the corrected text without the properties that <see cref="ApplyReadable"/> has rejected.</summary>
+    public ReadOnlyMemory<byte> WithoutRejected()
     {
-        var (corrected, copied) = (new ArrayBufferWriter<byte>(json.Length), 0);
+        var text = json.ToArray();
+        foreach (var correction in found.Where(correction => correction.IsRejected))
+            text.AsSpan((correction.Start - 1)..correction.PropertyEnd).Fill((byte)' ');
+        return Apply(text, 0, found);
+    }
+
+    /// <summary>Returns the first occurrence of each property that <see cref="ApplyReadable"/> has rejected.</summary>
+    public List<UnreadableProperty> Rejected()
+    {
+        using var document = JsonDocument.Parse(json, Syntax);
+        var firsts = found.Where(correction => correction.IsRejected).DistinctBy(correction => (correction.Owner, correction.Name));
+        return [.. firsts.Select(each => new UnreadableProperty(each.Owner, each.Name, $"${PathTo(each.Start, document.RootElement)}"))];
+    }
+
+    private void RejectUnreadable(StoredObject stored, Func<ReadOnlyMemory<byte>, Type, bool> isReadable)
+    {
+        var inside = found[stored.Corrections];
+        if (!inside.Any(correction => correction.IsApplied) || IsReadable())
+            return;
+        var ofProperties = stored.Properties.GroupBy(property => property.Name, property => found[property.Corrections])
+            .Select(lists => lists.SelectMany(list => list).Where(correction => correction.IsApplied).ToList())
+            .Where(corrections => corrections.Count > 0)
+            .ToList();
+        inside.ForEach(correction => correction.IsApplied = false);
+        foreach (var corrections in ofProperties)
+        {
+            corrections.ForEach(correction => correction.IsApplied = true);
+            if (ofProperties.Count == 1 || !IsReadable())
+                Reject(corrections);
+        }
+
+        bool IsReadable() => isReadable(Apply(json.Span.Slice(stored.Start, stored.Length), stored.Start, inside), stored.Type);
+    }
+
+    // The names within the value of a rejected property stay as they are, but are not to blame.
+    private static void Reject(List<Correction> corrections)
+    {
+        var rejectedUntil = 0;
         foreach (var correction in corrections)
         {
-            corrected.Write(json.Span[copied..correction.Start]);
-            corrected.Write(JsonEncodedText.Encode(correction.Name).EncodedUtf8Bytes);
-            copied = correction.Start + correction.Length;
+            (correction.IsApplied, correction.IsRejected) = (false, correction.Start > rejectedUntil);
+            rejectedUntil = Math.Max(rejectedUntil, correction.PropertyEnd);
         }
-        corrected.Write(json.Span[copied..]);
+    }
+
+    /// <param name="offset">The position of the part in the whole text.</param>
+    private static ReadOnlyMemory<byte> Apply(ReadOnlySpan<byte> part, int offset, List<Correction> corrections)
+    {
+        var (corrected, copied) = (new ArrayBufferWriter<byte>(part.Length), 0);
+        foreach (var correction in corrections)
+        {
+            if (!correction.IsApplied)
+                continue;
+            corrected.Write(part[copied..(correction.Start - offset)]);
+            corrected.Write(JsonEncodedText.Encode(correction.Name).EncodedUtf8Bytes);
+            copied = correction.Start - offset + correction.Length;
+        }
+        corrected.Write(part[copied..]);
         return corrected.WrittenMemory;
     }
+
+    private string PathTo(int nameStart, JsonElement element)
+    {
+        if (element.ValueKind == JsonValueKind.Array)
+        {
+            var (index, item) = element.EnumerateArray().Index().Last(each => StartOf(each.Item) < nameStart);
+            return $"[{index}]{PathTo(nameStart, item)}";
+        }
+        var stored = element.EnumerateObject().Last(each => StartOf(each) <= nameStart);
+        return StartOf(stored) == nameStart ? $".{stored.Name}" : $".{stored.Name}{PathTo(nameStart, stored.Value)}";
+    }
+
+    private int StartOf(JsonElement element) => StartOf(JsonMarshal.GetRawUtf8Value(element));
+
+    // The position after the opening quote of the name.
+    private int StartOf(JsonProperty stored) => StartOf(JsonMarshal.GetRawUtf8PropertyName(stored));
+
+    // Overlaps cannot locate an empty name.
+    private int StartOf(ReadOnlySpan<byte> raw) =>
+        (int)Unsafe.ByteOffset(in MemoryMarshal.GetReference(json.Span), in MemoryMarshal.GetReference(raw));
 
     private void Visit(JsonElement element, Type declared)
     {
@@ -92,22 +166,32 @@ internal sealed class NameCorrections
         var discriminator = declared.PolymorphismOptions?.TypeDiscriminatorPropertyName;
         var info = SubtypeOf(element, declared) ?? declared;
         var properties = PropertiesByType.GetValue(info, PropertiesOf);
+        var (start, length) = (StartOf(element), JsonMarshal.GetRawUtf8Value(element).Length);
+        List<(string Name, Range Corrections)>? corrected = null;
+        Correction? previous = null;
         foreach (var stored in element.EnumerateObject())
         {
+            previous?.PropertyEnd = StartOf(stored) - 1;
+            previous = null;
             var name = stored.Name;
             var property = Match(properties[name], name);
             var wanted = property?.Name ?? (name.Equals(discriminator, StringComparison.OrdinalIgnoreCase) ? discriminator : null);
             if (wanted is null || (wanted != name && WinnerOf(element, wanted)?.Name != name))
                 continue;
+            var first = found.Count;
             if (wanted != name)
             {
                 var raw = JsonMarshal.GetRawUtf8PropertyName(stored);
-                _ = json.Span.Overlaps(raw, out var start);
-                found.Add(new Correction(start, raw.Length, info.Type, wanted));
+                previous = new Correction(StartOf(raw), raw.Length, info.Type, wanted) { PropertyEnd = start + length - 1 };
+                found.Add(previous);
             }
             if (property is { CustomConverter: null })
                 Visit(stored.Value, property.PropertyType);
+            if (found.Count > first)
+                (corrected ??= []).Add((wanted, first..found.Count));
         }
+        if (corrected is not null)
+            objects.Add(new StoredObject(start, length, declared.Type, corrected));
     }
 
     private JsonTypeInfo? SubtypeOf(JsonElement element, JsonTypeInfo declared)
@@ -160,5 +244,19 @@ internal sealed class NameCorrections
     private static bool IsOptional(Type type) => Nullable.GetUnderlyingType(type) is not null
         || type is { Namespace: "Microsoft.FSharp.Core", Name: "FSharpOption`1" or "FSharpValueOption`1" };
 
-    private readonly record struct Correction(int Start, int Length, Type Owner, string Name);
+    private sealed record Correction(int Start, int Length, Type Owner, string Name)
+    {
+        /// <summary>The position of the next property, or of the closing brace.</summary>
+        public int PropertyEnd { get; set; }
+
+        public bool IsApplied { get; set; } = true;
+
+        public bool IsRejected { get; set; }
+    }
+
+    /// <param name="Properties">Each has the indexes of the corrections in its name and its value.</param>
+    private sealed record StoredObject(int Start, int Length, Type Type, List<(string Name, Range Corrections)> Properties)
+    {
+        public Range Corrections => Properties[0].Corrections.Start..Properties[^1].Corrections.End;
+    }
 }
