@@ -41,6 +41,9 @@ public sealed class JsonCodec<T> : ICodec<T>
     /// <summary>The members that JSON cannot read, each with its remedy. A value works as long as they are null.</summary>
     internal IEnumerable<string> UnreadableMembers => new ReadCheck(options).Problems(typeof(T));
 
+    /// <summary>A property whose stored value decoding skips, with its remedy, or null.</summary>
+    internal string? UnsetMember => new UnsetCheck(options).Problem(typeof(T));
+
     /// <summary>True: the codec decodes with <see cref="LenientJson"/>. It must have the default options.</summary>
     internal bool IsLenient { get; init; }
 

@@ -18,6 +18,7 @@ internal sealed class RegisterDecoder<T>(IRegisterStore store, ICodec<T>? codec)
                     onUnknown: warnings.HasReportedUnknown(typeof(T)) ? null : path => warnings.ReportUnknown(typeof(T), key, path),
                     onUnreadable: property => warnings.ReportUnreadable(typeof(T), key, property))
                 : Codec.Decode(bytes);
+            warnings?.CheckSetters(key, Codec);
             return new Versioned<T>(value, version);
         }
         catch (Exception e) when (e is not OutOfMemoryException)

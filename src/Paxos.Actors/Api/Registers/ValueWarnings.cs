@@ -12,6 +12,7 @@ internal sealed class ValueWarnings(ILoggingAdapter logger)
 
     private readonly ConcurrentDictionary<Type, bool> dropped = new();
     private readonly ConcurrentDictionary<Type, bool> changed = new();
+    private readonly ConcurrentDictionary<Type, bool> read = new();
     private readonly ConcurrentDictionary<(Type Type, Type Owner, string Name), bool> unreadable = new();
     private readonly ConcurrentDictionary<(string Machine, string Part, Type Type), bool> checkedParts = new();
 
@@ -36,6 +37,17 @@ internal sealed class ValueWarnings(ILoggingAdapter logger)
             return;
         foreach (var problem in json.UnreadableMembers)
             logger.Warning("A {0} of the state machine '{1}' ({2}) may be unreadable. {3}", part, machine, typeof(T), problem);
+    }
+
+    /// <summary>Warns at the first read of a type if JSON cannot set one of its properties.</summary>
+    public void CheckSetters<T>(string key, ICodec<T> codec)
+    {
+        if (codec is not JsonCodec<T> json || !read.TryAdd(typeof(T), true) || json.UnsetMember is not { } problem)
+            return;
+        logger.Warning(
+            "The register '{0}' is read as a {1}. Reads ignore the stored value of one of its properties, and an update erases it. {2} "
+            + "This is logged once for each type.",
+            UntrustedText.Printable(key, MaxCharacters), typeof(T), problem);
     }
 
     public bool HasReportedUnknown(Type type) => dropped.ContainsKey(type);

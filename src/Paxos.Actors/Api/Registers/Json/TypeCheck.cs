@@ -76,7 +76,7 @@ internal sealed class TypeCheck(JsonSerializerOptions options, bool isStrict = f
 
     // A member without a setter is a constant, or follows from the constructor's arguments, if JSON calls the only constructor. A
     // collection can change all the same.
-    private static bool IsLost(StateMember member, JsonTypeInfo info)
+    public static bool IsLost(StateMember member, JsonTypeInfo info)
     {
         if (!member.IsStored)
             return member.Member is PropertyInfo { SetMethod: not null } || ShowsField(member, info);
