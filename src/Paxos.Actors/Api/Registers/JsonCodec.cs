@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Paxos.Actors.Registers.Json;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Registers;
 
@@ -14,6 +15,8 @@ namespace Paxos.Actors.Registers;
 /// <example><code>new JsonCodec&lt;(string, int)&gt;(new JsonSerializerOptions { IncludeFields = true })</code></example>
 public sealed class JsonCodec<T> : ICodec<T>
 {
+    private const int MaxCauseCharacters = 2000;
+
     private readonly JsonSerializerOptions options;
     private long encoded;
 
@@ -93,7 +96,9 @@ public sealed class JsonCodec<T> : ICodec<T>
         // NotSupportedException: JSON cannot create this type, for example an abstract type without declared derived types.
         catch (Exception e) when (e is JsonException or NotSupportedException || (IsLenient && e is DecoderFallbackException))
         {
-            throw new FormatException($"The bytes are not a {typeof(T).Name} in JSON: {e.Message}", e);
+            // The message quotes stored text. That of a state machine must stay as it is, because it may become a command's result.
+            var cause = IsLenient ? UntrustedText.Printable(e.Message, MaxCauseCharacters) : e.Message;
+            throw new FormatException($"The bytes are not a {typeof(T).Name} in JSON: {cause}", e);
         }
     }
 

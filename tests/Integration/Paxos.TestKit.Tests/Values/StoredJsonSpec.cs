@@ -103,6 +103,21 @@ public sealed class StoredJsonSpec
         });
 
     [Fact]
+    public Task Odd_names_neither_hide_the_others_nor_reach_a_message() => RunAsync(async (_, paxos) =>
+    {
+        await paxos.Registers.WriteAsync("key", Encoding.Latin1.GetBytes("""{"grösse":1,"maxItems":5}"""));
+        Assert.Equal(5, (await paxos.Register<Limits>("key").ReadAsync())!.Value.MaxItems);
+
+        var repeated = string.Join(',', Enumerable.Repeat("\"maxItems\":6", 75_000));
+        Assert.Equal(6, (await ReadAsync<Limits>(paxos, $"{{{repeated}}}")).MaxItems);
+
+        var forged = """{"x\u001b[2J\n[ERROR] forged":"no"}""";
+        var failure = await Assert.ThrowsAsync<FormatException>(() => ReadAsync<Dictionary<string, int>>(paxos, forged));
+        Assert.Contains("forged", failure.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(failure.Message, char.IsControl);
+    });
+
+    [Fact]
     public Task The_cost_of_failing_occurrences_is_linear_in_the_size() => RunAsync(async (cluster, paxos) =>
     {
         var prices = Enumerable.Range(1, 600).Select(price => price % 3 == 0 ? 0 : price).ToList();

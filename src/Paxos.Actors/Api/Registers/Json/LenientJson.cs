@@ -29,15 +29,16 @@ internal static class LenientJson
         {
             // Releases up to 0.3.0 ignore a name in another case, whatever its value is. A value that they can read must stay readable.
             if (IsReadable(bytes, typeof(T)))
-                return names is null ? read(bytes, onUnknown) : ReadPartly(names);
-            // The text of a name has invalid bytes. The serializer reports that with its position.
+                return names is null ? read(bytes, onUnknown) : ReadPartly();
+            // A name has an invalid escape. The serializer reports that with its position.
             if (names is null && e is InvalidOperationException)
                 return read(LenientText.ToUtf8(bytes), onUnknown);
             throw;
         }
 
-        T ReadPartly(NameCorrections corrections)
+        T ReadPartly()
         {
+            var corrections = new NameCorrections(bytes, typeof(T), JsonSerializerOptions.Default, mayReject: true);
             var value = read(corrections.ApplyReadable(typeof(T), IsReadable), null);
             if (onUnreadable is not null)
                 corrections.Rejected().ForEach(onUnreadable);

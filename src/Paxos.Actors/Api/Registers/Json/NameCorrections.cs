@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.Unicode;
 
 namespace Paxos.Actors.Registers.Json;
 
@@ -23,13 +25,14 @@ internal sealed class NameCorrections
     // In the order of the text.
     private readonly List<Correction> found = [];
 
-    // The objects that contain corrections. Each comes before the object that contains it.
-    private readonly List<StoredObject> objects = [];
+    // The objects that contain corrections. Each comes before the object that contains it. Null: they are not needed.
+    private readonly List<StoredObject>? objects;
 
+    /// <param name="mayReject">True if <see cref="ApplyReadable"/> will be called, which needs several times the memory.</param>
     /// <exception cref="JsonException">The text is not JSON.</exception>
-    public NameCorrections(ReadOnlyMemory<byte> json, Type type, JsonSerializerOptions options)
+    public NameCorrections(ReadOnlyMemory<byte> json, Type type, JsonSerializerOptions options, bool mayReject = false)
     {
-        (this.json, this.options) = (json, options);
+        (this.json, this.options, objects) = (json, options, mayReject ? [] : null);
         if (options.GetTypeInfo(type).Kind == JsonTypeInfoKind.None)
             return;
         using var document = JsonDocument.Parse(json, Syntax);
@@ -45,7 +48,7 @@ internal sealed class NameCorrections
     /// </remarks>
     public ReadOnlyMemory<byte> ApplyReadable(Type type, Func<ReadOnlyMemory<byte>, Type, bool> isReadable)
     {
-        foreach (var stored in objects)
+        foreach (var stored in objects!)
             RejectUnreadable(stored, isReadable);
         if (!isReadable(Apply(json.Span, 0, found), type))
             Reject([.. found.Where(correction => correction.IsApplied)]);
@@ -124,7 +127,7 @@ internal sealed class NameCorrections
             return $"[{index}]{PathTo(nameStart, item)}";
         }
         var stored = element.EnumerateObject().Last(each => StartOf(each) <= nameStart);
-        return StartOf(stored) == nameStart ? $".{stored.Name}" : $".{stored.Name}{PathTo(nameStart, stored.Value)}";
+        return StartOf(stored) == nameStart ? $".{NameOf(stored)}" : $".{NameOf(stored)}{PathTo(nameStart, stored.Value)}";
     }
 
     private int StartOf(JsonElement element) => StartOf(JsonMarshal.GetRawUtf8Value(element));
@@ -168,15 +171,16 @@ internal sealed class NameCorrections
         var properties = PropertiesByType.GetValue(info, PropertiesOf);
         var (start, length) = (StartOf(element), JsonMarshal.GetRawUtf8Value(element).Length);
         List<(string Name, Range Corrections)>? corrected = null;
+        Dictionary<string, string>? winners = null;
         Correction? previous = null;
         foreach (var stored in element.EnumerateObject())
         {
             previous?.PropertyEnd = StartOf(stored) - 1;
             previous = null;
-            var name = stored.Name;
+            var name = NameOf(stored);
             var property = Match(properties[name], name);
             var wanted = property?.Name ?? (name.Equals(discriminator, StringComparison.OrdinalIgnoreCase) ? discriminator : null);
-            if (wanted is null || (wanted != name && WinnerOf(element, wanted)?.Name != name))
+            if (wanted is null || (wanted != name && WinningName(wanted) != name))
                 continue;
             var first = found.Count;
             if (wanted != name)
@@ -187,11 +191,15 @@ internal sealed class NameCorrections
             }
             if (property is { CustomConverter: null })
                 Visit(stored.Value, property.PropertyType);
-            if (found.Count > first)
-                (corrected ??= []).Add((wanted, first..found.Count));
+            if (found.Count > first && objects is not null)
+                (corrected ??= new(capacity: 1)).Add((wanted, first..found.Count));
         }
         if (corrected is not null)
-            objects.Add(new StoredObject(start, length, declared.Type, corrected));
+            objects!.Add(new StoredObject(start, length, declared.Type, corrected));
+
+        // A text may repeat one name thousands of times, so the object is searched only once for each.
+        string WinningName(string wanted) =>
+            (winners ??= []).GetValueOrDefault(wanted) ?? (winners[wanted] = NameOf(WinnerOf(element, wanted)!.Value));
     }
 
     private JsonTypeInfo? SubtypeOf(JsonElement element, JsonTypeInfo declared)
@@ -202,6 +210,11 @@ internal sealed class NameCorrections
         var subtype = subtypes.DerivedTypes.FirstOrDefault(each => each.TypeDiscriminator?.ToString() == id).DerivedType;
         return subtype is null ? null : options.GetTypeInfo(subtype);
     }
+
+    // The serializer skips an unknown name with invalid bytes, so such a name must not keep the others from being corrected.
+    private static string NameOf(JsonProperty stored) => JsonMarshal.GetRawUtf8PropertyName(stored) is var raw && Utf8.IsValid(raw)
+        ? stored.Name
+        : Encoding.UTF8.GetString(raw);
 
     // Returns null if the name fits no property, or fits several and none of them exactly.
     private static JsonPropertyInfo? Match(IEnumerable<JsonPropertyInfo> similar, string name)
@@ -224,7 +237,7 @@ internal sealed class NameCorrections
         {
             if (stored.NameEquals(name))
                 return stored;
-            if (first is null && stored.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
+            if (first is null && NameOf(stored).Equals(name, StringComparison.OrdinalIgnoreCase))
                 first = stored;
         }
         return first;
