@@ -30,8 +30,12 @@ internal abstract class LiveCheck(JournalDatabase database, Identity owner) : Da
         if (!Database.IsOpen || WhyNoRoom() is not { } cause)
             return findings;
         Database.Dispose();
-        return final = Finding.AllUncheckedBut(
-            cause, [.. findings.Where(finding => finding.Answer != JournalAnswer.Yes || finding.Question == ReadsCommitted)]);
+        var kept = findings.Where(finding => finding.Answer != JournalAnswer.Yes || finding.Question == ReadsCommitted);
+        return final = Finding.AllUncheckedBut(cause, [.. kept.Select(WithRestart)]);
+
+        static Finding WithRestart(Finding finding) => finding.Answer == JournalAnswer.No
+            ? finding with { Text = $"{finding.Text} Then restart the node, because it checks only at its start." }
+            : finding;
     }
 
     /// <summary>Returns why the plugin needs the connection of this check, or null.</summary>

@@ -7,6 +7,7 @@ using static Paxos.Actors.Storage.JournalQuestion;
 namespace Paxos.Actors.Storage;
 
 /// <summary>Checks MariaDB or MySQL, and holds a named lock that reveals a copy of the node.</summary>
+/// <remarks>The lock and the settings are in a session that no pool has, so they end with the connection of this check.</remarks>
 internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : LiveCheck(database, owner)
 {
     // If the machine of the last process has failed, the server frees its lock after this time. By default, it would take hours.
@@ -14,9 +15,18 @@ internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : Liv
 
     private const string DefaultPoolSize = "100";
 
+    private object? packetBytes;
+
     // Newer versions of MariaDB have names instead of numbers for these values.
-    protected override bool IsReadOnly() =>
-        Database.Query("SELECT @@read_only, @@innodb_read_only").Single().Any(value => $"{value}" is not ("0" or "OFF"));
+    protected override bool IsReadOnly()
+    {
+        var server = Database.Query("SELECT @@read_only, @@innodb_read_only, @@global.max_allowed_packet").Single();
+        // A session keeps the limit with which it began, so the plugin needs new ones.
+        if (packetBytes is not null && !packetBytes.Equals(server[2]))
+            SuspectPool();
+        packetBytes = server[2];
+        return server[..2].Any(value => $"{value}" is not ("0" or "OFF"));
+    }
 
     // In one long transaction, the check would see old rows, and would block each change of the table.
     protected override Finding? Prepare()
@@ -40,17 +50,14 @@ internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : Liv
 
     protected override Finding AskDurable()
     {
-        var server = Database.Query(
-            "SELECT @@innodb_flush_log_at_trx_commit, @@log_bin AND @@sync_binlog <> 1, "
-            + "(SELECT engine FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = @p0)",
-            Database.TableName).Single();
-        return (JournalDatabase.Number(server[0]), JournalDatabase.Number(server[1]), server[2]) switch
-        {
-            (_, _, string and not "InnoDB") => NotDurable($"Run: ALTER TABLE {Database.Table} ENGINE = InnoDB;"),
-            (0 or 2, _, _) => NotDurable("Set innodb_flush_log_at_trx_commit = 1."),
-            (1, 1, _) => NotDurable("Set sync_binlog = 1."),
-            _ => Finding.Yes(IsDurable),
-        };
+        var remedies = MySqlDurability.Remedies(Database).ToList();
+        var engine = Database.Ask(
+            "SELECT engine FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = @p0", Database.TableName);
+        if (engine is string and not "InnoDB")
+            remedies.Add($"Run: ALTER TABLE {Database.Table} ENGINE = InnoDB;");
+        return remedies.Count > 0 ? NotDurable(string.Join(' ', remedies))
+            : engine is DBNull ? Finding.Unchecked(IsDurable, $"{Database.Table} is a view, which hides the engine of its table")
+            : Finding.Yes(IsDurable);
     }
 
     protected override Finding AskOnlyWriter()

@@ -49,7 +49,8 @@ internal sealed class DatabaseLayout(JournalDatabase database)
         // SQLite stores any value in any column.
         if (database.Dialect == Dialect.Sqlite)
             return null;
-        if (!database.IsPostgres && JournalDatabase.Number(database.Query("SELECT @@max_allowed_packet").Single()[0]) < MinPacketBytes)
+        // The value of this session would never change.
+        if (!database.IsPostgres && JournalDatabase.Number(database.Ask("SELECT @@global.max_allowed_packet")!) < MinPacketBytes)
         {
             return $"The journal {database.Name} refuses large records. Raise max_allowed_packet, also in the server's settings. "
                 + $"Run: SET GLOBAL max_allowed_packet = {MinPacketBytes};";

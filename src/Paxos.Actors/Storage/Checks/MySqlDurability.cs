@@ -1,0 +1,35 @@
+namespace Paxos.Actors.Storage;
+
+/// <summary>Knows the settings with which MariaDB or MySQL can lose a commit in a crash. They all apply to open sessions too.</summary>
+internal static class MySqlDurability
+{
+    // Unlike SELECT, SHOW omits a variable that this server does not have.
+    private const string Variables = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('innodb_flush_log_at_trx_commit', 'log_bin', "
+        + "'sync_binlog', 'binlog_storage_engine', 'innodb_flush_method', 'innodb_doublewrite', 'sync_frm', 'version')";
+
+    private const string RedoLog = "SHOW GLOBAL STATUS LIKE 'Innodb_redo_log_enabled'";
+
+    /// <summary>Returns the remedy for each such setting of the server.</summary>
+    public static IEnumerable<string> Remedies(JournalDatabase database)
+    {
+        var values = database.Query(Variables)
+            .ToDictionary(row => $"{row[0]}", row => $"{row[1]}".ToUpperInvariant(), StringComparer.OrdinalIgnoreCase);
+        var isMariaDb = Value("version").Contains("MARIADB", StringComparison.Ordinal);
+        if (Value("innodb_flush_log_at_trx_commit") is "0" or "2")
+            yield return "Set innodb_flush_log_at_trx_commit = 1.";
+        // A binary log inside InnoDB is synced with the commit.
+        else if (Value("log_bin") is "ON" && Value("sync_binlog") is not "1" && Value("binlog_storage_engine") is "")
+            yield return "Set sync_binlog = 1.";
+        // With O_DIRECT_NO_FSYNC, MySQL still syncs a file that has grown, and MariaDB does not.
+        if (Value("innodb_flush_method") is "NOSYNC" or "LITTLESYNC" || (isMariaDb && Value("innodb_flush_method") is "O_DIRECT_NO_FSYNC"))
+            yield return "Set innodb_flush_method = O_DIRECT.";
+        if (Value("innodb_doublewrite") is "OFF" or "DETECT_ONLY" or "FAST")
+            yield return "Set innodb_doublewrite = ON, unless the storage never writes a part of a page.";
+        if (Value("sync_frm") is "OFF")
+            yield return "Set sync_frm = ON.";
+        if (!isMariaDb && database.Query(RedoLog).Any(row => $"{row[1]}" is "OFF"))
+            yield return "Run: ALTER INSTANCE ENABLE INNODB REDO_LOG;";
+
+        string Value(string name) => values.GetValueOrDefault(name, "");
+    }
+}
