@@ -12,6 +12,6 @@ fi
 "$PAXOS_MYSQLD" --version || exit 1
 
 status=0
-dotnet test tests/Integration/Paxos.Actors.Tests --no-build --filter 'MariaDbSpec|(JournalAnswersSpec&DisplayName~mariadb)' || status=1
+dotnet test tests/Integration/Paxos.Actors.Tests --no-build --filter 'MariaDb|(JournalAnswersSpec&DisplayName~mariadb)' || status=1
 dotnet test tests/System/Paxos.Node.Tests --no-build --filter 'Tests.Journals.&DisplayName~mariadb' || status=1
 exit $status

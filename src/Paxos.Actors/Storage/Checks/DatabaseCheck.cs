@@ -22,8 +22,11 @@ internal abstract class DatabaseCheck(JournalDatabase database) : IDisposable
     /// <summary>Names the journal in messages.</summary>
     public virtual string Name => database.Name + database.TableNote;
 
-    /// <summary>The connection string that the plugin must use.</summary>
+    /// <summary>The connection string with the settings that the plugin needs.</summary>
     public virtual string PluginConnectionString => database.ConnectionString;
+
+    /// <summary>The connection string that the plugin must use. The app does not share its pool.</summary>
+    public string OwnPoolConnectionString => OwnPool.ConnectionString(database, PluginConnectionString);
 
     /// <summary>True if the first look may create the table, because the node has no records in the database yet.</summary>
     public bool MayCreateTable { get; init; }
@@ -64,10 +67,11 @@ internal abstract class DatabaseCheck(JournalDatabase database) : IDisposable
     /// <summary>Like <see cref="Examine"/>, but a database that does not answer is a finding. It also renews a stale pool.</summary>
     public IReadOnlyList<Finding> Look()
     {
+        using var untraced = Untraced.Begin();
         try
         {
             if (Interlocked.Exchange(ref isPoolSuspect, false))
-                database.ClearPool(PluginConnectionString);
+                database.ClearPool(OwnPoolConnectionString);
             var findings = Examine();
             if (findings.Any(finding => finding.Flaw == Flaw.ReadOnly))
                 SuspectPool();

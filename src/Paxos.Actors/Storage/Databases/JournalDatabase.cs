@@ -259,6 +259,6 @@ internal sealed class JournalDatabase(PluginSection plugin, DataOptions options,
             (parameter.ParameterName, parameter.Value) = ($"p{index}", value ?? DBNull.Value);
             command.Parameters.Add(parameter);
         }
-        return command;
+        return MySqlBytes.Encode(command);
     }
 }

@@ -49,7 +49,8 @@ internal abstract class CheckedJournal(string name, string plugin, ulong? events
         var initializes = hasAnswered && database.Settings.AutoInitialize
             && !database.With(() => new DatabaseLayout(database).HasOtherTables);
         return database.Plugin.With("read-isolation-level", "read-committed")
-            .With("connection-string", check.PluginConnectionString)
+            .With("connection-string", check.OwnPoolConnectionString)
+            .WithByteCheck()
             .With("auto-initialize", initializes ? "on" : "off");
     }
 

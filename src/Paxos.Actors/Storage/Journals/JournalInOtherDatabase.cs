@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Persistence.Sql.Config;
 using LinqToDB;
 using Microsoft.Data.Sqlite;
 
@@ -31,7 +32,8 @@ internal sealed class JournalInOtherDatabase(string name, string plugin, Databas
             var findings = check.Look();
             // SQLite reads uncommitted rows only from a shared cache. Without one, any other level would only make reads wait for writes.
             var isClean = plugin.IsOurs || sqlite is { Cache: not SqliteCacheMode.Shared };
-            var path = (isClean ? database.Plugin : database.Plugin.WithCommittedReads()).AddIfChanged(system);
+            var section = database.Dialect == Dialect.Sqlite ? database.Plugin : WithOwnPool(system, check, options).WithByteCheck();
+            var path = (isClean ? section : section.WithCommittedReads()).AddIfChanged(system);
             return new JournalInOtherDatabase(plugin.Path, path, check)
             {
                 Findings = findings,
@@ -51,6 +53,17 @@ internal sealed class JournalInOtherDatabase(string name, string plugin, Databas
     {
         Pool?.Dispose();
         base.Dispose();
+    }
+
+    // The plugin takes its connection from the app's setup if that names the plugin's id, and otherwise from its section.
+    private static PluginSection WithOwnPool(ActorSystem system, DatabaseCheck check, DataOptions options)
+    {
+        var (plugin, connection) = (check.Database.Plugin, check.OwnPoolConnectionString);
+        if (!AppDataOptions.Override(system, plugin.Config))
+            return plugin.With("connection-string", connection);
+        var id = $"{plugin.Path}-of-paxos";
+        system.Settings.Setup.Get<MultiDataOptionsSetup>().Value.AddDataOptions(id, options.UseConnectionString(connection));
+        return plugin.WithId(id);
     }
 
     private static SqliteConnectionStringBuilder? SettingsOfMicrosoftDriver(JournalDatabase database) =>

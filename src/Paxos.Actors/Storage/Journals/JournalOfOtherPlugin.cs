@@ -12,7 +12,7 @@ internal sealed class JournalOfOtherPlugin(string name, string plugin) : NodeJou
         if (plugin.Is<MemoryJournal>())
             return new JournalOfOtherPlugin(plugin.Path, plugin.Path) { Findings = Finding.AllYesBut(SqliteCheck.InMemory(plugin.Path)) };
         var isSql = plugin.Is<SqlWriteJournal>();
-        return new JournalOfOtherPlugin(plugin.Path, (isSql ? plugin.WithCommittedReads() : plugin).AddIfChanged(system))
+        return new JournalOfOtherPlugin(plugin.Path, (isSql ? plugin.WithCommittedReads().WithByteCheck() : plugin).AddIfChanged(system))
         {
             Findings = isSql ? UnknownDatabaseCheck.Answers : Finding.AllUncheckedBut(UnknownDatabaseCheck.Cause),
             Ends = directory.OpenJournalEnds(),

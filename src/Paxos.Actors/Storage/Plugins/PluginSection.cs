@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Persistence.Sql.Journal;
 
 namespace Paxos.Actors.Storage;
 
@@ -44,6 +45,11 @@ internal sealed record PluginSection(string Path, Config Config)
         Config.GetString(ReadIsolation) is "read-committed" or "repeatable-read" or "serializable" or "snapshot"
             ? this
             : With(ReadIsolation, "read-committed");
+
+    /// <summary>Returns settings with <see cref="SqlJournal"/> in place of its base class, which lacks the check of bytes.</summary>
+    public PluginSection WithByteCheck() => Type.GetType(Config.GetString("class", "")) == typeof(SqlWriteJournal)
+        ? With("class", typeof(SqlJournal).AssemblyQualifiedName!)
+        : this;
 
     /// <summary>The id decides which connection a MultiDataOptionsSetup gives to the plugin.</summary>
     public PluginSection WithId(string id) => With("plugin-id", id);

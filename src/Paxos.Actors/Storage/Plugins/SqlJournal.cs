@@ -1,9 +1,12 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Persistence;
+using Akka.Persistence.Sql.Config;
 using Akka.Persistence.Sql.Journal;
+using LinqToDB;
 
 namespace Paxos.Actors.Storage;
 
@@ -13,6 +16,39 @@ namespace Paxos.Actors.Storage;
 internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
 {
     private readonly DispatcherContext continuations = new(Context.Dispatcher);
+
+    // Null: SQLite's driver takes the bytes as they are, and starts no traces.
+    private ByteCheck? bytes;
+
+    /// <summary>Each role calls this before its first write, and the audit calls it every second.</summary>
+    public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
+    {
+        return bytes is null ? base.ReadHighestSequenceNrAsync(persistenceId, fromSequenceNr, cancellationToken) : CheckedAsync(bytes);
+
+        async Task<long> CheckedAsync(ByteCheck check)
+        {
+            using var untraced = Untraced.Begin();
+            var highest = await base.ReadHighestSequenceNrAsync(persistenceId, fromSequenceNr, cancellationToken).ConfigureAwait(false);
+            await check.PassAsync(cancellationToken).ConfigureAwait(false);
+            return highest;
+        }
+    }
+
+    protected override void PreStart()
+    {
+        // The plugin takes an interceptor only from a setup of the actor system, which the node cannot add.
+        var field = typeof(SqlWriteJournal).GetFields(BindingFlags.Instance | BindingFlags.NonPublic)
+            .Single(each => each.FieldType == typeof(JournalConfig));
+        var settings = (JournalConfig)field.GetValue(this)!;
+        if (settings.DataOptions is not null || Drivers.DialectOf(settings.ProviderName ?? "") != Dialect.Sqlite)
+        {
+            var options = (settings.DataOptions ?? new DataOptions().UseConnectionString(settings.ProviderName!, settings.ConnectionString))
+                .UseInterceptor(MySqlBytes.Interceptor);
+            field.SetValue(this, settings.WithDataOptions(options));
+            bytes = new ByteCheck(options);
+        }
+        base.PreStart();
+    }
 
     protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(
         IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)

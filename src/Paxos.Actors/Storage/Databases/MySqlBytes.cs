@@ -1,0 +1,42 @@
+using System.Data;
+using System.Data.Common;
+using System.Text.RegularExpressions;
+using LinqToDB.Interceptors;
+
+namespace Paxos.Actors.Storage;
+
+/// <summary>Sends binary parameters to MariaDB and MySQL in Base64, which means the same in every sql_mode and character set.</summary>
+/// <remarks>
+/// The drivers put the bytes into the text of the statement, with backslashes. A session with NO_BACKSLASH_ESCAPES would store those, and
+/// any pooled session can get that mode when the server's setting changes. Base64 needs no setting in the session, and no round trip.
+/// </remarks>
+internal sealed partial class MySqlBytes : CommandInterceptor
+{
+    public static MySqlBytes Interceptor { get; } = new();
+
+    /// <summary>Rewrites a command of MySqlConnector or MySql.Data, and returns it. Any other command stays as it is.</summary>
+    public static DbCommand Encode(DbCommand command)
+    {
+        if (command.GetType().Name is not "MySqlCommand")
+            return command;
+        HashSet<string>? encoded = null;
+        foreach (DbParameter parameter in command.Parameters)
+        {
+            if (parameter.Value is not byte[] bytes)
+                continue;
+            (parameter.Value, parameter.DbType, parameter.Size) = (Convert.ToBase64String(bytes), DbType.String, 0);
+            (encoded ??= []).Add($"@{parameter.ParameterName.TrimStart('@')}");
+        }
+        if (encoded is not null)
+            command.CommandText = WithDecoding(command.CommandText, encoded);
+        return command;
+    }
+
+    public override DbCommand CommandInitialized(CommandEventData eventData, DbCommand command) => Encode(command);
+
+    private static string WithDecoding(string sql, HashSet<string> encoded) =>
+        ParameterName().Replace(sql, name => encoded.Contains(name.Value) ? $"FROM_BASE64({name.Value})" : name.Value);
+
+    [GeneratedRegex(@"@\w+")]
+    private static partial Regex ParameterName();
+}
