@@ -38,6 +38,9 @@ internal enum Flaw
     /// <summary>The server would not sync a commit, but the node makes it do so.</summary>
     CommitForced,
     NotDurable,
+
+    /// <summary>Not durable, but earlier releases start with this setup, so it never stops a node.</summary>
+    DurabilityAtRisk,
     SecondProcess,
 
     /// <summary>A pooler shares the server's sessions among its clients, so no lock holds.</summary>

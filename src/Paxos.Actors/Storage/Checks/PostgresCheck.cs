@@ -20,6 +20,9 @@ namespace Paxos.Actors.Storage;
 /// If the connection breaks, the lock is free until the next look takes it again. A copy of the node that starts in that second still
 /// cannot replace records, because the table refuses two records with the same number.
 /// </para>
+/// <para>
+/// Invariant: the node sets, locks and ends sessions only after <see cref="PostgresSessions"/> has proven that they are not shared.
+/// </para>
 /// </remarks>
 internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : LiveCheck(database, owner)
 {
@@ -30,8 +33,12 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     private const string NoticeFailedMachines =
         "SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives_count = 3";
 
-    private const string CommitSetting = "synchronous_commit";
-    private const string Session = "SELECT pg_backend_pid()";
+    private const string CommitSetting = PostgresDurability.CommitSetting;
+    private const string IdleSetting = "idle_in_transaction_session_timeout";
+
+    // A stalled write would block the next write of its role forever.
+    private const int MaxStallMs = 15_000;
+
     private const string OwnLocks = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()";
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(200);
@@ -39,16 +46,19 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     // Tells the connections of this process from those of a copy.
     private readonly string application = $"paxos-{Platform.Real.UniqueName()}";
     private string? pluginConnectionString;
-    private bool isCommitPinned;
+    private bool takesOptions;
     private long key;
     private bool isLocked;
-    private bool sharesSessions;
+    private SessionUse sessions;
     private ulong? counted;
 
     /// <summary>Also names the schema.</summary>
     public override string Name => (Database.Schema is { } schema ? $"{Database.Name}/{schema}" : Database.Name) + Database.TableNote;
 
-    /// <summary>For a managed database, it fixes synchronous_commit, so that a reload of the server cannot turn that off.</summary>
+    /// <summary>True if the plugin will use the <see cref="PluginConnectionString"/>, although the database is not managed.</summary>
+    public bool ConfiguresPlugin { get; set; }
+
+    /// <summary>It fixes synchronous_commit, so that no setting of the server, the database or the role can turn that off.</summary>
     public override string PluginConnectionString => pluginConnectionString ?? Database.ConnectionString;
 
     /// <summary>The highest ordering in the table when the node started. Orderings have gaps.</summary>
@@ -56,6 +66,9 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
 
     // An app may have records of its own actors in the same table.
     private string OfPaxos => $"FROM {Database.Table} WHERE {Database.Quote(Database.Columns.PersistenceId)} LIKE 'paxos/%'";
+
+    private string IsTheLock => $"locktype = 'advisory' AND classid = {key >> 32} AND objid = {(uint)key} AND objsubid = 1 "
+        + "AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
 
     private bool HasTable => Database.Ask("SELECT to_regclass(@p0) IS NOT NULL", Database.Table) is true;
 
@@ -73,67 +86,60 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
 
     protected override Finding? Prepare()
     {
-        // These statements also make a proxy such as RDS Proxy reserve the session.
-        Database.Run($"{NoticeFailedMachines}; SET application_name = '{application}-lock'");
-        (isLocked, sharesSessions) = (false, SharesSessions());
+        isLocked = false;
+        ExamineSessions();
         Database.FixSchema(IsManaged ? Owner.Incarnation : null, MayCreateTable && Database.Settings.AutoInitialize);
         key = LockKey();
-        if (!IsManaged)
-            return null;
-        if (pluginConnectionString is null)
+        if (pluginConnectionString is null && (IsManaged || ConfiguresPlugin))
             ConfigurePlugin();
+        if (!IsManaged)
+        {
+            EndEarlierLock();
+            return null;
+        }
         var obstacle = WaitForLock();
         counted = Count();
         return obstacle;
     }
 
-    // A reload changes both settings in open connections too.
-    protected override Finding AskDurable()
-    {
-        var isCommitOff = Database.Ask($"SHOW {CommitSetting}") is "off";
-        if ((Database.Ask("SHOW fsync") is "off" ? "fsync" : isCommitOff && !isCommitPinned ? CommitSetting : null) is { } setting)
-        {
-            return Finding.No(IsDurable, Flaw.NotDurable,
-                $"The PostgreSQL database {Database.Name} has the setting {setting} = off, so a power failure would lose what this node "
-                + "promised. Turn it on, run 'sync' on the database's machine, and start this node again.");
-        }
-        return !isCommitOff ? Finding.Yes(IsDurable) : new Finding(IsDurable, JournalAnswer.Yes, Flaw.CommitForced,
-            $"The server of the journal {Name} has the setting {CommitSetting} = off. This node keeps it on for its own writes.");
-    }
+    protected override Finding AskDurable() => PostgresDurability.Ask(Database, Name, isCommitPinned: takesOptions);
 
     protected override Finding AskOnlyWriter()
     {
-        // A stalled write would block the next write of its role forever.
-        if (IsManaged)
-            EndOwnConnections(application, "state = 'idle in transaction' AND state_change < now() - interval '15 s'");
-        // Only a pooler can take the lock from a connection that has stayed open.
-        sharesSessions |= isLocked && Database.Ask(OwnLocks) is 0L;
-        if (!sharesSessions)
-            return TryLock() ? Finding.Yes(IsOnlyWriter) : SecondProcess();
-        return new Finding(IsOnlyWriter, JournalAnswer.Unknown, Flaw.SharedSessions,
-            $"The journal {Name} is behind a pooler that shares sessions, so this node cannot hold its lock, and a copy of this node could "
-            + "start. Connect directly to the server, or set pool_mode = session in PgBouncer, and restart the node.");
+        if (sessions == SessionUse.Unproven)
+            ExamineSessions();
+        // Only a pooler that has changed its mode can take the lock from a connection that has stayed open.
+        if (isLocked && Database.Ask(OwnLocks) is 0L)
+            (isLocked, sessions) = (false, SessionUse.Shared);
+        if (sessions == SessionUse.Shared)
+        {
+            return new Finding(IsOnlyWriter, JournalAnswer.Unknown, Flaw.SharedSessions,
+                $"The journal {Name} is behind a pooler that shares sessions, so this node cannot hold its lock, and a copy of this node "
+                + $"could start. A client that turns {CommitSetting} off in its session does so for this node too. Connect directly to "
+                + "the server, or set pool_mode = session in PgBouncer, and restart the node.");
+        }
+        if (sessions == SessionUse.Unproven)
+        {
+            return new Finding(IsOnlyWriter, JournalAnswer.Unknown, Flaw.SharedSessions,
+                $"The journal {Name} is behind a pooler that may share sessions, so this node takes no lock, and a copy of this node could "
+                + "start. The node needs one more connection for a moment to find out. Enlarge the pooler's pool.");
+        }
+        // With the startup options, the server ends a stalled write by itself.
+        if (pluginConnectionString is not null && !takesOptions)
+        {
+            EndOwnSessions(application, $"state = 'idle in transaction' AND state_change < now() - interval '{MaxStallMs} ms'",
+                "relation = to_regclass(@p0)");
+        }
+        return TryLock() ? Finding.Yes(IsOnlyWriter) : SecondProcess();
     }
 
-    // With sessions of their own, two connections never meet the same server process, and each always meets the same one.
-    private bool SharesSessions()
+    private void ExamineSessions()
     {
-        var own = Database.Ask(Session);
-        if (!Equals(own, Database.Ask(Session)))
-            return true;
-        // Later, the plugin's pool may have all the connections that the server allows.
-        if (!IsFirstLook)
-            return sharesSessions;
-        try
-        {
-            using var other = Database.Connect(Database.ConnectionString);
-            return Equals(own, other.Execute<int>(Session));
-        }
-        catch (DbException)
-        {
-            // A shared session also shows when the lock disappears.
-            return false;
-        }
+        // Later, the plugin's pool may have all the connections that the pooler allows. The earlier proof then stands.
+        if (PostgresSessions.Examine(Database) is not SessionUse.Unproven and var proven)
+            sessions = proven;
+        if (sessions == SessionUse.Exclusive)
+            Database.Run($"{NoticeFailedMachines}; SET application_name = '{application}-lock'");
     }
 
     private long LockKey()
@@ -159,10 +165,14 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         for (var since = Stopwatch.GetTimestamp(); ; Thread.Sleep(RetryAfter))
         {
             ObjectDisposedException.ThrowIf(IsDisposed, this);
-            // Behind a proxy, the server may still have a connection that this process has given up.
-            var hadOwn = !sharesSessions && EndOwnConnections($"{application}-lock", "pid <> pg_backend_pid()");
-            // A lock in a shared session would outlive this process, and keep the next one out.
-            var mayWrite = sharesSessions || TryLock();
+            var hadOwn = EndEarlierLock();
+            var mayWrite = sessions switch
+            {
+                SessionUse.Exclusive => TryLock(),
+                SessionUse.Unproven => Database.Ask($"SELECT count(*) FROM pg_locks WHERE {IsTheLock}") is 0L,
+                // A lock in a shared session would outlive this process, and keep the next one out.
+                _ => true,
+            };
             // Checked even without the lock, because the records show at once whether the table belongs to another node.
             if (OtherOwner() is var other && (other is not null || mayWrite))
                 return other;
@@ -172,36 +182,46 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
 #pragma warning restore RS0030
     }
 
-    // Returns true if there were any. Without them, the role needs no right to end a connection.
-    private bool EndOwnConnections(string name, string condition)
+    // Behind a proxy, the server may still have a connection that this process has given up.
+    private bool EndEarlierLock() =>
+        sessions == SessionUse.Exclusive && EndOwnSessions($"{application}-lock", "pid <> pg_backend_pid()", IsTheLock);
+
+    // Returns true if there were any. Without them, the role needs no right to end a session.
+    // The name alone is no proof, because a pooler may leave it in a session for the next client. So the session must also hold a lock.
+    private bool EndOwnSessions(string name, string condition, string heldLock)
     {
-        var connections = $"FROM pg_stat_activity WHERE application_name = '{name}' AND {condition}";
-        if (Database.Ask($"SELECT count(*) {connections}") is 0L)
+        var own = $"FROM pg_stat_activity WHERE application_name = '{name}' AND {condition} "
+            + $"AND pid IN (SELECT pid FROM pg_locks WHERE granted AND {heldLock})";
+        if (Database.Ask($"SELECT count(*) {own}", Database.Table) is 0L)
             return false;
-        Database.Run($"SELECT pg_terminate_backend(pid) {connections}");
+        Database.Run($"SELECT pg_terminate_backend(pid) {own}", Database.Table);
         return true;
     }
 
-    // Any other value than off stays, because it says how to wait for replicas.
     private void ConfigurePlugin()
     {
         var named = new DbConnectionStringBuilder { ConnectionString = Database.ConnectionString };
-        if (!named.ContainsKey("Application Name") && !named.ContainsKey("ApplicationName"))
+        // A pooler would leave the name in the sessions that it shares.
+        if (sessions == SessionUse.Exclusive && !named.ContainsKey("Application Name") && !named.ContainsKey("ApplicationName"))
             named["Application Name"] = application;
-        var value = Database.Ask($"SHOW {CommitSetting}") is string and not "off" and var own ? own : "on";
-        var options = named.TryGetValue("Options", out var given) ? given : Environment.GetEnvironmentVariable("PGOPTIONS");
+        // Any other value than off stays, because it says how to wait for replicas.
+        var commit = Database.Ask($"SHOW {CommitSetting}") is string and not "off" and var own ? own : "on";
+        var idleMs = Database.Ask($"SELECT setting::int FROM pg_settings WHERE name = '{IdleSetting}'") is int given and > 0
+            ? Math.Min(given, MaxStallMs)
+            : MaxStallMs;
+        var options = named.TryGetValue("Options", out var ofApp) ? ofApp : Environment.GetEnvironmentVariable("PGOPTIONS");
         var pinned = new DbConnectionStringBuilder
         {
             ConnectionString = named.ConnectionString,
-            ["Options"] = $"{options} -c {CommitSetting}={value}".Trim(),
+            ["Options"] = $"{options} -c {CommitSetting}={commit} -c {IdleSetting}={idleMs}".Trim(),
         };
-        isCommitPinned = TakesOption(pinned.ConnectionString);
-        pluginConnectionString = (isCommitPinned ? pinned : named).ConnectionString;
+        takesOptions = sessions != SessionUse.Shared && TakesOptions(pinned.ConnectionString);
+        pluginConnectionString = (takesOptions ? pinned : named).ConnectionString;
     }
 
     // A proxy may ignore the option, or refuse the connection with any error. We have just connected without the option, so an error
     // counts as such a refusal.
-    private bool TakesOption(string connectionString)
+    private bool TakesOptions(string connectionString)
     {
         try
         {

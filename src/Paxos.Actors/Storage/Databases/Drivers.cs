@@ -38,10 +38,10 @@ internal static class Drivers
             using var data = new DataConnection(options);
             return DialectOf(data.DataProvider.Name);
         }
-        catch (Exception)
+        catch (Exception e)
         {
             // linq2db may have asked a server that is down. The plugin reports that, and tries again.
-            return Dialect.Other;
+            return DialectOf(e);
         }
     }
 
@@ -54,9 +54,18 @@ internal static class Drivers
             return null;
         if (dialect != Dialect.Other)
             CheckSyntax(plugin);
-        CheckDriver(plugin, dialect);
-        return dialect;
+        return CheckDriver(plugin, dialect) == Dialect.Postgres ? Dialect.Postgres : dialect;
     }
+
+    /// <summary>
+    /// Returns true if the node creates, counts and may refuse the table. Other names for the same driver, such as Npgsql, get only
+    /// warnings. Earlier releases start with them whatever the checks find. They also count no records there, so after a rollback
+    /// the peers would take the node for an older copy.
+    /// </summary>
+    public static bool IsManaged(string provider) => DialectOf(provider) is Dialect.Postgres or Dialect.MySql;
+
+    // The error of a server that is down still shows which driver has tried to connect.
+    private static Dialect DialectOf(Exception error) => error.GetType().Namespace is "Npgsql" ? Dialect.Postgres : Dialect.Other;
 
     // The message never quotes the text, because that has a password.
     private static void CheckSyntax(PluginSection plugin)
@@ -76,19 +85,21 @@ internal static class Drivers
             + "Write it as \"Host=HOST;Port=PORT;Database=NAME;Username=USER;Password=PASSWORD\".");
     }
 
-    private static void CheckDriver(PluginSection plugin, Dialect dialect)
+    // Returns the dialect of the driver.
+    private static Dialect CheckDriver(PluginSection plugin, Dialect dialect)
     {
         var setting = $"The setting {plugin.Path}.provider-name is '{plugin.Provider}'";
         try
         {
-            _ = DataConnection.GetDataProvider(plugin.Provider, plugin.ConnectionString)
+            var driver = DataConnection.GetDataProvider(plugin.Provider, plugin.ConnectionString)
                 ?? throw new PaxosConfigurationException($"{setting}, which is unknown. Use PostgreSQL.15 or MariaDB.10.MySqlConnector.");
+            return DialectOf(driver.Name);
         }
         catch (Exception e) when (e is not PaxosConfigurationException)
         {
             // linq2db loads a driver by reflection. For a name without a version, it also asks the server, which may be down.
             if (e is not TargetInvocationException && !e.Message.StartsWith("Cannot load assembly", StringComparison.Ordinal))
-                return;
+                return DialectOf(e);
             var package = dialect == Dialect.Postgres ? "the package Npgsql"
                 : dialect == Dialect.MySql ? "the package MySqlConnector"
                 : plugin.Provider.StartsWith(ProviderName.SqlServer, StringComparison.Ordinal) ? "the package Microsoft.Data.SqlClient"

@@ -62,6 +62,10 @@ internal static class JournalCopies
         CleanUp.Try(() => File.Delete(Path.Combine(directory, DataDirectory.LeftDatabaseName)));
     }
 
+    /// <summary>Returns true if a move has taken the records from a database to this file.</summary>
+    public static bool HasLeftDatabase(string file) =>
+        File.Exists(Path.Combine(Path.GetDirectoryName(file)!, DataDirectory.LeftDatabaseName));
+
     /// <summary>Called before a node or a move uses the file. It deletes the ends, because the file has a guard of its own.</summary>
     /// <exception cref="PaxosConfigurationException">A database has newer records.</exception>
     public static void SwitchToFile(string file, Incarnation owner)

@@ -40,13 +40,14 @@ internal static class JournalSetup
             && (Drivers.DialectOf(plugin.Provider) != Dialect.Postgres || plugin.ConnectionString is "");
         using var database = isRedirected ? null : JournalDatabase.Of(plugin);
         SegmentSetup.RefuseSegments(directory, plugin.Path);
-        if (database is not null)
+        var isManaged = Drivers.IsManaged(plugin.Provider);
+        if (database is not null && (isManaged || JournalCopies.HasLeftDatabase(directory.JournalFile)))
             JournalCopies.SwitchToDatabase(directory.JournalFile, database, directory.Identity.Incarnation);
         if (!File.Exists(directory.JournalFile) && (!directory.IsFormed || plugin.ConnectionString is not ""))
             directory.NoteJournal(isHere: false);
-        if (database is { IsPostgres: true })
+        if (isManaged && database is { IsPostgres: true })
             return JournalInPostgres.Open(system, directory, database);
-        if (database is not null)
+        if (isManaged && database is not null)
             return JournalInMySql.Open(system, directory, database);
         return ConnectionOf(system, plugin, isRedirected) is { } options
             ? JournalInOtherDatabase.Open(system, directory, plugin, options)

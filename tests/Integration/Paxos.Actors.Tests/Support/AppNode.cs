@@ -16,6 +16,8 @@ internal sealed class AppNode(ActorSystem system) : IAsyncDisposable
 
     public IReadOnlyList<string> Notices => Paxos.Status.Notices;
 
+    public string PluginConnectionString => system.Settings.Config.GetString($"{Paxos.Journal.Plugin}.connection-string");
+
     /// <summary>The answers to the five questions, in their order and in the words of the manual.</summary>
     public string Answers => string.Join(' ', Enum.GetValues<JournalQuestion>().Select(question =>
         $"{Paxos.Journal.Findings.Where(finding => finding.Question == question).Max(finding => finding.Answer)}".ToLowerInvariant()));

@@ -57,10 +57,15 @@ public sealed class PostgresTests(PostgresTests.Fixture fixture, ITestOutputHelp
         await cluster.KillAsync("c");
         await using var doctor = new NodeProcess(["doctor", cluster.DataOf("c")]);
         var exitCode = await doctor.ExitAsync();
+        var (file, settings) = (cluster.DataOf("npgsql.conf"), PostgresJournal.Settings(server.ConnectionString(DatabaseOf("c"))));
+        await File.WriteAllTextAsync(file, $"{settings}\npaxos.postgres.provider-name = Npgsql");
+        var withNpgsql = await CommandLineRun.Of("doctor", cluster.DataOf("c"), "--config", file);
         cluster.Start("c");
         await cluster.ReadyAsync(cluster.Ids);
         Assert.True(exitCode == 0, doctor.Printed);
         Assert.Contains("elsewhere", doctor.Printed, StringComparison.Ordinal);
+        Assert.True(withNpgsql.ExitCode == 0, withNpgsql.Output + withNpgsql.Error);
+        Assert.Contains("logs in database", withNpgsql.Output, StringComparison.Ordinal);
     }
 
     [PostgresFact]
