@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Text;
 using Akka.Persistence.Sql.Journal;
 using Paxos.Actors.Exceptions;
@@ -17,8 +18,11 @@ internal sealed class OwnTable(PluginSection plugin, string directory, NodeId no
     /// <summary>The name of the setting, and of the file.</summary>
     public const string Name = "own-table";
 
-    // PostgreSQL allows 63 characters, also for the name of the unique key. The ids of pods differ at their end.
+    // PostgreSQL allows 63 characters, also for the name of the unique key.
     private const int MaxNodeCharacters = 45;
+
+    // An underscore and eight hexadecimal digits. They tell long ids apart that end alike, such as the DNS names of pods.
+    private const int HashCharacters = 9;
 
     private readonly string file = Path.Combine(directory, Name);
 
@@ -27,8 +31,15 @@ internal sealed class OwnTable(PluginSection plugin, string directory, NodeId no
 
     private bool IsChosen => plugin.HasDefaultTable && plugin.Is<SqlWriteJournal>() && (File.Exists(file) || (isEmpty && IsOn(plugin)));
 
-    private string Table => "paxos_journal_" + string.Concat(
-        node.ToString().TakeLast(MaxNodeCharacters).Select(each => char.IsAsciiLetterOrDigit(each) ? char.ToLowerInvariant(each) : '_'));
+    // Release 0.3.0 names the table of a long id only by the id's end. Its nodes keep that table.
+    private string Table => IsLong && (!File.Exists(file) || ReadFile().Contains(HashedTable, StringComparison.Ordinal))
+        ? HashedTable
+        : TableOf(MaxNodeCharacters);
+
+    private bool IsLong => node.ToString().Length > MaxNodeCharacters;
+
+    private string HashedTable =>
+        $"{TableOf(MaxNodeCharacters - HashCharacters)}_{XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(node.ToString())):x8}";
 
     public static bool IsOn(PluginSection plugin) => new SettingReader(plugin.Config.WithFallback($"{Name} = off"), plugin.Path).Flag(Name);
 
@@ -44,6 +55,21 @@ internal sealed class OwnTable(PluginSection plugin, string directory, NodeId no
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new PaxosConfigurationException($"The file {file} cannot be written: {e.Message} Check the disk, and try again.", e);
+        }
+    }
+
+    private string TableOf(int lastCharacters) => "paxos_journal_" + string.Concat(
+        node.ToString().TakeLast(lastCharacters).Select(each => char.IsAsciiLetterOrDigit(each) ? char.ToLowerInvariant(each) : '_'));
+
+    private string ReadFile()
+    {
+        try
+        {
+            return File.ReadAllText(file);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new PaxosConfigurationException($"The file {file} cannot be read: {e.Message} It names the table of this node.", e);
         }
     }
 }
