@@ -44,9 +44,16 @@ internal static class NodeSetup
         }
         catch
         {
-            directory.Dispose();
+            Close(settings, directory);
             throw;
         }
+    }
+
+    private static void Close(PaxosSettings settings, DataDirectory directory)
+    {
+        directory.Dispose();
+        if (settings.HasTemporaryData)
+            CleanUp.Try(() => Directory.Delete(settings.DataDirectory, recursive: true));
     }
 
     private static DataDirectory OpenDirectory(PaxosSettings settings, PaxosSetup setup)
@@ -135,9 +142,7 @@ internal static class NodeSetup
                     ? "Akka.Cluster has removed this node, and its actor system has ended. Start a new one."
                     : "Its actor system has ended. Start a new one.");
             node.Journal.Dispose();
-            directory.Dispose();
-            if (settings.HasTemporaryData)
-                CleanUp.Try(() => Directory.Delete(settings.DataDirectory, recursive: true));
+            Close(settings, directory);
         });
         return node;
     }

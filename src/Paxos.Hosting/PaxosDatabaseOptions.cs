@@ -28,6 +28,8 @@ public sealed class PaxosDatabaseOptions
     /// </summary>
     public string? Table { get; set; }
 
+    internal bool IsEmpty => string.IsNullOrWhiteSpace(Provider) || string.IsNullOrWhiteSpace(ConnectionString);
+
     /// <summary>Returns the section of the plugin.</summary>
     internal static string Plugin(PaxosJournal? journal) => journal is null or PaxosJournal.Sql
         ? Section

@@ -28,8 +28,9 @@ public static class PaxosHostingExtensions
     /// </summary>
     public static AkkaConfigurationBuilder WithPaxos(this AkkaConfigurationBuilder builder, PaxosOptions options)
     {
-        builder.AddHocon(options.ToHocon(), HoconAddMode.Prepend);
-        if (options.Database is { } database)
+        var database = options.DatabaseInUse(builder.Configuration.GetOrElse(Akka.Configuration.Config.Empty));
+        builder.AddHocon(options.ToHocon(usesDatabase: database is not null), HoconAddMode.Prepend);
+        if (database is not null)
             builder.AddHocon(database.ToHocon(), HoconAddMode.Prepend).AddHocon(database.DefaultsToHocon(), HoconAddMode.Append);
         if (OwnAddress(builder.Configuration.Value) is { } own)
             builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("hostname", own.Host), ("port", own.Port)), HoconAddMode.Append);

@@ -1,6 +1,8 @@
+using Akka.Configuration;
 using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Storage;
+using Paxos.Remoting;
 
 namespace Paxos.Hosting;
 
@@ -60,6 +62,7 @@ public sealed class PaxosOptions
 
     /// <summary>
     /// Keeps the journal in a database instead of the data directory. <see cref="Journal"/> must then not be <c>Segments</c>.
+    /// <see cref="TemporaryData"/> ignores this option. With <see cref="SingleNode"/>, an empty provider or connection string turns it off.
     /// </summary>
     public PaxosDatabaseOptions? Database { get; set; }
 
@@ -87,7 +90,10 @@ public sealed class PaxosOptions
     /// </summary>
     public bool? SingleNode { get; set; }
 
-    /// <summary>True, only with <see cref="SingleNode"/>: the data is in a new temporary directory, which is deleted at the end.</summary>
+    /// <summary>
+    /// True, only with <see cref="SingleNode"/>: the data is in a new temporary directory, which is deleted at the end. It never reaches a
+    /// <see cref="Database"/>.
+    /// </summary>
     public bool? TemporaryData { get; set; }
 
     /// <summary>
@@ -117,7 +123,18 @@ public sealed class PaxosOptions
     /// <summary>The app's state machines, and other settings that a configuration file cannot express.</summary>
     public PaxosSetup? Setup { get; set; }
 
-    internal string ToHocon() => Hocon.Section(
+    /// <summary>Returns the database that the node uses, or null.</summary>
+    /// <param name="earlier">The HOCON that the app has added before these options.</param>
+    internal PaxosDatabaseOptions? DatabaseInUse(Config earlier)
+    {
+        if (TemporaryData ?? SettingText.Flag(earlier.GetString("paxos.temporary-data") ?? "") == true)
+            return null;
+        // A member of a cluster refuses empty values, because an unset secret must not choose another journal.
+        return (SingleNode ?? Remoting.SingleNode.IsOn(earlier)) && Database is { IsEmpty: true } ? null : Database;
+    }
+
+    /// <param name="usesDatabase">True if <see cref="DatabaseInUse"/> has returned one.</param>
+    internal string ToHocon(bool usesDatabase = false) => Hocon.Section(
         "paxos",
         ("cluster", Cluster),
         ("node", Node),
@@ -134,7 +151,7 @@ public sealed class PaxosOptions
         ("temporary-data", TemporaryData),
         ("address", Address),
         ("data-dir", DataDirectory),
-        ("journal-plugin", Database is null ? JournalPlugin() : PaxosDatabaseOptions.Plugin(Journal)),
+        ("journal-plugin", usesDatabase ? PaxosDatabaseOptions.Plugin(Journal) : JournalPlugin()),
         ("operation-timeout", Hocon.Duration(OperationTimeout)));
 
     private string? JournalPlugin() => Journal switch

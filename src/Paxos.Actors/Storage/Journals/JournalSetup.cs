@@ -79,6 +79,8 @@ internal static class JournalSetup
         Persistence.Instance.Apply(system);
         // Segments hold only the logs.
         var wanted = settings.JournalPlugin == SegmentJournal.Section ? SqliteJournal.Section : settings.JournalPlugin;
+        if (settings.HasTemporaryData && TemporaryJournal.Replace(system, wanted) is { } temporary)
+            return temporary;
         var path = AppDataOptions.PluginInPlace(system, wanted, directory);
         var plugin = new PluginSection(path, system.Settings.Config.GetConfig(path) ?? throw new PaxosConfigurationException(
             $"The setting paxos.journal-plugin is '{path}', but the configuration has no such section."));
