@@ -55,9 +55,6 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     /// <summary>Also names the schema.</summary>
     public override string Name => (Database.Schema is { } schema ? $"{Database.Name}/{schema}" : Database.Name) + Database.TableNote;
 
-    /// <summary>True if the plugin will use the <see cref="PluginConnectionString"/>, although the database is not managed.</summary>
-    public bool ConfiguresPlugin { get; set; }
-
     /// <summary>It fixes synchronous_commit, so that no setting of the server, the database or the role can turn that off.</summary>
     public override string PluginConnectionString => pluginConnectionString ?? Database.ConnectionString;
 
@@ -82,6 +79,9 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         return count;
     }
 
+    /// <summary>Called before the plugin starts. If the server was down until then, its connections have no startup options.</summary>
+    public void FixPluginConnection() => pluginConnectionString ??= Database.ConnectionString;
+
     protected override bool IsReadOnly() => Database.Ask("SHOW transaction_read_only") is "on";
 
     protected override Finding? Prepare()
@@ -90,7 +90,7 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         ExamineSessions();
         Database.FixSchema(IsManaged ? Owner.Incarnation : null, MayCreateTable && Database.Settings.AutoInitialize);
         key = LockKey();
-        if (pluginConnectionString is null && (IsManaged || ConfiguresPlugin))
+        if (pluginConnectionString is null)
             ConfigurePlugin();
         if (!IsManaged)
         {
@@ -125,7 +125,7 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
                 + "start. The node needs one more connection for a moment to find out. Enlarge the pooler's pool.");
         }
         // With the startup options, the server ends a stalled write by itself.
-        if (pluginConnectionString is not null && !takesOptions)
+        if (!takesOptions)
         {
             EndOwnSessions(application, $"state = 'idle in transaction' AND state_change < now() - interval '{MaxStallMs} ms'",
                 "relation = to_regclass(@p0)");

@@ -23,22 +23,14 @@ internal sealed class JournalInOtherDatabase(string name, string plugin, Databas
         DatabaseCheck check = database.Dialect switch
         {
             Dialect.Sqlite => new SqliteCheck(database, directory.Identity),
-            Dialect.Postgres => new PostgresCheck(database, directory.Identity)
-            {
-                ConfiguresPlugin = !AppDataOptions.Override(system, plugin.Config),
-            },
+            Dialect.Postgres => new PostgresCheck(database, directory.Identity),
             Dialect.MySql => new MySqlCheck(database, directory.Identity),
             _ => new UnknownDatabaseCheck(database),
         };
         try
         {
             var findings = check.Look();
-            if (check is PostgresCheck { ConfiguresPlugin: true } postgres)
-            {
-                // If the server was down, the plugin keeps its connections as they are, and later answers must be about those.
-                postgres.ConfiguresPlugin = false;
-                database.Plugin = database.Plugin.With("connection-string", check.PluginConnectionString);
-            }
+            (check as PostgresCheck)?.FixPluginConnection();
             // SQLite reads uncommitted rows only from a shared cache. Without one, any other level would only make reads wait for writes.
             var isClean = plugin.IsOurs || sqlite is { Cache: not SqliteCacheMode.Shared };
             var section = database.Dialect == Dialect.Sqlite ? database.Plugin : WithOwnPool(system, check, options).WithByteCheck();

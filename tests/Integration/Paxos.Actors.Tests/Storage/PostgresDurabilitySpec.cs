@@ -34,11 +34,16 @@ public sealed class PostgresDurabilitySpec : IDisposable
         await node.HasNoNoticeAsync();
     }
 
-    [PostgresFact]
-    public async Task The_provider_Npgsql_commits_synchronously_whatever_the_database_says()
+    [PostgresTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_provider_Npgsql_commits_synchronously_whatever_the_database_says(bool usesOptions)
     {
         database.Ask($"ALTER DATABASE {database.Name} SET synchronous_commit = off");
-        await using var node = await AppNode.StartAsync(directory["a"], database.Settings(provider: "Npgsql"));
+        await using var node = await AppNode.StartAsync(
+            directory["a"],
+            usesOptions ? "" : database.Settings(provider: "Npgsql"),
+            usesOptions ? new DataOptions().UseConnectionString("Npgsql", database.ConnectionString()) : null);
 
         // A record that is committed asynchronously breaks this constraint.
         database.Ask("ALTER TABLE journal ADD CHECK (current_setting('synchronous_commit') = 'on') NOT VALID");
