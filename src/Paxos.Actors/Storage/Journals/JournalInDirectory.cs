@@ -78,7 +78,8 @@ internal sealed class JournalInDirectory(string file, string plugin, ulong? even
             """);
         system.Settings.InjectTopLevelFallback(section);
         // The app's own settings have the empty connection string, for example from DefaultConfig. SQLite would use a temporary file.
-        return string.IsNullOrEmpty(system.Settings.Config.GetString($"{path}.connection-string"))
+        // With temporary data, they may name another file.
+        return system.Settings.Config.GetString($"{path}.connection-string") != SqliteFiles.ConnectionString(file)
             ? plugin.With(section.GetConfig(path)).WithId(CopiedSection).AddAs(system, CopiedSection)
             : path;
     }
