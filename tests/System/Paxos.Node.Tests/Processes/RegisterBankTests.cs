@@ -104,7 +104,7 @@ public sealed class RegisterBankTests(ITestOutputHelper output)
         var copy = RegisterViewState<int>.Empty;
         await foreach (var batch in store.WatchBatchesAsync("bank/", isPrefix: true, ct: ct))
         {
-            copy = copy.After(batch, Codec);
+            copy = copy.After(batch, new RegisterDecoder<int>(store, Codec));
             // A member that is behind may not have the accounts yet.
             if (copy.Revision < opened)
                 continue;
