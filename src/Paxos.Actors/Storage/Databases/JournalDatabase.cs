@@ -1,7 +1,6 @@
 using System.Data;
 using System.Data.Common;
 using System.Globalization;
-using System.Reflection;
 using Akka.Persistence.Sql;
 using Akka.Persistence.Sql.Config;
 using LinqToDB;
@@ -21,6 +20,7 @@ internal sealed class JournalDatabase(PluginSection plugin, DataOptions options,
     // How long a connection to PostgreSQL may take.
     private const int ConnectSeconds = 5;
 
+    private readonly DataOptions options = plugin.Credentials?.AddTo(options) ?? options;
     private DataConnection? open;
 
     /// <summary>The plugin's settings. They change when the node has found its table, and the plugin must then use them too.</summary>
@@ -224,7 +224,10 @@ internal sealed class JournalDatabase(PluginSection plugin, DataOptions options,
     {
         using var data = new DataConnection(options);
         using var closed = data.DataProvider.CreateConnection(connectionString);
-        closed.GetType().GetMethod("ClearPool", BindingFlags.Public | BindingFlags.Static, [closed.GetType()])?.Invoke(null, [closed]);
+        if (Plugin.Credentials is { } credentials)
+            credentials.ClearPool(closed);
+        else
+            DriverHooks.ClearPool(closed);
     }
 
     public void Dispose()

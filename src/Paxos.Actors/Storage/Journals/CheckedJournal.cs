@@ -1,11 +1,16 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
 
 namespace Paxos.Actors.Storage;
 
 /// <summary>A table of Akka.Persistence.Sql outside the data directory. A <see cref="DatabaseCheck"/> looks at it every second.</summary>
 internal abstract class CheckedJournal(string name, string plugin, ulong? events, DatabaseCheck check) : NodeJournal(name, plugin, events)
 {
+    private string? user = check.Database.Plugin.Credentials?.User;
+
     public override bool IsWatched => true;
+
+    public override IReadOnlyList<Notice> Notices => [.. base.Notices, .. check.Database.Plugin.Credentials?.Look(Name) ?? []];
 
     /// <summary>Returns the first answers of a managed database.</summary>
     /// <exception cref="PaxosConfigurationException">The policy refuses them, or the database does not answer.</exception>
@@ -62,7 +67,18 @@ internal abstract class CheckedJournal(string name, string plugin, ulong? events
     {
         var written = Events.Current;
         Findings = check.Look();
+        FollowUser();
         var why = JournalPolicy.WhyStop(Findings, check.IsManaged ? check.Database.Dialect : null, isNew: false);
         return new JournalReport(Notices, why is null ? FindLoss(written) : new Damaged(why));
+    }
+
+    // Settings and rights depend on the user, so the check needs the same one as the plugin. The server has until the next look to release
+    // the lock of the old connection.
+    private void FollowUser()
+    {
+        if (check.Database.Plugin.Credentials?.User is var current && current == user)
+            return;
+        user = current;
+        check.Database.Dispose();
     }
 }

@@ -20,7 +20,7 @@ internal static class JournalSetup
         if (IsInDirectory(system, plugin, directory))
             return JournalInDirectory.Open(system, settings, directory, plugin);
         var table = new OwnTable(plugin, settings.DataDirectory, directory.Identity.Node, isEmpty: !directory.IsFormed);
-        var journal = OpenOutside(system, table.Plugin, directory);
+        var journal = OpenOutside(system, table.Plugin, directory, settings.Time);
         try
         {
             table.Remember();
@@ -33,11 +33,12 @@ internal static class JournalSetup
         }
     }
 
-    private static NodeJournal OpenOutside(ExtendedActorSystem system, PluginSection plugin, DataDirectory directory)
+    private static NodeJournal OpenOutside(ExtendedActorSystem system, PluginSection plugin, DataDirectory directory, TimeProvider time)
     {
         // PostgreSQL with a connection string gets a section of its own, which no MultiDataOptionsSetup names.
         var isRedirected = AppDataOptions.Override(system, plugin.Config)
             && (Drivers.DialectOf(plugin.Provider) != Dialect.Postgres || plugin.ConnectionString is "");
+        plugin = JournalCredentials.AddTo(plugin, system, isRedirected, time);
         using var database = isRedirected ? null : JournalDatabase.Of(plugin);
         SegmentSetup.RefuseSegments(directory, plugin.Path);
         var isManaged = Drivers.IsManaged(plugin.Provider);
@@ -50,7 +51,7 @@ internal static class JournalSetup
         if (isManaged && database is not null)
             return JournalInMySql.Open(system, directory, database);
         return ConnectionOf(system, plugin, isRedirected) is { } options
-            ? JournalInOtherDatabase.Open(system, directory, plugin, options)
+            ? JournalInOtherDatabase.Open(system, directory, plugin, plugin.Credentials?.AddTo(options) ?? options)
             : JournalOfOtherPlugin.Open(system, directory, plugin);
     }
 

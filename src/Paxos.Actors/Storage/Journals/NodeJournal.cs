@@ -44,7 +44,7 @@ internal abstract class NodeJournal(string name, string plugin, ulong? events) :
     public required IReadOnlyList<Finding> Findings { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>What the operator should know about the <see cref="Findings"/>.</summary>
-    public IReadOnlyList<Notice> Notices => JournalPolicy.NoticesOf(Name, Findings);
+    public virtual IReadOnlyList<Notice> Notices => JournalPolicy.NoticesOf(Name, Findings);
 
     /// <summary>True if the journal can change without the node, so that <see cref="LookAsync"/> must be called regularly.</summary>
     public virtual bool IsWatched => false;

@@ -13,6 +13,9 @@ internal sealed record PluginSection(string Path, Config Config)
 
     public bool IsChanged { get; private init; }
 
+    /// <summary>Null: the credentials in the <see cref="ConnectionString"/> never change.</summary>
+    public JournalCredentials? Credentials { get; init; }
+
     public string Provider => Config.GetString("provider-name") ?? "";
 
     public string ConnectionString => Config.GetString("connection-string") ?? "";

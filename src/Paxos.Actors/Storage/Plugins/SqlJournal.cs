@@ -15,7 +15,13 @@ namespace Paxos.Actors.Storage;
 [SuppressMessage("Performance", "CA1812", Justification = "Akka makes it, by the name in reference.conf.")]
 internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
 {
+    /// <summary>The node turns this on in its copy of the section, if the plugin must use the <see cref="JournalCredentials"/>.</summary>
+    public const string CredentialsSetting = "current-credentials";
+
     private readonly DispatcherContext continuations = new(Context.Dispatcher);
+
+    private readonly JournalCredentials? credentials =
+        section.GetBoolean(CredentialsSetting) ? Context.System.Settings.Setup.Get<CredentialsSetup>().Value?.InUse : null;
 
     // Null: SQLite's driver takes the bytes as they are, and starts no traces.
     private ByteCheck? bytes;
@@ -44,6 +50,7 @@ internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
         {
             var options = (settings.DataOptions ?? new DataOptions().UseConnectionString(settings.ProviderName!, settings.ConnectionString))
                 .UseInterceptor(MySqlBytes.Interceptor);
+            options = credentials?.AddTo(options) ?? options;
             field.SetValue(this, settings.WithDataOptions(options));
             bytes = new ByteCheck(options);
         }
