@@ -25,6 +25,11 @@ public sealed class MariaDbServer : IAsyncLifetime, IDisposable
     /// <summary>Further options for the server's command line.</summary>
     public IReadOnlyList<string> Options { get; init; } = [];
 
+    /// <summary>True if MariaDB has users and checks their passwords, which makes its first start slower. MySQL always does.</summary>
+    public bool HasUsers { get; init; }
+
+    private string[] Grants => HasUsers ? [] : ["--skip-grant-tables"];
+
     private string[] Command => [Program, "--no-defaults", $"--user={Environment.UserName}", $"--datadir={directory.Path}", .. Options];
 
     /// <summary>Starts the server, and waits until it answers.</summary>
@@ -35,6 +40,15 @@ public sealed class MariaDbServer : IAsyncLifetime, IDisposable
         {
             await using var initialize = new RunningProgram([.. Command, "--initialize-insecure"]);
             await initialize.SucceedAsync();
+        }
+        else if (!File.Exists(directory["ibdata1"]) && HasUsers)
+        {
+            await using var install = new RunningProgram(
+            [
+                "mariadb-install-db", "--no-defaults", $"--datadir={directory.Path}", "--skip-test-db", "--skip-name-resolve",
+                "--auth-root-authentication-method=normal", "--innodb-log-file-size=16M",
+            ]);
+            await install.SucceedAsync();
         }
         else if (!File.Exists(directory["ibdata1"]))
         {
@@ -76,7 +90,7 @@ public sealed class MariaDbServer : IAsyncLifetime, IDisposable
         server = new RunningProgram(
         [
             .. Command, $"--socket={directory["socket"]}", $"--port={port}", "--bind-address=127.0.0.1",
-            .. MySql is null ? ["--skip-grant-tables", "--skip-name-resolve", "--innodb-log-file-size=16M"] : (string[])["--mysqlx=OFF"],
+            .. MySql is null ? [.. Grants, "--skip-name-resolve", "--innodb-log-file-size=16M"] : (string[])["--mysqlx=OFF"],
         ]);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         for (var since = Stopwatch.StartNew(); await Record.ExceptionAsync(() => RunAsync("SELECT 1")) is not null;)

@@ -46,6 +46,17 @@ public sealed class PostgresServer
         return postgres;
     }
 
+    /// <summary>Returns a server that asks each other user than its administrator for a password.</summary>
+    public static async Task<PostgresServer> StartedWithPasswordsAsync()
+    {
+        var postgres = await StartedAsync();
+        await postgres.KillAsync();
+        await File.WriteAllLinesAsync(
+            Path.Combine(postgres.Data, "pg_hba.conf"), [$"host all {User} 127.0.0.1/32 trust", "host all all 127.0.0.1/32 scram-sha-256"]);
+        await postgres.StartAsync();
+        return postgres;
+    }
+
     /// <summary>Starts the server and waits until it answers.</summary>
     public async Task StartAsync()
     {

@@ -4,7 +4,7 @@ using System.Reflection;
 
 namespace Paxos.Actors.Storage;
 
-/// <summary>Uses the members that drivers have beyond <see cref="DbConnection"/>. The app brings the driver, so this needs reflection.</summary>
+/// <summary>Uses members that <see cref="DbConnection"/> lacks. The app brings the driver, so this needs reflection.</summary>
 internal static class DriverHooks
 {
     /// <summary>Makes the driver drop the pool of this connection's string. All common drivers have a method for that.</summary>
