@@ -1,4 +1,6 @@
+using Microsoft.Extensions.Configuration;
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Storage;
 
 namespace Paxos.Hosting;
 
@@ -20,13 +22,29 @@ public sealed class PaxosDatabaseOptions
     public string? Provider { get; set; }
 
     /// <summary>The connection string, such as <c>Host=db;Database=shop;Username=paxos;Password=secret</c>. It must be set.</summary>
+    /// <remarks>
+    /// If it comes from the section that <c>WithPaxos</c> has bound, each new connection takes the user and the password that the section
+    /// has at that time. Any other change needs a restart.
+    /// </remarks>
     public string? ConnectionString { get; set; }
+
+    /// <summary>
+    /// Returns the current password, such as the access token of a cloud database. It replaces the one in <see cref="ConnectionString"/>.
+    /// </summary>
+    /// <remarks>
+    /// The node calls it when a connection logs in, at most once a second, and cancels a call after 15 seconds. If a call fails, the node
+    /// warns, retries, and uses the last password meanwhile. SQLite ignores it.
+    /// </remarks>
+    public Func<CancellationToken, ValueTask<string>>? PasswordProvider { get; set; }
 
     /// <summary>
     /// The name of this node's table. By default, a new node creates <c>paxos_journal_NODE</c>, and an existing node keeps the table
     /// that it has. Each node needs its own.
     /// </summary>
     public string? Table { get; set; }
+
+    /// <summary>The section of the app's configuration to which the options were bound, or null.</summary>
+    internal IConfiguration? Source { get; set; }
 
     internal bool IsEmpty => string.IsNullOrWhiteSpace(Provider) || string.IsNullOrWhiteSpace(ConnectionString);
 
@@ -46,6 +64,17 @@ public sealed class PaxosDatabaseOptions
     /// <summary>Returns the settings that the app's own HOCON may override. SQLite allows only one writer.</summary>
     internal string DefaultsToHocon() =>
         Hocon.Section(Section, ("parallelism", Provider!.Contains("sqlite", StringComparison.OrdinalIgnoreCase) ? null : Writers));
+
+    internal CredentialsSetup ToCredentials()
+    {
+        var configured = Source?.GetSection(nameof(ConnectionString));
+        return new CredentialsSetup
+        {
+            ConfiguredAtStart = configured?.Value,
+            ReadConfigured = () => configured?.Value,
+            PasswordProvider = PasswordProvider,
+        };
+    }
 
     private static string Required(string? value, string option, string example) => string.IsNullOrWhiteSpace(value)
         ? throw new PaxosConfigurationException($"The option Database has no {option}. Set it, for example to '{example}'.")

@@ -11,6 +11,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Members;
 using Paxos.Actors.Registers;
 using Paxos.Actors.Settings;
+using Paxos.Actors.Storage;
 using Paxos.Coordination;
 using Paxos.Remoting;
 
@@ -31,7 +32,11 @@ public static class PaxosHostingExtensions
         var database = options.DatabaseInUse(builder.Configuration.GetOrElse(Akka.Configuration.Config.Empty));
         builder.AddHocon(options.ToHocon(usesDatabase: database is not null), HoconAddMode.Prepend);
         if (database is not null)
+        {
             builder.AddHocon(database.ToHocon(), HoconAddMode.Prepend).AddHocon(database.DefaultsToHocon(), HoconAddMode.Append);
+            builder.Setups.RemoveWhere(earlier => earlier is CredentialsSetup);
+            builder.AddSetup(database.ToCredentials());
+        }
         if (OwnAddress(builder.Configuration.Value) is { } own)
             builder.AddHocon(Hocon.Section("akka.remote.dot-netty.tcp", ("hostname", own.Host), ("port", own.Port)), HoconAddMode.Append);
         // Our own transport does this by itself, also after WithRemoting.
@@ -65,8 +70,12 @@ public static class PaxosHostingExtensions
     /// <param name="configure">Changes the options afterwards.</param>
     /// <exception cref="PaxosConfigurationException">The section is missing, or has an unknown key or a wrong value.</exception>
     public static AkkaConfigurationBuilder WithPaxos(
-        this AkkaConfigurationBuilder builder, IConfiguration section, Action<PaxosOptions>? configure = null) =>
-        builder.WithPaxos(StrictBinder.Bind(section, configure));
+        this AkkaConfigurationBuilder builder, IConfiguration section, Action<PaxosOptions>? configure = null)
+    {
+        var options = StrictBinder.Bind(section, configure);
+        options.Database?.Source = section.GetSection(nameof(options.Database));
+        return builder.WithPaxos(options);
+    }
 
     /// <summary>
     /// Lets the app call a Paxos cluster of which it is not a member. Remoting is turned on, with the settings that Paxos recommends, and

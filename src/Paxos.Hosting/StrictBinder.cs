@@ -32,7 +32,7 @@ internal static class StrictBinder
     private static void CheckKeys(IConfiguration section, Type options)
     {
         var known = options.GetProperties()
-            .Where(property => property.PropertyType != typeof(PaxosSetup))
+            .Where(property => property.PropertyType != typeof(PaxosSetup) && !property.PropertyType.IsAssignableTo(typeof(Delegate)))
             .ToDictionary(property => property.Name, property => property.PropertyType, StringComparer.OrdinalIgnoreCase);
         foreach (var entry in section.GetChildren())
         {

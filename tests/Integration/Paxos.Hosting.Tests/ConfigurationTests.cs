@@ -41,6 +41,7 @@ public sealed class ConfigurationTests
     [InlineData("Paxos:Database:ConnectionString= ", "has no ConnectionString")]
     [InlineData("Paxos:Database:Table=app.votes", "Database.Table is 'app.votes'")]
     [InlineData("Paxos:Database:Connection=x", "'Paxos:Database:Connection' is unknown")]
+    [InlineData("Paxos:Database:PasswordProvider=x", "'Paxos:Database:PasswordProvider' is unknown")]
     [InlineData("Paxos:Journal=Segments", "Remove one of them")]
     public void A_mistake_in_the_database_is_reported_with_its_option(string entry, string says)
     {

@@ -17,7 +17,7 @@ internal sealed class ConfiguredLogin
     private string? seen;
     private Login login;
 
-    /// <param name="inUse">The connection string of the plugin. The app's code may have replaced the configured one, or added to it.</param>
+    /// <param name="inUse">The string of the plugin. The app's code may have replaced the configured one, or added to it.</param>
     /// <param name="atStart">The configured string from which the options were made.</param>
     /// <param name="read">Returns the configured string.</param>
     public ConfiguredLogin(string inUse, string? atStart, Func<string?>? read)

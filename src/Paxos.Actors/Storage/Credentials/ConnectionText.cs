@@ -2,7 +2,7 @@ using System.Data.Common;
 
 namespace Paxos.Actors.Storage;
 
-/// <summary>A parsed connection string. It knows the names that the common drivers have for the user, the password and the server.</summary>
+/// <summary>A parsed connection string. It knows the names that common drivers have for the user, the password and the server.</summary>
 internal sealed class ConnectionText
 {
     private static readonly string[] UserKeys = ["username", "userid", "user", "uid"];

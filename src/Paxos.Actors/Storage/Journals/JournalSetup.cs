@@ -51,7 +51,7 @@ internal static class JournalSetup
         if (isManaged && database is not null)
             return JournalInMySql.Open(system, directory, database);
         return ConnectionOf(system, plugin, isRedirected) is { } options
-            ? JournalInOtherDatabase.Open(system, directory, plugin, plugin.Credentials?.AddTo(options) ?? options)
+            ? JournalInOtherDatabase.Open(system, directory, plugin, options)
             : JournalOfOtherPlugin.Open(system, directory, plugin);
     }
 

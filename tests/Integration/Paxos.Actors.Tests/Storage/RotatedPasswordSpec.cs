@@ -38,9 +38,6 @@ public sealed class RotatedPasswordSpec(RotatedPasswordSpec.Servers servers)
     {
         await PrepareAsync(provider);
         await StartAsync(provider, new CredentialsSetup { ConfiguredAtStart = configured, ReadConfigured = () => configured });
-        // With this name, the plugin creates the table, and leaves out the key.
-        if (provider is "Npgsql")
-            await RunAsync("ALTER TABLE paxos_journal_a ADD UNIQUE (persistence_id, sequence_number)");
 
         configured = Connection(name, "sec;ond");
         await RotateAsync("sec;ond", old: "first");
@@ -67,6 +64,7 @@ public sealed class RotatedPasswordSpec(RotatedPasswordSpec.Servers servers)
     [PostgresTheory]
     [InlineData("PostgreSQL.15")]
     [InlineData("PostgreSQL")]
+    [InlineData("Npgsql")]
     [InlineData("MySqlConnector")]
     [InlineData(null)]
     public async Task A_node_takes_its_password_from_a_callback_and_outlasts_its_failure(string? provider)
@@ -142,10 +140,13 @@ public sealed class RotatedPasswordSpec(RotatedPasswordSpec.Servers servers)
         system = ActorSystem.Create("paxos", BootstrapSetup.Create().WithConfig(settings).And(setup).And(credentials));
     }
 
-    private Task StartAsync(string? provider, CredentialsSetup credentials)
+    private async Task StartAsync(string? provider, CredentialsSetup credentials)
     {
         Create(provider, credentials);
-        return WriteAsync();
+        await WriteAsync();
+        // With this name, the plugin creates the table, and leaves out the key.
+        if (provider is "Npgsql")
+            await RunAsync("ALTER TABLE paxos_journal_a ADD UNIQUE (persistence_id, sequence_number)");
     }
 
     private async Task WriteAsync()
