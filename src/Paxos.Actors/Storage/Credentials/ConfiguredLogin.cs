@@ -47,10 +47,12 @@ internal sealed class ConfiguredLogin
     private Login After(ConnectionText start, ConnectionText next)
     {
         var user = next.User ?? login.User;
-        var isForThisDatabase = next.HasServerOf(start) && (user == login.User || next.HasDatabaseOf(start));
+        // If the string names no database, the user decides it. PostgreSQL takes the one with the user's name.
+        var mayLeadElsewhere = user != login.User && !(start.NamesDatabase && next.HasDatabaseOf(start));
+        var isForThisDatabase = next.HasServerOf(start) && !mayLeadElsewhere;
         var isComplete = next.Password is not null || start.Password is null;
         var credentials = isForThisDatabase && isComplete ? new Login(user, next.Password ?? login.Password) : login;
-        return credentials with { NeedsRestart = !next.DiffersOnlyInCredentialsFrom(start) };
+        return credentials with { NeedsRestart = mayLeadElsewhere || !next.DiffersOnlyInCredentialsFrom(start) };
     }
 
     private string? Read()

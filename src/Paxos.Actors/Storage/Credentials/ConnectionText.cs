@@ -25,6 +25,8 @@ internal sealed class ConnectionText
 
     public string? Password => Last(PasswordKeys);
 
+    public bool NamesDatabase => Last(DatabaseKeys) is not null;
+
     /// <summary>True if Npgsql opens its connections in the background.</summary>
     public bool IsMultiplexed => bool.TryParse(Last(["multiplexing"]), out var isOn) && isOn;
 

@@ -10,6 +10,7 @@ namespace Paxos.Actors.Storage;
 /// <remarks>
 /// Invariant: nothing else in a connection string changes, and each string has one pool with connections. A driver keeps a pool for each
 /// string that it has seen. So the password stays out of the string if the driver can ask for it, and any other change clears the old pool.
+/// Another user replaces the working one only after a login has succeeded.
 /// </remarks>
 internal sealed class JournalCredentials
 {
@@ -28,17 +29,31 @@ internal sealed class JournalCredentials
     // The key is the connection string that the plugin or a check has asked for.
     private readonly Dictionary<string, Pool> pools = new(StringComparer.Ordinal);
 
+    private Login accepted;
+
+    // Why the configured user is not in use, or null.
+    private volatile string? refusal;
+
     /// <param name="isApplied">False if the node cannot change the plugin's connections. Each change then needs a restart.</param>
     public JournalCredentials(CredentialsSetup setup, string connectionString, bool isApplied, TimeProvider time)
     {
         configured = new ConfiguredLogin(connectionString, setup.ConfiguredAtStart, setup.ReadConfigured);
-        first = new ConfiguredLogin(connectionString, atStart: null, read: null).Current;
+        accepted = first = new ConfiguredLogin(connectionString, atStart: null, read: null).Current;
         expiring = isApplied && setup.PasswordProvider is { } callback ? new ExpiringPassword(callback, time) : null;
         this.isApplied = isApplied && (configured.IsFollowed || expiring is not null);
     }
 
     /// <summary>The user of the next connection.</summary>
-    public string? User => (isApplied ? configured.Current : first).User;
+    public string? User => (isApplied ? Accepted : first).User;
+
+    private Login Accepted
+    {
+        get
+        {
+            lock (gate)
+                return configured.Current is var login && login.User == accepted.User ? accepted = login : accepted;
+        }
+    }
 
     /// <summary>Returns the plugin's settings with the credentials of the app's <see cref="CredentialsSetup"/>, if it has one.</summary>
     /// <param name="isRedirected">True if the plugin takes its connection from the app's DataOptions.</param>
@@ -65,7 +80,7 @@ internal sealed class JournalCredentials
     /// <exception cref="DbException">The app's callback has never returned a password.</exception>
     public void Apply(DbConnection closed)
     {
-        var (pool, login) = (PoolOf(closed), configured.Current);
+        var (pool, login) = (PoolOf(closed), Accepted);
         var asksAtLogin = pool.AskAtLogin is not null && (expiring is not null || login.Password is not null);
         // A driver would hide the reason behind a message of its own.
         if (expiring is { IsKnown: false })
@@ -76,6 +91,27 @@ internal sealed class JournalCredentials
         closed.ConnectionString = current;
         if (asksAtLogin)
             pool.AskAtLogin!(closed);
+    }
+
+    /// <summary>If the configuration names another user, tries that one, and takes it if it works. One thread at a time calls it.</summary>
+    /// <param name="logIn">Gets the user and the password. It throws if they do not work.</param>
+    public void TryNewUser(Action<string?, string?> logIn)
+    {
+        try
+        {
+            if (isApplied && configured.Current is var login && login.User != Accepted.User)
+            {
+                logIn(login.User, expiring?.Get(MaxAgeAtLogin) ?? login.Password);
+                lock (gate)
+                    accepted = login;
+            }
+            refusal = null;
+        }
+        catch (Exception e)
+        {
+            // Each driver has its own exceptions.
+            refusal = e.Message.ReplaceLineEndings(" ").TrimEnd('.');
+        }
     }
 
     /// <summary>Drops the pooled connections after a failure, whose cause may also be an expired password.</summary>
@@ -98,6 +134,16 @@ internal sealed class JournalCredentials
                 WhenCleared = "The option Database:ConnectionString needs no restart any more.",
             };
         }
+        if (refusal is { } cause)
+        {
+            yield return new Notice(
+                "RefusedUser",
+                $"The new user in the option Database:ConnectionString cannot use the journal {journal} ({cause}). The node keeps the "
+                + $"user {User}, and retries. Correct the option, or the user's password and rights.")
+            {
+                WhenCleared = $"The journal {journal} uses the user of the option Database:ConnectionString.",
+            };
+        }
         if (expiring?.Failure is { } failure)
         {
             _ = expiring.Renew(MaxAgeAtLogin);
@@ -117,7 +163,7 @@ internal sealed class JournalCredentials
         DriverHooks.ClearPool(closed);
     }
 
-    private string? PasswordAtLogin() => expiring?.Get(MaxAgeAtLogin) ?? configured.Current.Password;
+    private string? PasswordAtLogin() => expiring?.Get(MaxAgeAtLogin) ?? Accepted.Password;
 
     private Pool PoolOf(DbConnection closed)
     {

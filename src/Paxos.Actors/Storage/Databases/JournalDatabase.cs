@@ -219,6 +219,21 @@ internal sealed class JournalDatabase(PluginSection plugin, DataOptions options,
         return new DataConnection(options.UseConnectionString(text.ConnectionString));
     }
 
+    /// <summary>Shows on a connection of its own that a user can log in, and can read the table if the dialect is known.</summary>
+    /// <exception cref="Exception">The user cannot. Each driver has its own exceptions.</exception>
+    public void LogIn(string? user, string? password)
+    {
+        using var untraced = Untraced.Begin();
+        using var data = Connect(ConnectionString);
+        using var connection = data.DataProvider.CreateConnection(ConnectionText.Parse(data.ConnectionString)!.With(user, password));
+        connection.Open();
+        if (dialect == Dialect.Other)
+            return;
+        using var command = connection.CreateCommand();
+        (command.CommandText, command.CommandTimeout) = ($"SELECT 1 FROM {Table} WHERE 1 = 0", ConnectSeconds);
+        command.ExecuteNonQuery();
+    }
+
     /// <summary>Makes the driver drop its pooled connections with this string. All common drivers have a method for that.</summary>
     public void ClearPool(string connectionString)
     {

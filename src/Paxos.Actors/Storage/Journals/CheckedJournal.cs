@@ -76,6 +76,7 @@ internal abstract class CheckedJournal(string name, string plugin, ulong? events
     // the lock of the old connection.
     private void FollowUser()
     {
+        check.Database.Plugin.Credentials?.TryNewUser(check.Database.LogIn);
         if (check.Database.Plugin.Credentials?.User is var current && current == user)
             return;
         user = current;

@@ -34,6 +34,7 @@ public sealed class JournalCredentialsTests
         var credentials = Credentials();
 
         configured = changed;
+        credentials.TryNewUser((_, _) => { });
 
         var used = new DbConnectionStringBuilder { ConnectionString = Open(credentials, $"{AtStart};Option=ours") };
         Assert.Equal(["db", "shop", user, password, "ours"], "Server,Database,User ID,Password,Option".Split(',').Select(key => used[key]));
@@ -41,8 +42,41 @@ public sealed class JournalCredentialsTests
         Assert.Equal(needsRestart ? 1 : 0, credentials.Look("shop").Count());
         Assert.All(credentials.Look("shop"), notice => Assert.DoesNotMatch("first|second", notice.Text));
         configured = AtStart;
+        credentials.TryNewUser((_, _) => { });
         Assert.Equal(AtStart, Open(credentials));
         Assert.Empty(credentials.Look("shop"));
+    }
+
+    [Fact]
+    public void Another_user_replaces_the_pool_only_after_a_login_has_succeeded()
+    {
+        var credentials = Credentials();
+        Assert.Equal(AtStart, Open(credentials));
+
+        configured = "Server=db;Database=shop;User ID=other;Password=second";
+        Assert.Equal(AtStart, Open(credentials));
+        credentials.TryNewUser((user, _) => throw new IOException($"No user {user}."));
+
+        Assert.Equal((AtStart, "app"), (Open(credentials), credentials.User));
+        Assert.Empty(cleared);
+        Assert.Contains("(No user other)", Assert.Single(credentials.Look("shop")).Text);
+        credentials.TryNewUser((user, password) => Assert.Equal(("other", "second"), (user, password)));
+        Assert.Contains("=other", Open(credentials));
+        Assert.Equal([AtStart], cleared);
+        Assert.Empty(credentials.Look("shop"));
+    }
+
+    [Theory]
+    [InlineData("Host=db", "app", "second", false)]
+    [InlineData("Host=db", "other", "first", true)]
+    [InlineData("Host=db;Database=''", "other", "first", true)]
+    public void Another_user_needs_a_restart_if_the_string_names_no_database(string server, string user, string password, bool needsRestart)
+    {
+        var start = $"{server};Username=app;Password=first";
+
+        var login = new ConfiguredLogin(start, start, () => $"{server};Username={user};Password=second");
+
+        Assert.Equal(new Login("app", password, needsRestart), login.Current);
     }
 
     [Fact]

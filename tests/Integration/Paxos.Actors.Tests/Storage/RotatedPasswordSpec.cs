@@ -85,6 +85,28 @@ public sealed class RotatedPasswordSpec(RotatedPasswordSpec.Servers servers)
         await ServesAsync();
     }
 
+    [PostgresTheory]
+    [InlineData("PostgreSQL.15")]
+    [InlineData(null)]
+    [Trait("Tier", "nightly")]
+    public async Task A_mistyped_user_is_a_notice_and_ends_no_session(string? provider)
+    {
+        await PrepareAsync(provider);
+        await StartAsync(provider, new CredentialsSetup { ConfiguredAtStart = configured, ReadConfigured = () => configured });
+        var holder = isPostgres
+            ? $"SELECT pid FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE locktype = 'advisory' AND usename = '{name}'"
+            : $"SELECT MIN(id) FROM information_schema.processlist WHERE user = '{name}'";
+        var before = await RunAsync(holder);
+
+        configured = Connection("typo", "first");
+        await NoticeAsync($"keeps the user {name}");
+        await WriteAsync();
+
+        configured = Connection(name, "first");
+        await ServesAsync();
+        Assert.NotEmpty(before.Intersect(await RunAsync(holder)));
+    }
+
     [PostgresFact]
     public async Task An_existing_node_on_MariaDB_waits_for_its_first_password()
     {
