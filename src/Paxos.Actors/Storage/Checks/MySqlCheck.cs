@@ -15,7 +15,11 @@ internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : Liv
 
     private const string DefaultPoolSize = "100";
 
+    // An app's subclass of the plugin sends its records without Base64.
+    private readonly bool sendsRawBytes = !database.Plugin.WithByteCheck().Is<SqlJournal>();
+
     private object? packetBytes;
+    private object? serverMode;
 
     // Newer versions of MariaDB have names instead of numbers for these values.
     protected override bool IsReadOnly()
@@ -43,13 +47,21 @@ internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : Liv
             .FirstOrDefault(key => key.Replace(" ", "", StringComparison.Ordinal) is "maximumpoolsize" or "maxpoolsize");
         var limit = $"{Database.Ask("SELECT @@max_user_connections")}";
         return limit is "1" || limit == (pool is null ? DefaultPoolSize : $"{text[pool]}")
-            ? $"The checks need one connection more than the plugin's pool, but the user may have only {limit}. Raise "
-                + "max_user_connections, and restart the node."
+            ? $"The checks need one connection more than the plugin's pool, but the user may have only {limit}. An app with the same user "
+                + "has a pool of its own, and either pool can take the connections of the other. Raise max_user_connections above the "
+                + "sum of all pools of this user, or give the node a user of its own with a limit above its pool. Then restart the node."
             : null;
     }
 
     protected override Finding AskDurable()
     {
+        if (sendsRawBytes && !KeepsRawBytes())
+        {
+            return Finding.No(IsDurable, Flaw.UnfitTable,
+                $"The journal {Name} stores other bytes than this node sends, so the node cannot read its records after a restart. The "
+                + $"driver and the server disagree about NO_BACKSLASH_ESCAPES, and {Database.Plugin.Path}.class is changed, so the node "
+                + "cannot mend that. Remove that setting, or make sql_mode agree with NoBackslashEscapes in the connection string.");
+        }
         var remedies = MySqlDurability.Remedies(Database).ToList();
         var engine = Database.Ask(
             "SELECT engine FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = @p0", Database.TableName);
@@ -69,5 +81,24 @@ internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : Liv
             return Finding.Yes(IsOnlyWriter);
         Database.Run($"SET SESSION wait_timeout = {IdleSeconds}");
         return Database.Ask("SELECT GET_LOCK(@p0, 0)", name) is 1 or 1L ? Finding.Yes(IsOnlyWriter) : SecondProcess();
+    }
+
+    private bool KeepsRawBytes()
+    {
+        // The plugin's sessions get the server's new mode when the driver opens or resets them.
+        var mode = Database.Ask("SELECT @@global.sql_mode");
+        if (serverMode is not null && !serverMode.Equals(mode))
+        {
+            Database.Run("SET SESSION sql_mode = @@global.sql_mode");
+            SuspectPool();
+        }
+        serverMode = mode;
+        byte[] sent = [0, (byte)'\\', (byte)'n'];
+        using var command = Database.Connection.CreateCommand();
+        (command.CommandText, command.CommandTimeout) = ("SELECT HEX(@p0)", TimeoutSeconds);
+        var parameter = command.CreateParameter();
+        (parameter.ParameterName, parameter.Value) = ("p0", sent);
+        command.Parameters.Add(parameter);
+        return Convert.ToHexString(sent).Equals(command.ExecuteScalar());
     }
 }

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Data.Common;
 using System.Diagnostics;
+using Akka.Configuration;
+using Akka.Persistence.Sql.Journal;
 using LinqToDB;
 using LinqToDB.Data;
 using LinqToDB.Interceptors;
@@ -99,6 +101,42 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
     }
 
     [Fact]
+    [Trait("Tier", "nightly")]
+    public async Task A_subclass_of_the_plugin_does_not_store_other_bytes_in_silence()
+    {
+        await server.RunAsync("SET GLOBAL sql_mode = 'NO_BACKSLASH_ESCAPES'");
+        var refusal = await Assert.ThrowsAnyAsync<Exception>(() => StartAsync("subclass", Connection));
+        Assert.Contains("stores other bytes", $"{refusal}");
+
+        await using var node = await StartAsync("subclass", $"{Connection};NoBackslashEscapes=true");
+        await node.HasNoNoticeAsync();
+        await server.RunAsync("SET GLOBAL sql_mode = ''");
+        await node.HasNoticeAsync("stores other bytes");
+    }
+
+    [Theory]
+    [InlineData(20, true)]
+    [InlineData(21, false)]
+    [Trait("Tier", "nightly")]
+    public async Task The_advice_for_a_limit_without_room_counts_the_pool_of_the_app(int limit, bool warns)
+    {
+        using var own = new MariaDbServer { HasUsers = true };
+        await own.InitializeAsync();
+        try
+        {
+            await own.RunAsync(
+                $"CREATE DATABASE {database}; CREATE USER app WITH MAX_USER_CONNECTIONS {limit}; GRANT ALL ON {database}.* TO app");
+            var text = new MySqlConnectionStringBuilder(own.ConnectionString(database)) { UserID = "app", MaximumPoolSize = 20 };
+            await using var node = await StartAsync("settings", text.ConnectionString);
+            Assert.Equal(warns, node.Notices.Any(notice => notice.Contains("sum of all pools", StringComparison.Ordinal)));
+        }
+        finally
+        {
+            await own.DisposeAsync();
+        }
+    }
+
+    [Fact]
     public async Task The_warning_of_small_packets_ends_with_its_remedy_and_large_values_are_written()
     {
         await (await StartAsync("settings", Connection)).DisposeAsync();
@@ -188,6 +226,10 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
                 {AppNode.Sql(provider, connection)}
                 paxos.journal.class = "Akka.Persistence.Sql.Journal.SqlWriteJournal, Akka.Persistence.Sql"
                 """),
+            "subclass" => AppNode.StartAsync(data, $"""
+                {AppNode.Sql(provider, connection)}
+                paxos.journal.class = "{typeof(JournalOfApp).AssemblyQualifiedName}"
+                """),
             "unknown" => AppNode.StartAsync(data, $"{AppNode.Sql(UnknownProvider.Name, connection)}\n{Existing}"),
             "options" => AppNode.StartAsync(data, Existing, options),
             _ => AppNode.StartAsync(data, Existing, options
@@ -195,6 +237,8 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
                 .UseProvider(provider)),
         };
     }
+
+    public sealed class JournalOfApp(Config section) : SqlWriteJournal(section);
 
     /// <summary>Stands for a driver or a proxy that drops each zero byte.</summary>
     private sealed class Damage : CommandInterceptor
