@@ -52,7 +52,8 @@ internal static class Drivers
         var dialect = DialectOf(plugin.Provider);
         if (plugin.Provider is "" || plugin.ConnectionString is "" || dialect == Dialect.Sqlite)
             return null;
-        if (dialect != Dialect.Other)
+        // linq2db chooses Npgsql for any name that has one of these words. That driver quotes a malformed string in its error.
+        if (dialect != Dialect.Other || Regex.IsMatch(plugin.Provider, "Npgsql|PostgreSQL"))
             CheckSyntax(plugin);
         return CheckDriver(plugin, dialect) == Dialect.Postgres ? Dialect.Postgres : dialect;
     }

@@ -121,6 +121,7 @@ public sealed class ExternalJournalSpec : IDisposable
     [Theory]
     [InlineData("PostgreSQL.15", "postgres://paxos:secret@127.0.0.1/paxos", "is a URL. Write it as")]
     [InlineData("PostgreSQL.15", "postgresql://paxos:secret@127.0.0.1/paxos?sslmode=require", "is a URL. Write it as")]
+    [InlineData("Npgsql", "postgres://paxos:secret@127.0.0.1/paxos?sslmode=require", "is a URL. Write it as")]
     [InlineData("MariaDB.10.MySqlConnector", "mysql://paxos:secret@127.0.0.1/paxos", "is a URL. Write it as")]
     [InlineData("PostgreSQL.15", "Host=127.0.0.1;Password='secret", "is malformed. Write it as")]
     [InlineData("SqlServer.2022", "Server=127.0.0.1;Password=secret", "the package Microsoft.Data.SqlClient")]
