@@ -14,6 +14,9 @@ internal abstract class DatabaseCheck(JournalDatabase database) : IDisposable
     private bool isPoolSuspect;
     private volatile bool isDisposed;
 
+    // Null until the plugin has got its connection string.
+    private string? ownPool;
+
     // Null until the database has answered.
     private IReadOnlyList<Finding>? last;
 
@@ -26,7 +29,7 @@ internal abstract class DatabaseCheck(JournalDatabase database) : IDisposable
     public virtual string PluginConnectionString => database.ConnectionString;
 
     /// <summary>The connection string that the plugin must use. The app does not share its pool.</summary>
-    public string OwnPoolConnectionString => OwnPool.ConnectionString(database, PluginConnectionString);
+    public string OwnPoolConnectionString => ownPool ??= OwnPool.ConnectionString(database, PluginConnectionString);
 
     /// <summary>True if the first look may create the table, because the node has no records in the database yet.</summary>
     public bool MayCreateTable { get; init; }
@@ -95,10 +98,26 @@ internal abstract class DatabaseCheck(JournalDatabase database) : IDisposable
         isDisposed = true;
         lock (gate)
             database.Dispose();
+        ClearOwnPool();
     }
 
     protected abstract IReadOnlyList<Finding> Ask();
 
     /// <summary>Returns the last answers, with another one about writes.</summary>
     protected List<Finding> LastWith(Finding writes) => [.. last!.Where(finding => finding.Question != TakesWrites), writes];
+
+    // Nobody else uses that pool, and it would keep its minimum of connections until the process ends.
+    private void ClearOwnPool()
+    {
+        if (Interlocked.Exchange(ref ownPool, null) is not { } pool || pool == database.ConnectionString)
+            return;
+        try
+        {
+            database.ClearPool(pool);
+        }
+        catch (Exception)
+        {
+            // linq2db has asked a server that has never answered, so the pool is empty. Each driver has its own exceptions.
+        }
+    }
 }
