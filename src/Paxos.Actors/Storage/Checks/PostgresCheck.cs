@@ -34,10 +34,8 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         "SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives_count = 3";
 
     private const string CommitSetting = PostgresDurability.CommitSetting;
-    private const string IdleSetting = "idle_in_transaction_session_timeout";
-
-    // A stalled write would block the next write of its role forever.
-    private const int MaxStallMs = 15_000;
+    private const string IdleSetting = PostgresWrites.IdleSetting;
+    private const int MaxStallMs = PostgresWrites.MaxStallMs;
 
     private const string OwnLocks = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()";
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(8);
@@ -47,6 +45,7 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     private readonly string application = $"paxos-{Platform.Real.UniqueName()}";
     private string? pluginConnectionString;
     private bool takesOptions;
+    private bool setsLocally;
     private long key;
     private bool isLocked;
     private SessionUse sessions;
@@ -80,7 +79,11 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
     }
 
     /// <summary>Called before the plugin starts. If the server was down until then, its connections have no startup options.</summary>
-    public void FixPluginConnection() => pluginConnectionString ??= Database.ConnectionString;
+    public void FixPluginConnection()
+    {
+        if (pluginConnectionString is null)
+            UseWithoutOptions(Database.ConnectionString);
+    }
 
     protected override bool IsReadOnly() => Database.Ask("SHOW transaction_read_only") is "on";
 
@@ -102,7 +105,7 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         return obstacle;
     }
 
-    protected override Finding AskDurable() => PostgresDurability.Ask(Database, Name, isCommitPinned: takesOptions);
+    protected override Finding AskDurable() => PostgresDurability.Ask(Database, Name, isCommitPinned: takesOptions || setsLocally);
 
     protected override Finding AskOnlyWriter()
     {
@@ -115,8 +118,9 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
         {
             return new Finding(IsOnlyWriter, JournalAnswer.Unknown, Flaw.SharedSessions,
                 $"The journal {Name} is behind a pooler that shares sessions, so this node cannot hold its lock, and a copy of this node "
-                + $"could start. A client that turns {CommitSetting} off in its session does so for this node too. Connect directly to "
-                + "the server, or set pool_mode = session in PgBouncer, and restart the node.");
+                + "could start. "
+                + (setsLocally ? "" : $"A client that turns {CommitSetting} off in its session does so for this node too. ")
+                + "Connect directly to the server, or set pool_mode = session in PgBouncer, and restart the node.");
         }
         if (sessions == SessionUse.Unproven)
         {
@@ -216,7 +220,19 @@ internal sealed class PostgresCheck(JournalDatabase database, Identity owner) : 
             ["Options"] = $"{options} -c {CommitSetting}={commit} -c {IdleSetting}={idleMs}".Trim(),
         };
         takesOptions = sessions != SessionUse.Shared && TakesOptions(pinned.ConnectionString);
-        pluginConnectionString = (takesOptions ? pinned : named).ConnectionString;
+        if (takesOptions)
+            pluginConnectionString = pinned.ConnectionString;
+        else
+            UseWithoutOptions(named.ConnectionString);
+    }
+
+    private void UseWithoutOptions(string connectionString)
+    {
+        pluginConnectionString = connectionString;
+        // The app's own class of the plugin would ignore the setting.
+        setsLocally = Database.Plugin.WithByteCheck().Is<SqlJournal>();
+        if (setsLocally)
+            Database.Plugin = Database.Plugin.With(SqlJournal.SetsLocallySetting, "on");
     }
 
     // A proxy may ignore the option, or refuse the connection with any error. We have just connected without the option, so an error

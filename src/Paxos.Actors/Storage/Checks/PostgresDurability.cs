@@ -32,7 +32,7 @@ internal static class PostgresDurability
             WHERE relpersistence = 'u' AND relkind = 'r')
         """;
 
-    /// <param name="isCommitPinned">True if the plugin's connections turn synchronous_commit on with a startup option.</param>
+    /// <param name="isCommitPinned">True if the plugin's connections or transactions turn synchronous_commit on.</param>
     public static Finding Ask(JournalDatabase database, string journal, bool isCommitPinned)
     {
         var session = database.Query(OfSession).Single();

@@ -18,7 +18,11 @@ internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
     /// <summary>The node turns this on in its copy of the section, if the plugin must use the <see cref="JournalCredentials"/>.</summary>
     public const string CredentialsSetting = "current-credentials";
 
+    /// <summary>The node turns this on in its copy of the section, if the plugin must use <see cref="PostgresWrites"/>.</summary>
+    public const string SetsLocallySetting = "settings-per-transaction";
+
     private readonly DispatcherContext continuations = new(Context.Dispatcher);
+    private readonly bool setsLocally = section.GetBoolean(SetsLocallySetting);
 
     private readonly JournalCredentials? credentials =
         section.GetBoolean(CredentialsSetting) ? Context.System.Settings.Setup.Get<CredentialsSetup>().Value?.InUse : null;
@@ -49,7 +53,7 @@ internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
         if (settings.DataOptions is not null || Drivers.DialectOf(settings.ProviderName ?? "") != Dialect.Sqlite)
         {
             var options = (settings.DataOptions ?? new DataOptions().UseConnectionString(settings.ProviderName!, settings.ConnectionString))
-                .UseInterceptor(MySqlBytes.Interceptor);
+                .UseInterceptor(setsLocally ? PostgresWrites.Interceptor : MySqlBytes.Interceptor);
             options = credentials?.AddTo(options) ?? options;
             field.SetValue(this, settings.WithDataOptions(options));
             bytes = new ByteCheck(options);

@@ -13,22 +13,16 @@ public sealed class PostgresDurabilitySpec : IDisposable
 
     public void Dispose() => directory.Dispose();
 
-    [PostgresTheory]
-    [InlineData("", "ALTER DATABASE {0} SET synchronous_commit = off", "New sessions have")]
-    [InlineData("on", "ALTER ROLE paxos IN DATABASE {0} SET synchronous_commit = 'FALSE'", "New sessions have")]
-    [InlineData("on", "ALTER DATABASE {0} RESET synchronous_commit", "New sessions may have")]
-    [InlineData("", "ALTER TABLE journal SET UNLOGGED", "is unlogged")]
-    public async Task A_node_behind_a_session_pooler_warns_until_the_remedy_is_run(string before, string change, string says)
+    [PostgresFact]
+    public async Task A_node_behind_a_session_pooler_warns_of_an_unlogged_table_until_the_remedy_is_run()
     {
-        if (before is not "")
-            database.Ask($"ALTER DATABASE {database.Name} SET synchronous_commit = {before}");
         await using var bouncer = await PgBouncer.StartAsync(PostgresSchemas.Port, "pool_mode = session");
         await using var node = await AppNode.StartAsync(directory["a"], database.Settings(bouncer));
         Assert.Empty(node.Notices);
 
-        database.Ask(change.Replace("{0}", database.Name, StringComparison.Ordinal));
+        database.Ask("ALTER TABLE journal SET UNLOGGED");
 
-        await node.HasNoticeAsync(says);
+        await node.HasNoticeAsync("is unlogged");
         Assert.Equal("blue", await node.Paxos.DecideAsync("color", "blue"));
         database.Ask(Assert.Single(node.Notices).Split("Run: ")[1].Split(';')[0]);
         await node.HasNoNoticeAsync();

@@ -9,6 +9,12 @@ namespace Paxos.Actors.Tests;
 /// <summary>A node touches only sessions that are its own. These specs run in real time, because the server does.</summary>
 public sealed class PostgresGuestSpec : IDisposable
 {
+    private const string WriteSettings =
+        "current_setting('synchronous_commit') || ' ' || current_setting('idle_in_transaction_session_timeout')";
+
+    private const string Sessions = "SELECT count(*) FROM pg_stat_activity "
+        + "WHERE datname = current_database() AND backend_type = 'client backend' AND pid <> pg_backend_pid()";
+
     private readonly TemporaryDirectory directory = new();
     private readonly PostgresDatabase database = new();
 
@@ -72,6 +78,71 @@ public sealed class PostgresGuestSpec : IDisposable
             () => database.Ask($"SELECT count(*) FROM pg_stat_activity WHERE pid = {ended}") is 0L, () => "the write still stalls");
 
         Assert.Equal(kept, PostgresDatabase.Ask(ofApp, "SELECT pg_backend_pid()"));
+    }
+
+    [PostgresTheory]
+    [Trait("Tier", "nightly")]
+    [InlineData("session", "off", "0", "on 15s")]
+    [InlineData("session", "remote_apply", "12s", "remote_apply 12s")]
+    [InlineData("transaction", "off", "5min", "on 15s")]
+    public async Task Each_write_behind_a_pooler_has_its_own_settings(string mode, string commit, string idle, string expected)
+    {
+        database.Ask($"ALTER DATABASE {database.Name} SET synchronous_commit = {commit}");
+        database.Ask($"ALTER DATABASE {database.Name} SET idle_in_transaction_session_timeout = '{idle}'");
+        await using var bouncer = await PgBouncer.StartAsync(PostgresSchemas.Port, $"pool_mode = {mode}");
+        await using var node = await AppNode.StartAsync(directory["a"], database.Settings(bouncer));
+
+        Assert.Equal(expected, await SettingsOfCommitsAsync(node));
+
+        await using var app = new NpgsqlConnection($"{database.ConnectionString(bouncer)};Pooling=false");
+        await app.OpenAsync();
+        Assert.Equal($"{commit} {idle}", PostgresDatabase.Ask(app, $"SELECT {WriteSettings}"));
+    }
+
+    [PostgresFact]
+    [Trait("Tier", "nightly")]
+    public async Task Each_write_has_its_own_settings_after_a_start_without_an_answer()
+    {
+        database.Ask($"ALTER DATABASE {database.Name} SET synchronous_commit = off");
+        // The first connection is that of the check.
+        var opened = 0;
+        var options = new DataOptions().UseConnectionString(ProviderName.PostgreSQL15, database.ConnectionString())
+            .UseBeforeConnectionOpened(_ =>
+            {
+                if (Interlocked.Increment(ref opened) == 1)
+                    throw new TimeoutException("The server is down.");
+            });
+        await using var node = await AppNode.StartAsync(directory["a"], "", options);
+
+        Assert.Equal("on 15s", await SettingsOfCommitsAsync(node));
+        // The plugin's connections would have this name if the check had got an answer.
+        Assert.Equal(0L, database.Ask($"{Sessions} AND application_name ~ '^paxos-' AND application_name !~ '-lock$'"));
+    }
+
+    [PostgresTheory]
+    [Trait("Tier", "nightly")]
+    [InlineData(ProviderName.PostgreSQL15)]
+    public async Task A_node_that_has_stopped_leaves_no_connection(string provider)
+    {
+        await using (await AppNode.StartAsync(directory["a"], database.Settings(provider: provider, more: "Minimum Pool Size=2")))
+            Assert.NotEqual(0L, database.Ask(Sessions));
+
+        await Eventually.HoldsAsync(() => database.Ask(Sessions) is 0L, () => $"{database.Ask(Sessions)} connections are left");
+    }
+
+    // A deferred trigger runs at the commit.
+    private async Task<object?> SettingsOfCommitsAsync(AppNode node)
+    {
+        database.Ask($"""
+            CREATE TABLE commits (settings text);
+            CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS
+              $$ BEGIN INSERT INTO commits VALUES ({WriteSettings}); RETURN NULL; END $$;
+            CREATE CONSTRAINT TRIGGER note AFTER INSERT OR UPDATE OR DELETE ON journal INITIALLY DEFERRED
+              FOR EACH ROW EXECUTE FUNCTION note()
+            """);
+        await node.Paxos.Register<string>("lamp").WriteAsync("on");
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(async each => await node.Paxos.DecideAsync($"color{each}", "blue")));
+        return database.Ask("SELECT string_agg(DISTINCT settings, ', ') FROM commits");
     }
 
     private async Task StartBehindBusyPoolerAsync(int starts)
