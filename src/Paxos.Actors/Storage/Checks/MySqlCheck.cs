@@ -21,6 +21,12 @@ internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : Liv
     private object? packetBytes;
     private object? serverMode;
 
+    /// <summary>
+    /// The server's max_allowed_packet at the first look, if it is too small for large records in Base64, and plain bytes come back
+    /// unchanged. Otherwise 0. Such a server may already have records that a role must write again.
+    /// </summary>
+    public long PlainAboveBytes { get; private set; }
+
     // Newer versions of MariaDB have names instead of numbers for these values.
     protected override bool IsReadOnly()
     {
@@ -55,6 +61,11 @@ internal sealed class MySqlCheck(JournalDatabase database, Identity owner) : Liv
 
     protected override Finding AskDurable()
     {
+        if (IsFirstLook && JournalDatabase.Number(Database.Ask("SELECT @@max_allowed_packet")!) is var packet
+            and < DatabaseLayout.MinPacketBytes && KeepsRawBytes())
+        {
+            PlainAboveBytes = packet;
+        }
         if (sendsRawBytes && !KeepsRawBytes())
         {
             return Finding.No(IsDurable, Flaw.UnfitTable,

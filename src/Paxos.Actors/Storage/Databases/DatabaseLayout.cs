@@ -7,7 +7,7 @@ namespace Paxos.Actors.Storage;
 internal sealed class DatabaseLayout(JournalDatabase database)
 {
     // The default of MariaDB.
-    private const int MinPacketBytes = 16 * 1024 * 1024;
+    public const int MinPacketBytes = 16 * 1024 * 1024;
 
     private JournalTableColumnNames Columns => database.Columns;
 

@@ -10,9 +10,13 @@ namespace Paxos.Actors.Storage;
 /// The drivers put the bytes into the text of the statement, with backslashes. A session with NO_BACKSLASH_ESCAPES would store those, and
 /// any pooled session can get that mode when the server's setting changes. Base64 needs no setting in the session, and no round trip.
 /// </remarks>
-internal sealed partial class MySqlBytes : CommandInterceptor
+/// <param name="plainAboveBytes">
+/// A statement that Base64 would make larger than this keeps its plain bytes, because the server would refuse it. 0: none does.
+/// </param>
+internal sealed partial class MySqlBytes(long plainAboveBytes) : CommandInterceptor
 {
-    public static MySqlBytes Interceptor { get; } = new();
+    // For the columns beside the record.
+    private const int BytesPerParameter = 256;
 
     /// <summary>Rewrites a command of MySqlConnector or MySql.Data, and returns it. Any other command stays as it is.</summary>
     public static DbCommand Encode(DbCommand command)
@@ -32,7 +36,11 @@ internal sealed partial class MySqlBytes : CommandInterceptor
         return command;
     }
 
-    public override DbCommand CommandInitialized(CommandEventData eventData, DbCommand command) => Encode(command);
+    public override DbCommand CommandInitialized(CommandEventData eventData, DbCommand command) =>
+        plainAboveBytes > 0 && EncodedSizeOf(command) > plainAboveBytes ? command : Encode(command);
+
+    private static long EncodedSizeOf(DbCommand command) => command.CommandText.Length + command.Parameters.Cast<DbParameter>()
+        .Sum(parameter => BytesPerParameter + (parameter.Value is byte[] bytes ? bytes.Length * 4L / 3 : 0));
 
     private static string WithDecoding(string sql, HashSet<string> encoded) =>
         ParameterName().Replace(sql, name => encoded.Contains(name.Value) ? $"FROM_BASE64({name.Value})" : name.Value);

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Globalization;
 using Akka.Actor;
 using Paxos.Actors.Exceptions;
 
@@ -26,7 +27,8 @@ internal sealed class JournalInMySql(MySqlCheck check, string plugin, ulong? eve
             var (findings, events) = Examine();
             if (directory.IsFormed && events == 0)
                 throw LossVerdict.NoStart(new LostRecords(Evidence.NoRecords, check.Name));
-            var plugin = Managed(check, hasAnswered: events is not null).WithId(Section);
+            var plugin = Managed(check, hasAnswered: events is not null).WithId(Section)
+                .With(SqlJournal.PlainAboveSetting, check.PlainAboveBytes.ToString(CultureInfo.InvariantCulture));
             var path = (plugin with { Config = plugin.Config.WithFallback(Defaults) }).AddAs(system, Section);
             return new JournalInMySql(check, path, events, Count) { Findings = findings, Ends = directory.OpenJournalEnds() };
         }

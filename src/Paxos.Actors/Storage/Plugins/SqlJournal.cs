@@ -21,8 +21,12 @@ internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
     /// <summary>The node turns this on in its copy of the section, if the plugin must use <see cref="PostgresWrites"/>.</summary>
     public const string SetsLocallySetting = "settings-per-transaction";
 
+    /// <summary>The node sets this in its copy of the section, for <see cref="MySqlBytes"/>.</summary>
+    public const string PlainAboveSetting = "plain-above-bytes";
+
     private readonly DispatcherContext continuations = new(Context.Dispatcher);
     private readonly bool setsLocally = section.GetBoolean(SetsLocallySetting);
+    private readonly long plainAboveBytes = section.GetLong(PlainAboveSetting);
 
     private readonly JournalCredentials? credentials =
         section.GetBoolean(CredentialsSetting) ? Context.System.Settings.Setup.Get<CredentialsSetup>().Value?.InUse : null;
@@ -53,7 +57,7 @@ internal sealed class SqlJournal(Config section) : SqlWriteJournal(section)
         if (settings.DataOptions is not null || Drivers.DialectOf(settings.ProviderName ?? "") != Dialect.Sqlite)
         {
             var options = (settings.DataOptions ?? new DataOptions().UseConnectionString(settings.ProviderName!, settings.ConnectionString))
-                .UseInterceptor(setsLocally ? PostgresWrites.Interceptor : MySqlBytes.Interceptor);
+                .UseInterceptor(setsLocally ? PostgresWrites.Interceptor : new MySqlBytes(plainAboveBytes));
             options = credentials?.AddTo(options) ?? options;
             field.SetValue(this, settings.WithDataOptions(options));
             bytes = new ByteCheck(options);

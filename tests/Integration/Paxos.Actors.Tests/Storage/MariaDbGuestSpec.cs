@@ -82,6 +82,25 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
     }
 
     [Fact]
+    [Trait("Tier", "nightly")]
+    public async Task A_record_that_fits_into_a_small_packet_only_without_Base64_is_stored()
+    {
+        // Only an existing node starts with such a limit.
+        await (await StartAsync("settings", Connection)).DisposeAsync();
+        await server.RunAsync("SET GLOBAL max_allowed_packet = 1310720");
+        byte[] value = [.. AllBytes, .. Enumerable.Repeat((byte)'x', 1_000_000)];
+        await using (var node = await StartAsync("settings", Connection))
+        {
+            await node.HasNoticeAsync("max_allowed_packet");
+            await node.Paxos.Registers.WriteAsync("large", value);
+        }
+
+        await using var restarted = await StartAsync("settings", Connection);
+
+        Assert.Equal(value, (await restarted.Paxos.Registers.ReadAsync("large"))!.Value.ToArray());
+    }
+
+    [Fact]
     public async Task A_node_writes_nothing_as_long_as_its_connections_change_bytes()
     {
         var damage = new Damage();
