@@ -43,7 +43,10 @@ public sealed class SingleNodeOptionsSpec : IDisposable
     // As in appsettings.Development.json of the guide.
     private Dictionary<string, string?> ForF5 => new()
     {
-        ["SingleNode"] = "true", ["DataDirectory"] = directory["data-dev"], ["Database:Provider"] = "", ["Database:ConnectionString"] = "",
+        ["SingleNode"] = "true",
+        ["DataDirectory"] = directory["data-dev"],
+        ["Database:Provider"] = "",
+        ["Database:ConnectionString"] = "",
     };
 
     public void Dispose()

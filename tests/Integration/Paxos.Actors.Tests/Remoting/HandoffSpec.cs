@@ -49,10 +49,10 @@ public sealed class HandoffSpec : IDisposable
 
     public static TheoryData<Opening, Ending, bool, bool> Quick => TableOf(QuickRows);
 
+    // A connection that was given up always ends, and one that is in use is not given up.
     public static TheoryData<Opening, Ending, bool, bool> Others => TableOf(
         from opening in Enum.GetValues<Opening>()
         from ending in Enum.GetValues<Ending>()
-        // A connection that was given up always ends, and one that is in use is not given up.
         where ending != (opening is Opening.BothAtOnce ? Ending.SecondAtOnce : Ending.Neither)
         from quarantine in (bool[])[false, true]
         from tls in (bool[])[false, true]
