@@ -9,7 +9,7 @@ namespace Paxos.Actors.Storage;
 /// </remarks>
 internal static class PostgresDurability
 {
-    public const string CommitSetting = "synchronous_commit";
+    public const string CommitSetting = PostgresWrites.CommitSetting;
 
     private const string OfSession = $"SELECT current_setting('fsync'), current_setting('{CommitSetting}')";
 

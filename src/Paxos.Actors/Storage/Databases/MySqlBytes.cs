@@ -13,7 +13,7 @@ namespace Paxos.Actors.Storage;
 /// <param name="plainAboveBytes">
 /// A statement that Base64 would make larger than this keeps its plain bytes, because the server would refuse it. 0: none does.
 /// </param>
-internal sealed partial class MySqlBytes(long plainAboveBytes) : CommandInterceptor
+internal sealed class MySqlBytes(long plainAboveBytes) : CommandInterceptor
 {
     // For the columns beside the record.
     private const int BytesPerParameter = 256;
@@ -43,8 +43,5 @@ internal sealed partial class MySqlBytes(long plainAboveBytes) : CommandIntercep
         .Sum(parameter => BytesPerParameter + (parameter.Value is byte[] bytes ? bytes.Length * 4L / 3 : 0));
 
     private static string WithDecoding(string sql, HashSet<string> encoded) =>
-        ParameterName().Replace(sql, name => encoded.Contains(name.Value) ? $"FROM_BASE64({name.Value})" : name.Value);
-
-    [GeneratedRegex(@"@\w+")]
-    private static partial Regex ParameterName();
+        Regex.Replace(sql, @"@\w+", name => encoded.Contains(name.Value) ? $"FROM_BASE64({name.Value})" : name.Value);
 }

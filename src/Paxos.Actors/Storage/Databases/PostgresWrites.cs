@@ -6,14 +6,14 @@ namespace Paxos.Actors.Storage;
 
 /// <summary>Gives each write transaction the settings that its connection to PostgreSQL could not get as startup options.</summary>
 /// <remarks>They end with the transaction, so nothing stays in a session that a pooler shares. They need no round trip.</remarks>
-internal sealed partial class PostgresWrites : CommandInterceptor
+internal sealed class PostgresWrites : CommandInterceptor
 {
     public const string IdleSetting = "idle_in_transaction_session_timeout";
 
     /// <summary>A stalled write would block the next write of its role forever.</summary>
     public const int MaxStallMs = 15_000;
 
-    private const string CommitSetting = PostgresDurability.CommitSetting;
+    public const string CommitSetting = "synchronous_commit";
 
     // Any other value than off stays, because it says how to wait for replicas. So does a shorter timeout.
     private static readonly string SetLocally = $"""
@@ -28,11 +28,8 @@ internal sealed partial class PostgresWrites : CommandInterceptor
     public override DbCommand CommandInitialized(CommandEventData eventData, DbCommand command)
     {
         // The settings come last, so that the first result is still that of the write. They matter only after it.
-        if (Write().IsMatch(command.CommandText))
+        if (Regex.IsMatch(command.CommandText, @"^\s*(INSERT|UPDATE|DELETE|MERGE)\b", RegexOptions.Multiline))
             command.CommandText = $"{command.CommandText.AsSpan().TrimEnd().TrimEnd(';')};\n{SetLocally}";
         return command;
     }
-
-    [GeneratedRegex(@"^\s*(INSERT|UPDATE|DELETE|MERGE)\b", RegexOptions.Multiline)]
-    private static partial Regex Write();
 }
