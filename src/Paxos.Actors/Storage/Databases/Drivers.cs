@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.RegularExpressions;
 using LinqToDB;
 using LinqToDB.Data;
+using LinqToDB.DataProvider;
 using Paxos.Actors.Exceptions;
 
 namespace Paxos.Actors.Storage;
@@ -35,14 +36,23 @@ internal static class Drivers
             return spelled;
         try
         {
-            using var data = new DataConnection(options);
-            return DialectOf(data.DataProvider.Name);
+            return DialectOf(DriverOf(options).Name);
         }
         catch (Exception e)
         {
             // linq2db may have asked a server that is down. The plugin reports that, and tries again.
             return DialectOf(e);
         }
+    }
+
+    /// <summary>Returns the driver that linq2db chooses. If the provider's name has no version, linq2db asks the server.</summary>
+    public static IDataProvider DriverOf(DataOptions options)
+    {
+        var connection = options.ConnectionOptions;
+        using var data = new DataConnection(connection is { ProviderName: { } provider, ConnectionString: { } text }
+            ? options.UseConnectionString(OutsideAppPool(provider, text))
+            : options);
+        return data.DataProvider;
     }
 
     /// <summary>Checks the provider and the connection string of a server. Returns its dialect, if the settings name both.</summary>
@@ -52,8 +62,8 @@ internal static class Drivers
         var dialect = DialectOf(plugin.Provider);
         if (plugin.Provider is "" || plugin.ConnectionString is "" || dialect == Dialect.Sqlite)
             return null;
-        // linq2db chooses Npgsql for any name that has one of these words. That driver quotes a malformed string in its error.
-        if (dialect != Dialect.Other || Regex.IsMatch(plugin.Provider, "Npgsql|PostgreSQL"))
+        // Npgsql quotes a malformed string in its error.
+        if (dialect != Dialect.Other || IsNpgsql(plugin.Provider))
             CheckSyntax(plugin);
         return CheckDriver(plugin, dialect) == Dialect.Postgres ? Dialect.Postgres : dialect;
     }
@@ -64,6 +74,15 @@ internal static class Drivers
     /// the peers would take the node for an older copy.
     /// </summary>
     public static bool IsManaged(string provider) => DialectOf(provider) is Dialect.Postgres or Dialect.MySql;
+
+    // linq2db chooses Npgsql for any name that has one of these words.
+    private static bool IsNpgsql(string provider) => Regex.IsMatch(provider, "Npgsql|PostgreSQL");
+
+    // The connection that asks for the server's version would stay in the pool of the app's string, even after the node has stopped.
+    private static string OutsideAppPool(string provider, string connectionString) =>
+        IsNpgsql(provider) || DialectOf(provider) == Dialect.MySql
+            ? new DbConnectionStringBuilder { ConnectionString = connectionString, ["Pooling"] = false }.ConnectionString
+            : connectionString;
 
     // The error of a server that is down still shows which driver has tried to connect.
     private static Dialect DialectOf(Exception error) => error.GetType().Namespace is "Npgsql" ? Dialect.Postgres : Dialect.Other;
@@ -92,7 +111,7 @@ internal static class Drivers
         var setting = $"The setting {plugin.Path}.provider-name is '{plugin.Provider}'";
         try
         {
-            var driver = DataConnection.GetDataProvider(plugin.Provider, plugin.ConnectionString)
+            var driver = DataConnection.GetDataProvider(plugin.Provider, OutsideAppPool(plugin.Provider, plugin.ConnectionString))
                 ?? throw new PaxosConfigurationException($"{setting}, which is unknown. Use PostgreSQL.15 or MariaDB.10.MySqlConnector.");
             return DialectOf(driver.Name);
         }

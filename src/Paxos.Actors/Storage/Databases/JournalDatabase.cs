@@ -37,14 +37,7 @@ internal sealed class JournalDatabase(PluginSection plugin, DataOptions options,
     public bool IsPostgres => dialect == Dialect.Postgres;
 
     /// <summary>The name by which linq2db knows the driver that it has chosen.</summary>
-    public string Provider
-    {
-        get
-        {
-            using var data = new DataConnection(options);
-            return data.DataProvider.Name;
-        }
-    }
+    public string Provider => Drivers.DriverOf(options).Name;
 
     /// <summary>The connection string of the plugin.</summary>
     public string ConnectionString => options.ConnectionOptions.ConnectionString!;
@@ -237,8 +230,7 @@ internal sealed class JournalDatabase(PluginSection plugin, DataOptions options,
     /// <summary>Makes the driver drop its pooled connections with this string. All common drivers have a method for that.</summary>
     public void ClearPool(string connectionString)
     {
-        using var data = new DataConnection(options);
-        using var closed = data.DataProvider.CreateConnection(connectionString);
+        using var closed = Drivers.DriverOf(options).CreateConnection(connectionString);
         if (Plugin.Credentials is { } credentials)
             credentials.ClearPool(closed);
         else

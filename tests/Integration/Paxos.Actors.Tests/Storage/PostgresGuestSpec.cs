@@ -122,6 +122,8 @@ public sealed class PostgresGuestSpec : IDisposable
     [PostgresTheory]
     [Trait("Tier", "nightly")]
     [InlineData(ProviderName.PostgreSQL15)]
+    [InlineData(ProviderName.PostgreSQL)]
+    [InlineData("Npgsql")]
     public async Task A_node_that_has_stopped_leaves_no_connection(string provider)
     {
         await using (await AppNode.StartAsync(directory["a"], database.Settings(provider: provider, more: "Minimum Pool Size=2")))
