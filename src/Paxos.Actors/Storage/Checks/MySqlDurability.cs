@@ -5,7 +5,8 @@ internal static class MySqlDurability
 {
     // Unlike SELECT, SHOW omits a variable that this server does not have.
     private const string Variables = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('innodb_flush_log_at_trx_commit', 'log_bin', "
-        + "'sync_binlog', 'binlog_storage_engine', 'innodb_flush_method', 'innodb_doublewrite', 'sync_frm', 'version')";
+        + "'sync_binlog', 'binlog_storage_engine', 'innodb_flush_method', 'innodb_doublewrite', 'innodb_force_recovery', 'sync_frm', "
+        + "'version')";
 
     private const string RedoLog = "SHOW GLOBAL STATUS LIKE 'Innodb_redo_log_enabled'";
 
@@ -17,14 +18,18 @@ internal static class MySqlDurability
         var isMariaDb = Value("version").Contains("MARIADB", StringComparison.Ordinal);
         if (Value("innodb_flush_log_at_trx_commit") is "0" or "2")
             yield return "Set innodb_flush_log_at_trx_commit = 1.";
-        // A binary log inside InnoDB is synced with the commit.
-        else if (Value("log_bin") is "ON" && Value("sync_binlog") is not "1" && Value("binlog_storage_engine") is "")
+        // Recovery takes the last commits from the binary log, unless InnoDB holds that log, or syncs each commit too (MariaDB's value 3).
+        var needsBinaryLog = Value("binlog_storage_engine") is "" && Value("innodb_flush_log_at_trx_commit") is not "3";
+        if (needsBinaryLog && Value("log_bin") is "ON" && Value("sync_binlog") is not "1")
             yield return "Set sync_binlog = 1.";
-        // With O_DIRECT_NO_FSYNC, MySQL still syncs a file that has grown, and MariaDB does not.
-        if (Value("innodb_flush_method") is "NOSYNC" or "LITTLESYNC" || (isMariaDb && Value("innodb_flush_method") is "O_DIRECT_NO_FSYNC"))
+        // With O_DIRECT_NO_FSYNC, even MySQL can lose data, if the redo log is on another device than the tables.
+        if (Value("innodb_flush_method") is "NOSYNC" or "LITTLESYNC" or "O_DIRECT_NO_FSYNC")
             yield return "Set innodb_flush_method = O_DIRECT.";
-        if (Value("innodb_doublewrite") is "OFF" or "DETECT_ONLY" or "FAST")
+        if (Value("innodb_doublewrite") is "OFF" or "FALSE" or "DETECT_ONLY" or "FAST")
             yield return "Set innodb_doublewrite = ON, unless the storage never writes a part of a page.";
+        // MariaDB takes writes in the lower modes, but its recovery skips the redo log of a page that it cannot read.
+        if (Value("innodb_force_recovery") is not ("" or "0"))
+            yield return "Set innodb_force_recovery = 0.";
         if (Value("sync_frm") is "OFF")
             yield return "Set sync_frm = ON.";
         if (!isMariaDb && database.Query(RedoLog).Any(row => $"{row[1]}" is "OFF"))

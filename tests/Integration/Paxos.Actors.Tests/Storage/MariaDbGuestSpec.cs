@@ -20,6 +20,31 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
     private readonly TemporaryDirectory directory = new();
     private readonly string database = $"d{Guid.NewGuid():N}";
 
+    public static TheoryData<string, string?> ServerOptions
+    {
+        get
+        {
+            var rows = new TheoryData<string, string?>
+            {
+                { "--innodb-flush-method=nosync", "innodb_flush_method = O_DIRECT" },
+                { "--innodb-flush-method=littlesync", "innodb_flush_method = O_DIRECT" },
+                { "--innodb-flush-method=O_DIRECT_NO_FSYNC", "innodb_flush_method = O_DIRECT" },
+                { "--innodb-doublewrite=0", "innodb_doublewrite = ON" },
+                { "--innodb-doublewrite=false", "innodb_doublewrite = ON" },
+                { "--log-bin=log --server-id=1 --sync-binlog=0", "sync_binlog = 1" },
+                { "--log-bin=log --server-id=1 --sync-binlog=0 --innodb-flush-log-at-trx-commit=2", "commit = 1. Set sync_binlog = 1" },
+            };
+            if (IsMariaDb)
+            {
+                rows.Add("--innodb-force-recovery=1", "innodb_force_recovery = 0");
+                rows.Add("--log-bin=log --server-id=1 --sync-binlog=0 --innodb-flush-log-at-trx-commit=3", null);
+            }
+            return rows;
+        }
+    }
+
+    private static bool IsMariaDb => MariaDbServer.Provider.StartsWith("MariaDB", StringComparison.Ordinal);
+
     private string Connection => server.ConnectionString(database);
 
     public async Task InitializeAsync()
@@ -170,20 +195,25 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
     }
 
     [Theory]
-    [InlineData("--innodb-flush-method=nosync", "innodb_flush_method = O_DIRECT")]
-    [InlineData("--innodb-flush-method=littlesync", "innodb_flush_method = O_DIRECT")]
-    [InlineData("--innodb-doublewrite=0", "innodb_doublewrite = ON")]
-    [InlineData("--log-bin=log --server-id=1 --sync-binlog=0", "sync_binlog = 1")]
+    [MemberData(nameof(ServerOptions))]
     [Trait("Tier", "nightly")]
-    public async Task A_server_that_was_started_without_durability_is_a_warning(string options, string remedy)
+    public async Task A_node_warns_if_the_options_of_its_server_give_up_durability(string options, string? remedy)
     {
-        using var own = new MariaDbServer { Options = options.Split(' ') };
+        List<string> commandLine = [];
+        using var own = new MariaDbServer { Options = commandLine };
         await own.InitializeAsync();
         try
         {
+            // In a recovery mode, a server cannot create its files.
+            await own.DisposeAsync();
+            commandLine.AddRange(options.Split(' '));
+            await own.InitializeAsync();
             await own.RunAsync($"CREATE DATABASE {database}");
             await using var node = await StartAsync("settings", own.ConnectionString(database));
-            Assert.Contains(remedy, Assert.Single(node.Notices));
+            if (remedy is null)
+                Assert.Empty(node.Notices);
+            else
+                Assert.Contains(remedy, Assert.Single(node.Notices));
         }
         finally
         {
@@ -192,9 +222,23 @@ public sealed class MariaDbGuestSpec(MariaDbServer server) : IClassFixture<Maria
     }
 
     [Fact]
+    [Trait("Tier", "nightly")]
+    public async Task A_node_starts_and_warns_if_a_view_hides_the_engine_of_its_table()
+    {
+        await (await StartAsync("settings", Connection)).DisposeAsync();
+        await server.RunAsync("RENAME TABLE journal TO hidden; CREATE VIEW journal AS SELECT * FROM hidden", database);
+
+        await using var node = await StartAsync("settings", Connection);
+
+        await node.HasNoticeAsync("is a view");
+        Assert.StartsWith("unknown", node.Answers);
+        Assert.Equal("blue", await node.Paxos.DecideAsync("color", "blue"));
+    }
+
+    [Fact]
     public async Task A_setting_of_this_kind_of_server_is_a_warning_until_it_is_durable_again()
     {
-        var (change, remedy, words) = MariaDbServer.Provider.StartsWith("MariaDB", StringComparison.Ordinal)
+        var (change, remedy, words) = IsMariaDb
             ? ("SET GLOBAL sync_frm = OFF", "SET GLOBAL sync_frm = ON", "sync_frm = ON")
             : ("ALTER INSTANCE DISABLE INNODB REDO_LOG", "ALTER INSTANCE ENABLE INNODB REDO_LOG", "ENABLE INNODB REDO_LOG");
         await using var node = await StartAsync("settings", Connection);
