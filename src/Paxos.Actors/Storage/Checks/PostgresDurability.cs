@@ -29,7 +29,8 @@ internal static class PostgresDurability
           current_setting('full_page_writes'),
           current_setting('data_sync_retry', true),
           (SELECT string_agg(format('ALTER TABLE %s SET LOGGED;', id::regclass), ' ') FROM tables JOIN pg_class ON oid = id
-            WHERE relpersistence = 'u' AND relkind = 'r')
+            WHERE relpersistence = 'u' AND relkind = 'r'),
+          (SELECT min(id::regclass::text) FROM tables JOIN pg_class ON oid = id WHERE relkind IN ('v', 'f'))
         """;
 
     /// <param name="isCommitPinned">True if the plugin's connections or transactions turn synchronous_commit on.</param>
@@ -66,6 +67,8 @@ internal static class PostgresDurability
             return Finding.No(IsDurable, Flaw.DurabilityAtRisk,
                 $"The journal {journal} can lose acknowledged writes in a crash. {string.Join(' ', risks)}");
         }
+        if (row[6] is string indirect)
+            return Finding.Unchecked(IsDurable, $"{indirect} is a view or a foreign table, which hides how its rows are stored");
         return !isCommitOff && !isOffForNew ? Finding.Yes(IsDurable) : new Finding(IsDurable, JournalAnswer.Yes, Flaw.CommitForced,
             $"The server of the journal {journal} has the setting {CommitSetting} = off. This node keeps it on for its own writes.");
     }

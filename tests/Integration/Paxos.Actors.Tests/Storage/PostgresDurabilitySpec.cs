@@ -28,6 +28,20 @@ public sealed class PostgresDurabilitySpec : IDisposable
         await node.HasNoNoticeAsync();
     }
 
+    [PostgresFact]
+    [Trait("Tier", "nightly")]
+    public async Task A_node_starts_and_warns_if_a_view_hides_an_unlogged_table()
+    {
+        await (await AppNode.StartAsync(directory["a"], database.Settings())).DisposeAsync();
+        database.Ask("ALTER TABLE journal SET UNLOGGED; ALTER TABLE journal RENAME TO hidden; CREATE VIEW journal AS SELECT * FROM hidden");
+
+        await using var node = await AppNode.StartAsync(directory["a"], database.Settings());
+
+        await node.HasNoticeAsync("is a view");
+        Assert.StartsWith("unknown", node.Answers);
+        Assert.Equal("blue", await node.Paxos.DecideAsync("color", "blue"));
+    }
+
     [PostgresTheory]
     [InlineData(false)]
     [InlineData(true)]
