@@ -101,9 +101,10 @@ internal static class NodeSetup
     {
         var discovery = AddressSource.ForNode(system, settings.Discovery);
         var storeFolder = Path.GetDirectoryName(RealPath.Of(directory.StoreFile))!;
-        var board = new StatusBoard(settings, settings.Time)
+        var notices = new Notices();
+        var board = new StatusBoard(settings, settings.Time, notices)
         {
-            Reported = new ReportedNodeState(settings.Time)
+            Reported = new ReportedNodeState(settings.Time, notices)
             {
                 Rollout = new GroupRollout(isNewNode: !directory.IsFormed),
                 JournalBytes = directory.JournalBytes,

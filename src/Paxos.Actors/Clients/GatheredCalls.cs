@@ -54,7 +54,7 @@ internal sealed class GatheredCalls(NodeContext node)
         return MemberFitness.Of(group, node.Board) == Proto.Fitness.Serves
             ? new NumberRefusedException("A group of this member has not switched to the newest log rules yet.", isBehind: false)
             : new NumberRefusedException(
-                group.Board.WhyNotReady(node.Self.Id) ?? $"The member does not reach a leader of group {group.Group}.", isBehind: true);
+                node.Board.WhyNotReady(group.Board) ?? $"The member does not reach a leader of group {group.Group}.", isBehind: true);
     }
 
     public LogCommand NewCommand(Proto.Call call, LogGroup group, Value command, ReplyBox box, User? user, ulong rules = 0)

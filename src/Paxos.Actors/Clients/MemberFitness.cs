@@ -23,7 +23,7 @@ internal sealed class MemberFitness(
             return Fitness.Refuses;
         // A node may know the leader only from the reports of other nodes.
         var reachesLeader = state.Leader != default && (state.Leader == board.Self || board.Hearing.Hears(state.Leader));
-        var keepsUp = readiness.HasRestored && readiness.LagMs() <= MaxLagMs && group.Board.WhyNotReady(board.Self) is null;
+        var keepsUp = readiness.HasRestored && readiness.LagMs() <= MaxLagMs && board.WhyNotReady(group.Board) is null;
         return reachesLeader && keepsUp ? Fitness.Serves : Fitness.Delays;
     }
 
@@ -32,7 +32,7 @@ internal sealed class MemberFitness(
         var own = service switch
         {
             Services.Registers => OfRegisters(),
-            Services.Decisions => board.Decisions.WhyNotReady is null ? Fitness.Serves : Fitness.Delays,
+            Services.Decisions => board.WhyDecisionsNotReady is null ? Fitness.Serves : Fitness.Delays,
             _ => machines.TryGetValue(service, out var machine) ? Of(machine.Group, board) : Fitness.Lacks,
         };
         var delaysAll = !hearsQuorum || (users is not null && Of(users, board) != Fitness.Serves);

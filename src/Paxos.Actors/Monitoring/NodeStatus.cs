@@ -45,6 +45,7 @@ public sealed record NodeStatus(
 
     /// <summary>
     /// True if the last change of the members is done. Then each new voter has its vote, and a quorum of the voters has all data and decisions.
+    /// It is false while this node cannot write its journal or its store of decisions.
     /// </summary>
     public bool HasSettled { get; init; }
 
@@ -59,7 +60,7 @@ public sealed record NodeStatus(
     public IReadOnlyList<string> Notices { get; init; } = [];
 
     /// <summary>What the node still needs to be ready, and what to do. Null if it is ready.</summary>
-    public string? Missing => Obstacle is { } obstacle ? string.Join(' ', Notices.Prepend(obstacle)) : null;
+    public string? Missing => Obstacle is { } obstacle ? string.Join(' ', Notices.Prepend(obstacle).Distinct()) : null;
 
     /// <summary>
     /// Returns the status for a readiness probe. It leaves out each group that was added to the formed cluster, while a majority of the

@@ -5,6 +5,7 @@ namespace Paxos.Actors.Monitoring;
 /// <summary>The subject of a notice. Each topic has one owner, and the status lists the topics in this order.</summary>
 internal enum NoticeTopic
 {
+    Storage,
     Journal,
     UnwrittenMembers,
     Peers,
@@ -16,7 +17,6 @@ internal enum NoticeTopic
     Replicas,
     KeptStates,
     ClosedGroups,
-    Store,
 }
 
 /// <summary>A condition of the node that an operator should know of.</summary>

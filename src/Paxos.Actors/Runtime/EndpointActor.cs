@@ -38,6 +38,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
     private IActorRef detector = ActorRefs.Nobody;
     private IActorRef members = ActorRefs.Nobody;
     private IActorRef healer = ActorRefs.Nobody;
+    private IActorRef? writeTest;
 
     private EnvelopeAdmission Admission => field ??= new(node, directory, hosted, log);
 
@@ -48,6 +49,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         node.Transport.Start(node.Self.Id, Self);
         // A journal plugin has no parent among the actors of the node.
         Context.System.EventStream.Subscribe(Self, typeof(Damaged));
+        Context.System.EventStream.Subscribe(Self, typeof(WriteTestWanted));
         decisions = Context.ActorOf(DecisionsActor.Props(node), "decisions");
         node.Board.Decisions.PublishCallReceiver(decisions);
         Context.ActorOf(QuarantineWatch.Props(node), "quarantine");
@@ -175,6 +177,10 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case RenewRecords { Of: var id }:
                 (id.IsOfLog ? Open.GetValueOrDefault(new GroupId(id.Group))?.Supervisor : roles)?.Tell(message);
                 break;
+            // Before the node runs, a record could hide that the journal is an older copy.
+            case WriteTestWanted when node.Board.State == NodeState.Running:
+                StartWriteTest().Tell(message);
+                break;
             case FileLost lost:
                 KeepLastCopy(lost.Path);
                 break;
@@ -240,6 +246,9 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             decisions.Tell(new GroupOpened(group, roles));
             OpenLogs(genesis);
             node.Board.PublishPhase(new(NodeState.Running, Reason: null, genesis.Lineage));
+            // The actor reads the journal at its start. That must not wait for a failed check, because reads may fail while writes work.
+            if (node.Journal.IsWatched || node.Journal.Ends is not null || node.Board.Storage.Trouble is not null)
+                StartWriteTest();
             var newest = Admission.Membership?.Newest ?? genesis;
             var voters = newest.Voters.Length;
             log.Info("Node {0} takes part; a quorum is {1} of {2}.", node.Self.Id, newest.Rule.Phase1, voters);
@@ -256,6 +265,8 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             groups.ReportInForce();
         }
     }
+
+    private IActorRef StartWriteTest() => writeTest ??= Context.ActorOf(Restarting(WriteTestActor.Props(node), "write"), "testing");
 
     private void OnMembership(Membership now)
     {
@@ -353,6 +364,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         node.Board.PublishPhase(node.Board.Current with { State = state, Reason = reason });
         Context.Stop(roles);
         Context.Stop(detector);
+        Context.Stop(writeTest ?? ActorRefs.Nobody);
         groups.StopAll();
         // A refused node still sends heartbeats, because the other nodes may need its genesis. The journal of a failed node may be damaged.
         if (state == NodeState.Failed)

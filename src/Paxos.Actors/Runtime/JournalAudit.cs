@@ -53,6 +53,7 @@ internal sealed class JournalAudit(NodeContext node, JournalEnds ends) : Untyped
                 OnTick();
                 break;
             case Probed { IsThere: null }:
+                Context.Parent.Tell(new WriteTestWanted());
                 AskForAllLater();
                 break;
             case Probed { IsThere: true }:

@@ -33,6 +33,8 @@ internal sealed class JournalWatch(NodeContext node) : UntypedActor, IWithTimers
                 break;
             case JournalReport report:
                 node.Board.Reported.Notices.Replace(NoticeTopic.Journal, report.Notices, log);
+                if (node.Journal.Findings.Any(finding => finding is { Question: JournalQuestion.TakesWrites, Answer: JournalAnswer.No }))
+                    Context.Parent.Tell(new WriteTestWanted());
                 LookLater();
                 break;
         }

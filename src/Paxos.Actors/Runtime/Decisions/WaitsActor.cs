@@ -47,7 +47,7 @@ internal sealed class WaitsActor(GroupContext group, IActorRef decisions) : Unty
     private DecisionBoard Board => group.Node.Board.Decisions;
 
     // In these cases, no page brings a value whose Chosen was lost.
-    private bool StoresNothing => Board is not { HasStore: true, IsImporting: false, Store.TakesPages: true };
+    private bool StoresNothing => Board is not { HasStore: true, IsImporting: false } || !group.Node.Board.StoreTakesPages;
 
     public static Props Props(GroupContext group, IActorRef decisions) => LocalProps.Create(() => new WaitsActor(group, decisions));
 

@@ -15,6 +15,7 @@ internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAda
     private ulong keepAfter = ulong.MaxValue;
     private bool hasFailed;
     private int failures;
+    private bool isBlocked;
 
     // The log must not keep the entries up to this slot. 0: it may keep all.
     private ulong discardThrough;
@@ -30,6 +31,7 @@ internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAda
     /// <summary>Call this after each step of the learner.</summary>
     public void OnStep(Effects effects)
     {
+        ReportBlocked(failures > 0 && log.Memory.IsFull);
         if (discardThrough > 0)
             Discard(effects);
         if (!log.Memory.IsLong || log.Memory.IsCompacting || hasFailed)
@@ -83,6 +85,22 @@ internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAda
     {
         (log.Memory.OnLong, log.Memory.IsCompacting) = (null, false);
         log.Memory.Pin(0);
+        ReportBlocked(false);
+    }
+
+    // A failed snapshot keeps the node from voting only when the log has no more room.
+    private void ReportBlocked(bool blocks)
+    {
+        if (blocks == isBlocked)
+            return;
+        isBlocked = blocks;
+        var (health, writer) = (log.Group.Node.Board.Storage, $"snapshots/{log.Group.Group}");
+        var trouble = $"The log of group {log.Group.Group} is full, because its snapshots fail. This node does not vote there until a "
+            + "snapshot succeeds. The node's log has the cause.";
+        if (blocks)
+            health.OnWriteFailed(writer, trouble, logger);
+        else
+            health.Forget(writer, logger);
     }
 
     private void Discard(Effects effects)

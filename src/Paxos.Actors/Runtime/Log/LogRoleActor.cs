@@ -28,7 +28,6 @@ internal sealed class LogRoleActor : RoleActor, IHost
     private ProposalSpans? proposing;
     private ElectionPermit? permit;
     private string stage = "";
-    private bool triesToWrite;
     private bool holdsTime;
     private bool isRenewing;
 
@@ -83,11 +82,6 @@ internal sealed class LogRoleActor : RoleActor, IHost
 
     protected override void Recovered()
     {
-        // An idle group writes nothing, so a test write shows whether the journal works again. It comes late, because a failed write
-        // restarts the role, and at a random time, because there may be many groups.
-        triesToWrite = log.Board.Readiness.JournalTrouble is not null;
-        if (triesToWrite)
-            Timers.StartSingleTimer(TryToWrite.Instance, TryToWrite.Instance, Node.Draw(Node.Settings.BackoffMax * 5, Node.Settings.BackoffMax * 10));
         trimming.Start(KeptFrom, FirstRecord);
         if (LastSequenceNr == 0 && kind == log.Protocol.Storing)
             ContinueFromBackup();
@@ -118,13 +112,9 @@ internal sealed class LogRoleActor : RoleActor, IHost
                 PassWaitingCommands();
                 return;
             // A vouched read would depend on this node's acceptor, which keeps restarting.
-            case Delivery { Message: ConfirmRead { IsVouched: true } read } delivery when log.Board.Readiness.JournalTrouble is not null:
+            case Delivery { Message: ConfirmRead { IsVouched: true } read } delivery when Node.Board.Storage.IsJournalFailing:
                 message = delivery with { Message = new ConfirmRead(read.Id) };
                 break;
-            case TryToWrite:
-                if (log.Board.Readiness.JournalTrouble is not null)
-                    Write(new JournalKept(KeptFrom));
-                return;
             case RenewRecords when role.Checkpoint() is { } checkpoint:
                 isRenewing = checkpoint is RoundsReserved;
                 Effects.Persist(checkpoint);
@@ -243,12 +233,6 @@ internal sealed class LogRoleActor : RoleActor, IHost
 
     protected override void Noted(Event @event)
     {
-        log.Board.Readiness.JournalTrouble = null;
-        if (triesToWrite)
-        {
-            triesToWrite = false;
-            Timers.Cancel(TryToWrite.Instance);
-        }
         if (@event is JournalKept kept)
         {
             trimming.Keep(kept.First);
@@ -268,14 +252,6 @@ internal sealed class LogRoleActor : RoleActor, IHost
         log.Board.Reported.Trimmed = through;
         if (trimming.ToKeepFrom is { } first)
             Write(new JournalKept(first));
-    }
-
-    protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
-    {
-        base.OnPersistFailure(cause, @event, sequenceNr);
-        log.Board.Readiness.JournalTrouble = StorageFault.IsDiskFull(cause)
-            ? $"The disk of the journal {JournalName} is full. This node does not vote until there is space."
-            : $"The journal {JournalName} could not be written. This node does not vote until the journal can be written again. {cause.Message}";
     }
 
     void IHost.Persist(Event @event)
@@ -316,11 +292,6 @@ internal sealed class LogRoleActor : RoleActor, IHost
     private sealed record OpenGate : INoSerializationVerificationNeeded
     {
         public static readonly OpenGate Instance = new();
-    }
-
-    private sealed record TryToWrite : INoSerializationVerificationNeeded
-    {
-        public static readonly TryToWrite Instance = new();
     }
 
     public static Props Props(LogContext log, Role role) => JournaledProps.Create(() => new LogRoleActor(log, role));

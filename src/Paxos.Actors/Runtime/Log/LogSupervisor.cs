@@ -45,6 +45,19 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
 
     protected override void PreStart() => StartRoles();
 
+    // A group that closes does not start its failed roles again.
+    protected override void PostStop()
+    {
+        var node = log.Group.Node;
+        foreach (var writer in children.Keys.Select(role => log.Group.PersistenceId(RoleNames.OfLog(role), "")))
+        {
+            if (node.Board.Storage.TroubleOf(writer) is not { } trouble)
+                continue;
+            node.LeaveToWriteTest(trouble, Context.System, logger);
+            node.Board.Storage.Forget(writer, logger);
+        }
+    }
+
     private void StartRoles()
     {
         using var starting = log.Router.Gate.EnterScope();

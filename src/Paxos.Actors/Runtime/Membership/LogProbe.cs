@@ -15,6 +15,8 @@ internal sealed class LogProbe(NodeContext node, string group, ILogProtocol prot
 {
     private bool hasEntries;
 
+    protected override bool IsPermanent => false;
+
     protected override void Recover(Event @event) => hasEntries |= protocol.HasEntry(@event);
 
     protected override void Recovered()

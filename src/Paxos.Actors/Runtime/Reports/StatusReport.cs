@@ -73,6 +73,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
 
     private bool HasSettled() =>
         Logs.All.Count > 0
+        && board.Storage.Trouble is null
         && Logs.Membership.State.InForce is { Configuration: { Joining.IsEmpty: true } newest }
         && Logs.Open.All(log => log.State.HasSettled(newest.Epoch))
         && board.DecisionsHaveMoved(newest, self);
@@ -87,7 +88,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
         {
             Epoch = members.Epoch,
             ConfigurationSlot = members.Slot,
-            Reason = now.State == NodeState.Running ? log.WhyNotReady(self.Id) ?? Awaited(group) : null,
+            Reason = now.State == NodeState.Running ? board.WhyNotReady(log) ?? Awaited(group) : null,
             // A node without heartbeats of a quorum cannot lead, even if it has not noticed yet.
             Leader = leader == default || (leader == self.Id && !isConnected) ? null : leader,
             Ballot = log.State.Ballot,

@@ -4,6 +4,7 @@ using Akka.Event;
 using Akka.Persistence;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
+using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
@@ -12,10 +13,14 @@ namespace Paxos.Actors.Roles;
 
 /// <summary>
 /// An actor with its state in the journal. It stops if a record is missing or damaged, and if a write fails, because nobody knows whether
-/// the journal has the event. Its supervisor then starts a new actor, which reads the journal.
+/// the journal has the event. Its supervisor then starts a new actor, which reads the journal. The actor reports each failure and each
+/// success to the <see cref="StorageHealth"/>.
 /// </summary>
 internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
 {
+    // The delay before a test write grows with each failed write, up to this many times the longest back-off.
+    private const int MaxTestDelayFactor = 5;
+
     private readonly RecordSequence records = new();
     private readonly TagList role;
     private readonly RoleJournal journal;
@@ -47,6 +52,11 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
 
     /// <summary>False if the actor only adds events.</summary>
     protected virtual bool ReadsBack => true;
+
+    /// <summary>False if no new actor may follow this one after a failure.</summary>
+    protected virtual bool IsPermanent => true;
+
+    private StorageHealth Health => Node.Board.Storage;
 
     protected abstract void Recover(Event @event);
 
@@ -87,6 +97,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
             Node.Meter.Persisted(since, role);
             journal.OnConfirmed(++durable);
             writing--;
+            Health.OnWritten(PersistenceId, Log);
             onDurable(@event);
         });
     }
@@ -126,7 +137,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
                 Context.Stop(Self);
                 break;
             case RecoveryCompleted when !ReadsBack:
-                Recovered();
+                Resume();
                 break;
             case RecoveryCompleted when records.End(LastSequenceNr) is { } damage:
                 Fail(damage);
@@ -134,11 +145,33 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
             case RecoveryCompleted:
                 Node.Suspected.Clear(PersistenceId);
                 journal.OnRecovered(durable);
-                Recovered();
+                Resume();
                 break;
             default:
                 throw new DamagedRecordException($"it is a {message.GetType()}, which no role of Paxos writes");
         }
+    }
+
+    private void Resume()
+    {
+        Health.OnRecovered(PersistenceId, Log);
+        if (IsPermanent && Health.FailedWritesOf(PersistenceId) is > 0 and var failures)
+            TestWriteLater(Node.Settings.BackoffMax * Math.Min(failures, MaxTestDelayFactor));
+        Recovered();
+    }
+
+    // An idle role writes nothing, so a test write shows whether the journal works again. It comes late, because a failed write restarts
+    // the role, and at a random time, because there may be many roles.
+    private void TestWriteLater(TimeSpan delay)
+    {
+        Timers.StartSingleTimer(new TestWrite(), new TestWrite(), Node.Draw(delay, delay * 2));
+        Become(message =>
+        {
+            if (message is not TestWrite)
+                OnCommand(message);
+            else if (!IsWriting && Health.FailedWritesOf(PersistenceId) > 0)
+                Write(new JournalKept(KeptFrom), onDurable: _ => { });
+        });
     }
 
     private void Recover(StoredEvent stored)
@@ -164,6 +197,10 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         {
             Log.Warning("{0} could not be read from the journal; it is tried again. {1}", PersistenceId, reason.Message);
             Context.System.EventStream.Publish(new JournalFailed(JournalName, reason));
+            if (IsPermanent)
+                Health.OnRecoveryFailed(PersistenceId, TroubleOf(reason, "read"), Log);
+            else
+                Context.System.EventStream.Publish(new WriteTestWanted());
         }
         Context.Stop(Self);
     }
@@ -175,7 +212,15 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
             "{0} could not write record {1} to the journal {2}; it restarts and recovers from the journal. {3}",
             PersistenceId, sequenceNr, JournalName, Explain(cause));
         Context.System.EventStream.Publish(new JournalFailed(JournalName, cause));
+        if (IsPermanent)
+            Health.OnWriteFailed(PersistenceId, TroubleOf(cause, "written"), Log);
+        else
+            Node.LeaveToWriteTest(TroubleOf(cause, "written"), Context.System, Log);
     }
+
+    private string TroubleOf(Exception cause, string verb) => StorageFault.IsDiskFull(cause)
+        ? $"The disk of the journal {JournalName} is full. This node does not vote until there is space."
+        : $"The journal {JournalName} could not be {verb}. This node does not vote until the journal can be {verb} again. {cause.Message}";
 
     protected static string Explain(Exception cause) =>
         StorageFault.IsDiskFull(cause) ? "The disk is full. Free some space." : cause.Message;
@@ -186,4 +231,6 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         OnPersistFailure(cause, @event, sequenceNr);
         Context.Stop(Self);
     }
+
+    private sealed record TestWrite : INoSerializationVerificationNeeded;
 }

@@ -1,3 +1,5 @@
+using Akka.Actor;
+using Akka.Event;
 using Paxos.Actors.Lookups;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
@@ -65,6 +67,16 @@ internal sealed class NodeContext(
     public int BurstPages => Settings.Log.BurstPages(Board.Logs.All.Count);
 
     public Now Now => new((ulong)Time.GetElapsedTime(0).TotalMilliseconds, (ulong)Time.GetUtcNow().ToUnixTimeMilliseconds());
+
+    /// <summary>The persistence id of the <see cref="WriteTestActor"/>.</summary>
+    public string WriteTestId => PersistenceId("_", RoleNames.WriteTest);
+
+    /// <summary>A role whose write has failed will not run again, so the test write must show when the journal works.</summary>
+    public void LeaveToWriteTest(string trouble, ActorSystem system, ILoggingAdapter log)
+    {
+        Board.Storage.OnWriteFailed(WriteTestId, trouble, log);
+        system.EventStream.Publish(new WriteTestWanted());
+    }
 
     /// <summary>Returns a random delay. The lock is needed because a seeded <see cref="Random"/> is not thread-safe.</summary>
     public TimeSpan Draw(TimeSpan min, TimeSpan max)

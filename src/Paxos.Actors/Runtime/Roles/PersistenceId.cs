@@ -45,6 +45,7 @@ internal static class RoleNames
     public const string Names = "names";
     public const string Import = "import";
     public const string Roster = "roster";
+    public const string WriteTest = "write-test";
 
     public const string LogPrefix = "log-";
 

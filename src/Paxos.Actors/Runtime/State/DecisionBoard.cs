@@ -58,12 +58,9 @@ internal sealed class DecisionBoard
     /// <summary>True if the node has opened its epoch, but cannot vote before its import has ended.</summary>
     public bool IsVoteDelayed => IsDelayed(opened);
 
-    /// <inheritdoc cref="StoreCondition.Obstacle"/>
-    public string? Obstacle => roles.HasStore ? store.Obstacle : null;
-
     /// <summary>Why the store cannot serve, or null. A node with such a reason is not ready, and is not handed a leadership.</summary>
     /// <remarks>A stale value delays a handover, or lets one pass. The log does not depend on the store, so both are safe.</remarks>
-    public string? WhyNotReady => store.Trouble ?? (hadStore && Known is null ? "This node is opening its store of decisions." : null);
+    public string? WhyNotReady => hadStore && Known is null ? "This node is opening its store of decisions." : null;
 
     /// <summary>The node's DecisionsActor. EndpointActor writes it, and forwards the calls of readers that still see null.</summary>
     public IActorRef? CallReceiver => callReceiver;

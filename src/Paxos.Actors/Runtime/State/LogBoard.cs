@@ -66,9 +66,6 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
     /// <summary>The paths of the snapshots that wait for their repair, by slot. Only the learner's thread uses it.</summary>
     public SortedDictionary<ulong, string> DamagedSnapshots { get; } = [];
 
-    /// <summary>A problem that does not go away by itself, or null.</summary>
-    public string? Problem => State.Fault ?? Readiness.JournalTrouble;
-
     /// <summary>The group opens or closes. A supervisor that is still stopping can no longer change the state.</summary>
     public Opening PublishOpening(GroupState state) => opening = new Opening(state);
 
@@ -90,6 +87,7 @@ internal sealed class LogBoard(GroupId group, CatchUp catchUp, Platform platform
 
     public void PublishTime(LogTimeEstimate time) => Time = time;
 
+    /// <summary>Concerns only the replica. <see cref="StatusBoard.WhyNotReady"/> adds the node's storage.</summary>
     public string? WhyNotReady(NodeId self) => Readiness.WhyNotReady(State, self);
 
     /// <param name="Index">The number of commands that were applied since the cluster was formed.</param>

@@ -11,9 +11,6 @@ namespace Paxos.Actors.State;
 /// </remarks>
 internal sealed class LogReadiness(CatchUp catchUp, Platform platform)
 {
-    /// <summary>Why the last write to the journal failed, whichever role made it. Null: it succeeded.</summary>
-    public string? JournalTrouble { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
-
     /// <summary>True once the learner has restored its snapshot, or has found none.</summary>
     public bool HasRestored { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
@@ -46,6 +43,6 @@ internal sealed class LogReadiness(CatchUp catchUp, Platform platform)
     public string? WhyNotReady(GroupState state, NodeId self)
     {
         lock (catchUp)
-            return state.Fault ?? JournalTrouble ?? state.WhyNotReady(self, catchUp, platform.NowMs);
+            return state.Fault ?? state.WhyNotReady(self, catchUp, platform.NowMs);
     }
 }

@@ -5,15 +5,13 @@ using Paxos.Protocol;
 namespace Paxos.Actors.State;
 
 /// <summary>What the status, the metrics and the log lines say about the node. No protocol depends on it. Any thread may use it.</summary>
-internal sealed class ReportedNodeState
+internal sealed class ReportedNodeState(TimeProvider time, Notices notices)
 {
-    public ReportedNodeState(TimeProvider time) => (Calls, Damage) = (new CallTimes(time), new DamageBoard(Notices));
+    public CallTimes Calls { get; } = new(time);
 
-    public CallTimes Calls { get; }
+    public Notices Notices => notices;
 
-    public Notices Notices { get; } = new();
-
-    public DamageBoard Damage { get; }
+    public DamageBoard Damage { get; } = new(notices);
 
     /// <summary>Ends the error of a call that has reached no quorum. Empty unless a quarantine keeps this node from a member.</summary>
     public string QuarantineCause { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = "";

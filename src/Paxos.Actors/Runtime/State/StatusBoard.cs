@@ -13,7 +13,7 @@ namespace Paxos.Actors.State;
 /// Each fact has one writer, which calls its Publish method. A reader may see an older value, so each fact says why that is safe.
 /// What is only shown to the operator is in <see cref="Reported"/>.
 /// </remarks>
-internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
+internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time, Notices notices)
 {
     private volatile LogGroups logs = LogGroups.None;
     private volatile Phase phase = new(NodeState.Recovering, null);
@@ -31,7 +31,10 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
 
     public DecisionBoard Decisions { get; } = new();
 
-    public ReportedNodeState Reported { get; init; } = new(time);
+    public ReportedNodeState Reported { get; init; } = new(time, notices);
+
+    /// <summary>Whether this node can write. Each role reports to it.</summary>
+    public StorageHealth Storage { get; } = new(notices);
 
     /// <summary>The groups, each with its <see cref="LogBoard"/>. They are set before the first actor starts.</summary>
     public LogGroups Logs => logs;
@@ -130,20 +133,32 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time)
     public bool DecisionsHaveMoved(Configuration configuration, Member self) =>
         DecisionHandover.IsDone(configuration, voter => voter == self ? Decisions.OpenEpoch : Peers.LastOf(voter)?.OpenEpoch ?? 0);
 
+    /// <summary>True if the store takes the pages of other stores.</summary>
+    public bool StoreTakesPages => !Storage.IsStoreFailing && Decisions.Store is { IsFull: false, Damage: null, CopyWait: null };
+
+    /// <inheritdoc cref="StoreCondition.Obstacle"/>
+    public string? StoreObstacle => Decisions.HasStore ? Decisions.Store.Obstacle(Storage.TroubleOf(StorageHealth.Store)) : null;
+
     /// <summary>Returns null if the member has no recent heartbeat.</summary>
     public StoreCondition? ConditionOf(Member member) =>
-        member.Id == Self ? new StoreCondition(Disk.HasRoom(Self), Decisions.Obstacle)
+        member.Id == Self ? new StoreCondition(Disk.HasRoom(Self), StoreObstacle)
         : Peers.RecentOf(member.Id) is { } heartbeat ? new StoreCondition(Disk.HasRoom(member.Id), heartbeat.Obstacle)
         : null;
 
+    /// <summary>Returns why this node cannot do its part in the group, or null.</summary>
+    public string? WhyNotReady(LogBoard log) => log.State.Fault ?? Storage.Trouble ?? log.WhyNotReady(Self);
+
+    /// <summary>Why this node cannot do its part in the decisions, or null.</summary>
+    public string? WhyDecisionsNotReady => Storage.Trouble ?? Decisions.WhyNotReady;
+
     /// <summary>True if a problem of this node keeps it from serving writes. A group without a leader is no such problem.</summary>
-    public bool IsUnready => State != NodeState.Running || Decisions.WhyNotReady is not null
-        || logs.Open.Any(log => !log.Board.Readiness.HasRestored || log.Board.WhyNotReady(Self) is not null)
+    public bool IsUnready => State != NodeState.Running || WhyDecisionsNotReady is not null
+        || logs.Open.Any(log => !log.Board.Readiness.HasRestored || WhyNotReady(log.Board) is not null)
         || logs.Open.Any(log => Memory.LogOf(log.Group).IsFull);
 
     /// <summary>Returns true if this node is a learner, and has not caught up in one of the groups that have begun.</summary>
     public bool IsLaggingLearner(Configuration? current) => current?.IndexOfVoter(Self) < 0 && logs.Open.Any(log =>
-        log.Board.WhyNotReady(Self) is not null || (log.Board.Chosen > 0 && log.State.InForce?.Configuration.Epoch < current.Epoch));
+        WhyNotReady(log.Board) is not null || (log.Board.Chosen > 0 && log.State.InForce?.Configuration.Epoch < current.Epoch));
 
     public bool HasHeartbeatsOfQuorum(GroupState group, Member self) =>
         group.InForce is { } inForce && HasHeartbeatsOfQuorum(inForce.Configuration, self);

@@ -14,20 +14,15 @@ internal sealed record StoreFacts
     /// <summary>True if the store takes no more rows. The acceptor then opens no instances, but answers reads.</summary>
     public bool IsFull { get; init; }
 
-    /// <summary>Why the store cannot be written, or null. The learner then has no turns, so the other facts are old.</summary>
-    public string? Trouble { get; init; }
-
     /// <summary>The damage in the store, with its remedy, or null.</summary>
     public string? Damage { get; init; }
 
     /// <summary>What the copy of the other stores waits for, or null.</summary>
     public string? CopyWait { get; init; }
 
-    /// <summary>True if the store takes the pages of other stores.</summary>
-    public bool TakesPages => !IsFull && Trouble is null && Damage is null && CopyWait is null;
-
     /// <inheritdoc cref="StoreCondition.Obstacle"/>
-    public string? Obstacle =>
-        Damage ?? Trouble ?? (Lags ? CopyWait : null)
+    /// <param name="trouble">Why the store cannot be written, or null. The learner then has no turns, so the other facts are old.</param>
+    public string? Obstacle(string? trouble) =>
+        Damage ?? trouble ?? (Lags ? CopyWait : null)
         ?? (IsFarBehind ? "It is still copying them. Try again when it has caught up." : null);
 }

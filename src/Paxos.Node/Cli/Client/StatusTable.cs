@@ -18,14 +18,13 @@ internal static class StatusTable
             yield return line;
         foreach (var endpoint in all)
         {
-            foreach (var group in endpoint.Status?.Groups ?? [])
-            {
-                if (group.Reason is { } fault)
-                    yield return $"{endpoint.Status!.Node}: {fault}";
-            }
+            // A fault of the storage is the reason of every group, and a notice too.
+            List<string> faults = [.. (endpoint.Status?.Groups ?? []).Select(group => group.Reason).OfType<string>().Distinct()];
+            foreach (var fault in faults)
+                yield return $"{endpoint.Status!.Node}: {fault}";
             if ((endpoint.Problem ?? endpoint.Status?.Reason) is { } why)
                 yield return $"{endpoint.Status?.Node ?? endpoint.Endpoint}: {why}";
-            foreach (var notice in endpoint.Status?.Notices ?? [])
+            foreach (var notice in (endpoint.Status?.Notices ?? []).Where(notice => !faults.Contains(notice)))
                 yield return $"{endpoint.Status!.Node}: {notice}";
             // The reason of a node that is not running already names the nodes that it waits for.
             if (endpoint.Status is not { Reason: null } status)

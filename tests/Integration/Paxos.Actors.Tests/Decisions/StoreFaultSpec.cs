@@ -149,7 +149,7 @@ public sealed class StoreFaultSpec
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
         cluster.DiskOf("b").Fill();
         await cluster.DecideManyAsync(3);
-        await cluster.UntilAsync(() => cluster["b"].DecisionBoard.Store.Trouble is not null, "the store has failed");
+        await cluster.UntilAsync(() => HasStoreFailed(cluster["b"].Status), "the store has failed");
         await cluster.SetFreeSpaceAsync("b", mebibytes: 1000);
         cluster.DiskOf("b").Heal();
         await cluster.UntilAsync(() => cluster["b"].Status.IsReady, "b is ready");
@@ -165,7 +165,7 @@ public sealed class StoreFaultSpec
         var (caller, leaving) = (cluster.Up.First(node => node != follower), cluster.Up.Last(node => node != follower));
         cluster.DiskOf(follower).Fill();
         await cluster[caller].DecideAsync("color", "blue");
-        await cluster.UntilAsync(() => cluster[follower].DecisionBoard.Store.Trouble is not null, "the store has failed");
+        await cluster.UntilAsync(() => HasStoreFailed(cluster[follower].Status), "the store has failed");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
 
         var refused = await Assert.ThrowsAsync<MembershipRefusedException>(() => cluster[caller].Members.RemoveAsync(new(leaving)));
@@ -245,4 +245,7 @@ public sealed class StoreFaultSpec
         await cluster.SetFreeSpaceAsync("a", mebibytes: 10_000);
         Assert.Equal("red", await cluster["a"].DecideAsync("color", "red"));
     });
+
+    private static bool HasStoreFailed(NodeStatus status) =>
+        status.Notices.Any(notice => notice.Contains("decisions.db cannot be used", StringComparison.Ordinal));
 }

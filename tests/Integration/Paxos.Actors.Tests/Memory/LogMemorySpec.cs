@@ -84,6 +84,9 @@ public sealed class LogMemorySpec
             await cluster[cluster.Others(sick)[0]].Registers.WriteAsync("key", new byte[ValueBytes]);
         Assert.NotEqual(0, cluster.DiskOf(sick).Failures);
         Assert.Single(cluster.LogOf(sick), line => $"{line.Message}".Contains("still wait for its snapshot", StringComparison.Ordinal));
+        Assert.Contains("because its snapshots fail", cluster[sick].Status.Missing, StringComparison.Ordinal);
+        cluster.DiskOf(sick).Heal();
+        await cluster.ReadyAsync();
     });
 
     [Theory]

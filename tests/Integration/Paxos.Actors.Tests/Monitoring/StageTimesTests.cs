@@ -39,7 +39,8 @@ public sealed class StageTimesTests : IDisposable
             measured.Add(attributes["paxos.stage"]);
         });
         listener.Start();
-        meter = new PaxosMeter(settings, new StatusBoard(settings, TimeProvider.System), new Member(new NodeId("a"), new Incarnation(1)));
+        var board = new StatusBoard(settings, TimeProvider.System, new Paxos.Actors.Monitoring.Notices());
+        meter = new PaxosMeter(settings, board, new Member(new NodeId("a"), new Incarnation(1)));
         times = new StageTimes(meter, GroupId.Default);
     }
 

@@ -44,6 +44,8 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
 
     public static Props Props(GroupContext group, KnownValues known) => JournaledProps.Create(() => new ImportActor(group, known));
 
+    protected override bool IsPermanent => false;
+
     // The next tick starts another reader.
     protected override SupervisorStrategy SupervisorStrategy() => Akka.Actor.SupervisorStrategy.StoppingStrategy;
 

@@ -21,6 +21,8 @@ internal sealed class NameAcceptorActor(GroupContext group, string name)
     private bool isNamed;
     private bool isAsked;
 
+    protected override bool IsPermanent => false;
+
     protected override void Recover(Event @event)
     {
         acceptor.Recover(@event);

@@ -12,6 +12,8 @@ internal sealed class NameLearnerActor(GroupContext group, string name) : RoleAc
     private readonly Learner learner = new(group.Node.Self.Id, group.Configuration, group.Node.Settings.Retry);
     private readonly Dictionary<ulong, IActorRef> waiting = [];
 
+    protected override bool IsPermanent => false;
+
     protected override void Recover(Event @event)
     {
         learner.Recover(@event);

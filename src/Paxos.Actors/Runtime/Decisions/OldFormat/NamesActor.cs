@@ -18,6 +18,8 @@ internal sealed class NamesActor(GroupContext group) : JournaledActor(group.Node
 
     public override Recovery Recovery => Recovery.None;
 
+    protected override bool IsPermanent => false;
+
     protected override bool ReadsBack => false;
 
     protected override void Recover(Event @event) { }

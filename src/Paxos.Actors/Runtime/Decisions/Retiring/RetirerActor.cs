@@ -51,7 +51,7 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
                 + "leader has confirmed that every member runs a version that supports them, unless paxos.log.newest-rules is lower.");
         }
         // A node that lags, for example on a full disk, lacks the newest names. Without them, the guard would refuse a correct bound.
-        else if (Node.Board.Decisions.Store is { Lags: true, TakesPages: false } or { IsFarBehind: true }
+        else if (Node.Board is { Decisions.Store.Lags: true, StoreTakesPages: false } or { Decisions.Store.IsFarBehind: true }
             && request is { Force: false, Range: (var prefix, { } below) })
         {
             var find = new FindNames(new NameRange(prefix, below, NameRange.MaxLimit), new());

@@ -47,7 +47,7 @@ internal sealed class LearnerActor : JournaledActor, IHost
         var limit = new CopyLimit(group, Log);
         var report = new StoreReport(group, learner, known, limit, Log);
         guard = new StoreGuard(Node, directory, store, known, report, Context);
-        intake = new StoreIntake(group, directory, learner, store, known, limit, report);
+        intake = new StoreIntake(group, directory, learner, store, known, limit);
         chores = new StoreChores(group, store, known, limit, report, Context, Timers);
         compaction = new JournalCompaction(this, Log);
     }

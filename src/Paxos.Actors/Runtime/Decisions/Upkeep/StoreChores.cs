@@ -23,6 +23,8 @@ internal abstract record Chore : INoSerializationVerificationNeeded
     public sealed record Rewrite : Chore;
 
     public sealed record Repair : Chore;
+
+    public sealed record TestWrite : Chore;
 }
 
 /// <summary>Schedules the learner's commits, and runs the upkeep of the store between them.</summary>
@@ -83,6 +85,10 @@ internal sealed class StoreChores(
             case Chore.Repair:
                 repair.OnRetry(effects);
                 break;
+            case Chore.TestWrite when report.HasFailed && store.Damage is null && !known.HasWaiting:
+                store.Append([], store.State);
+                report.OnWritten();
+                break;
         }
     }
 
@@ -97,8 +103,8 @@ internal sealed class StoreChores(
 
     public void OnMarked(RowsMarked marked)
     {
-        if (marked.Items.Count > 0 || !known.HasWaiting)
-            report.SetTrouble(null);
+        if (marked.Items.Count > 0)
+            report.OnWritten();
         // The mark may be durable long after the step that wrote it.
         if (upkeep.NeedsSweep(marked.Retired))
             Schedule(new Chore.Sweep(), SweepPause);
@@ -115,6 +121,8 @@ internal sealed class StoreChores(
         }
         if (upkeep.NeedsSweep(known.MarkedRanges))
             Schedule(new Chore.Sweep(), SweepPause);
+        if (report.HasFailed)
+            Schedule(new Chore.TestWrite(), group.Node.Settings.BackoffMax);
         var hasHoles = store.Holes.Count > 0;
         if (hasHoles)
             Schedule(new Chore.Repair(), group.Node.Settings.Retry.Max);

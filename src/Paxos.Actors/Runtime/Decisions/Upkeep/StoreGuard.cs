@@ -102,7 +102,7 @@ internal sealed class StoreGuard(
         if (known.ReportIfFatal(failure))
             return;
         var cause = StorageFault.IsDiskFull(failure) ? "The disk is full. Free some space." : failure.Message;
-        report.SetTrouble($"The file {store.Path} cannot be used. {cause}");
+        report.OnFailed($"The file {store.Path} cannot be used. {cause}");
         context.System.EventStream.Publish(new JournalFailed(store.Path, failure));
     }
 }

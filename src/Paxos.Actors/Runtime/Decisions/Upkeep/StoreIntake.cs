@@ -13,8 +13,7 @@ internal sealed class StoreIntake(
     StoreLearner learner,
     ChosenStore store,
     KnownValues known,
-    CopyLimit limit,
-    StoreReport report)
+    CopyLimit limit)
 {
     private bool IsJoining => group.Configuration.Joining.Contains(group.Node.Self.Id);
 
@@ -29,12 +28,10 @@ internal sealed class StoreIntake(
             learner.Learn(rows, effects);
             limit.Count(rows.Sum(row => row.Bytes));
         }
-        else
+        else if (rows.IntersectBy(store.Holes, row => row.Name).ToList() is [_, ..] repairs)
         {
-            // A repair needs no room. No other value waits for the store any more, so no mark would end the trouble.
-            if (rows.IntersectBy(store.Holes, row => row.Name).ToList() is [_, ..] repairs)
-                learner.Learn(repairs, effects);
-            report.SetTrouble(null);
+            // A repair needs no room.
+            learner.Learn(repairs, effects);
         }
         known.Remove(rows);
     }

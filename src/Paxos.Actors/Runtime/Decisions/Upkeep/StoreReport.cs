@@ -1,5 +1,4 @@
 using Akka.Event;
-using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Protocol.SingleDecree;
@@ -12,7 +11,12 @@ internal sealed class StoreReport(GroupContext group, StoreLearner learner, Know
     // Fewer rows are copied within a moment.
     private const ulong FarBehindRows = 1000;
 
+    /// <summary>True from a failure of the store until its next commit.</summary>
+    public bool HasFailed => Health.IsStoreFailing;
+
     private DecisionBoard Board => group.Node.Board.Decisions;
+
+    private StorageHealth Health => group.Node.Board.Storage;
 
     // A store that was copied after a retirement has fewer positions than its sources, so there only its cursors tell.
     private bool IsFarBehind => Board.Known is not null && group.Node.Board.Peers.LastOfAll.Any(peer =>
@@ -32,11 +36,7 @@ internal sealed class StoreReport(GroupContext group, StoreLearner learner, Know
         });
     }
 
-    // The status shows the trouble as the reason why the node is not ready.
-    public void SetTrouble(string? trouble)
-    {
-        group.Node.Board.Reported.Notices.Replace(
-            NoticeTopic.Store, trouble is null ? [] : [new Notice(trouble) { IsInStatus = false }], log);
-        Board.PublishStore(Board.Store with { Trouble = trouble });
-    }
+    public void OnFailed(string trouble) => Health.OnWriteFailed(StorageHealth.Store, trouble, log);
+
+    public void OnWritten() => Health.OnWritten(StorageHealth.Store, log);
 }

@@ -1,0 +1,48 @@
+using Akka.Actor;
+using Akka.Event;
+using Akka.Persistence;
+using Paxos.Protocol;
+
+namespace Paxos.Actors.Roles;
+
+/// <summary>Asks for a test write, because the journal may be unwritable. The endpoint takes it, also from the event stream.</summary>
+internal sealed record WriteTestWanted : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+/// <summary>
+/// Makes a test write after a check of the journal has failed, so that an idle node also learns whether it can vote. The records mean
+/// nothing, and each one replaces the one before. A node whose checks pass writes none.
+/// </summary>
+internal sealed class WriteTestActor : JournaledActor
+{
+    private readonly JournalCompaction compaction;
+
+    public WriteTestActor(NodeContext node)
+        : base(node, node.WriteTestId) => compaction = new JournalCompaction(this, Log);
+
+    public override Recovery Recovery => Recovery.None;
+
+    protected override bool ReadsBack => false;
+
+    public static Props Props(NodeContext node) => JournaledProps.Create(() => new WriteTestActor(node));
+
+    protected override void Recover(Event @event) => throw new NotSupportedException("Nobody reads a test write.");
+
+    protected override void OnCommand(object message)
+    {
+        switch (message)
+        {
+            // The delay limits the writes if a check keeps failing.
+            case WriteTestWanted when !Timers.IsTimerActive(new Due()):
+                Timers.StartSingleTimer(new Due(), new Due(), Node.Settings.BackoffMax / 2);
+                break;
+            case Due when !IsWriting:
+                compaction.KeepFrom(NextRecord);
+                break;
+            case DeleteMessagesSuccess or DeleteMessagesFailure:
+                compaction.OnDeletionEnded(message);
+                break;
+        }
+    }
+
+    private sealed record Due : INoSerializationVerificationNeeded;
+}

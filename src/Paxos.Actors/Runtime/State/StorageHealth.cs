@@ -1,0 +1,74 @@
+using System.Collections.Immutable;
+using Akka.Event;
+using Paxos.Actors.Monitoring;
+
+namespace Paxos.Actors.State;
+
+/// <summary>Knows whether this node can write its journal and its store of decisions. Any thread may use it.</summary>
+/// <remarks>
+/// <para>
+/// Invariant: a writer that has failed counts until its own write succeeds. No check and no warning changes that, because checks can
+/// fail on all nodes while writes work. A writer with nothing to write makes a test write.
+/// </para>
+/// <para>A stale value delays readiness or a handover, or lets one pass. No protocol depends on it for its safety.</para>
+/// </remarks>
+internal sealed class StorageHealth(Notices notices)
+{
+    /// <summary>The writer of the store. Each writer of the journal has its persistence id as its name.</summary>
+    public const string Store = "store";
+
+    private readonly Lock gate = new();
+    private volatile ImmutableSortedDictionary<string, Failure> failures =
+        ImmutableSortedDictionary.Create<string, Failure>(StringComparer.Ordinal);
+
+    /// <summary>Why this node cannot vote, with the remedy. Null: no write is known to fail.</summary>
+    public string? Trouble => failures is { IsEmpty: false } all ? all.Values.First().Reason : null;
+
+    /// <summary>True if the <see cref="Trouble"/> concerns the journal. The logs do not need the store.</summary>
+    public bool IsJournalFailing => failures is var all && all.Count > (all.ContainsKey(Store) ? 1 : 0);
+
+    public bool IsStoreFailing => failures.ContainsKey(Store);
+
+    public string? TroubleOf(string writer) => failures.GetValueOrDefault(writer)?.Reason;
+
+    /// <summary>Returns the number of the writer's writes that have failed in a row.</summary>
+    public int FailedWritesOf(string writer) => failures.GetValueOrDefault(writer)?.Writes ?? 0;
+
+    public void OnWriteFailed(string writer, string reason, ILoggingAdapter log) =>
+        Change(writer, earlier => new Failure(reason, (earlier?.Writes ?? 0) + 1), log);
+
+    public void OnWritten(string writer, ILoggingAdapter log)
+    {
+        if (!failures.IsEmpty)
+            Forget(writer, log);
+    }
+
+    /// <summary>The writer's failure no longer keeps the node from voting, or another writer has taken it over.</summary>
+    public void Forget(string writer, ILoggingAdapter log) => Change(writer, _ => null, log);
+
+    /// <summary>A role that cannot read its records cannot write either.</summary>
+    public void OnRecoveryFailed(string writer, string reason, ILoggingAdapter log) =>
+        Change(writer, earlier => earlier is { Writes: > 0 } ? earlier : new Failure(reason, Writes: 0), log);
+
+    /// <summary>This ends a failed recovery, but not a failed write.</summary>
+    public void OnRecovered(string writer, ILoggingAdapter log)
+    {
+        if (!failures.IsEmpty)
+            Change(writer, earlier => earlier is { Writes: > 0 } ? earlier : null, log);
+    }
+
+    private void Change(string writer, Func<Failure?, Failure?> change, ILoggingAdapter log)
+    {
+        lock (gate)
+        {
+            var next = change(failures.GetValueOrDefault(writer));
+            failures = next is null ? failures.Remove(writer) : failures.SetItem(writer, next);
+            notices.Replace(NoticeTopic.Storage, Trouble is { } trouble ? [NoticeOf(trouble)] : [], log);
+        }
+    }
+
+    private static Notice NoticeOf(string trouble) => new("Unwritable", trouble) { WhenCleared = "This node can write its data again." };
+
+    /// <param name="Writes">The number of failed writes in a row. It is 0 if only the recovery has failed.</param>
+    private sealed record Failure(string Reason, int Writes);
+}

@@ -1,0 +1,135 @@
+using Paxos.Actors.Wire;
+using Paxos.TestKit.Clusters;
+using Paxos.TestKit.Runtime;
+
+namespace Paxos.Actors.Tests;
+
+/// <summary>Whenever all nodes are ready, and a node could have known of the fault of its storage, any one node can stop.</summary>
+public sealed class UnwritableNodeSpec
+{
+    private static readonly Dictionary<string, string> Journals = new()
+    {
+        ["segments"] = SpecJournal.Segments,
+        ["sqlite"] = SpecJournal.Sqlite,
+        ["sql"] = SpecJournal.Sql,
+    };
+
+    private static readonly Dictionary<string, Action<SimulatedCluster>> Faults = new()
+    {
+        ["all syncs"] = cluster => cluster.DiskOf("b").FailSyncs(),
+        ["syncs of journal.db"] = cluster => cluster.DiskOf("b").FailSyncs(file: "journal.db"),
+        ["syncs of the store"] = cluster => cluster.DiskOf("b").FailSyncs(file: "decisions.db"),
+        ["files cannot grow"] = cluster => cluster.DiskOf("b").Fill(),
+        ["no free space"] = cluster =>
+        {
+            cluster.DiskOf("b").Fill();
+            SetFreeBytes(cluster, 0);
+        },
+    };
+
+    public static TheoryData<string, string, Workload> Table => Rows();
+
+    [Fact]
+    public Task A_voter_that_only_makes_decisions_is_not_ready_while_its_writes_fail() =>
+        A_node_is_ready_only_if_it_can_vote("segments", "all syncs", Workload.Decisions);
+
+    [Theory]
+    [MemberData(nameof(Table))]
+    [Trait("Tier", "nightly")]
+    public Task A_node_is_ready_only_if_it_can_vote(string journal, string fault, Workload workload) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(Journals[journal]);
+        await cluster.DecideManyAsync(1, "first");
+        await cluster.StoresHaveAsync(1, "a", "b", "c");
+        Faults[fault](cluster);
+        for (var step = 0; step < 30; step++)
+        {
+            await workload.RunAsync(cluster["c"], step);
+            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(0.5));
+            if (cluster.DiskOf("b").Failures > 0)
+                Assert.True(cluster["b"].Status is { IsReady: false, HasSettled: false, Notices: [_, ..] }, $"step {step}");
+        }
+        Assert.True(cluster.DiskOf("b").Failures > 0 || !MustMeet(journal, fault, workload), "the fault has not happened");
+
+        cluster.DiskOf("b").Heal();
+        SetFreeBytes(cluster, 1L << 39);
+        await Eventually.HoldsAsync(
+            () => cluster.Names.All(node => cluster[node].Status is { Notices: [] } status && status.IsReadyAndSettled()),
+            () => cluster["b"].Status.ToString());
+        // The node must read its test writes back.
+        await cluster.RestartAsync("b");
+        await cluster.ReadyAsync();
+        await cluster.StopAsync("a");
+        await StorageFaults.DecidesAndWritesAsync(cluster["c"]);
+    });
+
+    [Theory]
+    [InlineData("/acceptor")]
+    [InlineData("/learner")]
+    [InlineData("/proposer")]
+    [Trait("Tier", "ci")]
+    public Task The_writes_of_other_roles_do_not_hide_a_role_that_cannot_write(string role) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(FailingWrites.OnTestJournal);
+        var failing = await FailingWrites.BeginAsync(cluster, "b", of: role);
+        await Workload.Decisions.RunAsync(cluster["b"], step: 0);
+        await failing.FiredAsync();
+        for (var step = 0; step < 20; step++)
+        {
+            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+            await cluster["a"].Register<int>("size").WriteAsync(step);
+            Assert.False(cluster["b"].Status.IsReady);
+        }
+        var heartbeats = new List<bool>();
+        var watch = cluster.Network.Lose(envelope =>
+        {
+            if (envelope is { Message: Heartbeat heartbeat } && envelope.From.Id.ToString() == "b")
+                heartbeats.Add(heartbeat.IsUnready);
+            return false;
+        });
+        await cluster.UntilAsync(() => heartbeats.Count > 0, "b sends a heartbeat");
+        Assert.All(heartbeats, Assert.True);
+        watch.Stop();
+
+        await failing.StopAsync();
+        await cluster.ReadyAsync();
+    });
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task A_node_is_ready_again_after_the_failure_of_a_role_that_does_not_return() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{FailingWrites.OnTestJournal}");
+        var failing = await FailingWrites.BeginAsync(cluster, "b");
+        await cluster["a"].DecideAsync("color", "blue");
+        await failing.FiredAsync();
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(20));
+        Assert.False(cluster["b"].Status.IsReady);
+
+        await failing.StopAsync();
+        await cluster.ReadyAsync();
+    });
+
+    // A node knows of a fault only if it uses the file. A disk without free space also causes a test write.
+    private static bool MustMeet(string journal, string fault, Workload workload) => fault switch
+    {
+        "no free space" => true,
+        "syncs of the store" => workload == Workload.Decisions,
+        "syncs of journal.db" when journal == "segments" => false,
+        _ => workload != Workload.None,
+    };
+
+    private static void SetFreeBytes(SimulatedCluster cluster, long bytes) =>
+        VirtualDisk.Of(cluster.DirectoryOf("b"))!.Space = new(bytes, TotalBytes: 1L << 40);
+
+    private static TheoryData<string, string, Workload> Rows()
+    {
+        var rows = new TheoryData<string, string, Workload>();
+        foreach (var journal in Journals.Keys)
+        {
+            foreach (var fault in Faults.Keys)
+                Array.ForEach(Enum.GetValues<Workload>(), workload => rows.Add(journal, fault, workload));
+        }
+        return rows;
+    }
+}
