@@ -83,8 +83,8 @@ internal abstract class DatabaseCheck(JournalDatabase database) : IDisposable
         catch (Exception e)
         {
             return last is null ? Unavailable(e) : LastWith(Finding.No(TakesWrites, Flaw.NoAnswer,
-                $"The journal {Name} does not answer ({e.Message.ReplaceLineEndings(" ").TrimEnd('.')}). This node does not vote until it "
-                + "does. Check the database."));
+                $"The journal {Name} does not answer ({e.Message.ReplaceLineEndings(" ").TrimEnd('.')}). This node votes only while "
+                + "its writes succeed. Check the database."));
         }
     }
 

@@ -67,8 +67,9 @@ public sealed class UnwritableDatabaseSpec
         };
         try
         {
-            await server.RunAsync("CREATE DATABASE b; CREATE USER b@'127.0.0.1'; GRANT ALL ON b.* TO b@'127.0.0.1'");
-            await RunAsync(server.Settings("b").Replace("Username=root", "Username=b", StringComparison.Ordinal), begin, end, fault, workload);
+            await server.RunAsync("CREATE DATABASE b; CREATE USER 'b'@'127.0.0.1'; GRANT ALL ON b.* TO 'b'@'127.0.0.1'");
+            var journal = server.Settings("b").Replace("Username=root", "Username=b", StringComparison.Ordinal);
+            await RunAsync(journal, begin, end, fault, workload);
         }
         finally
         {
