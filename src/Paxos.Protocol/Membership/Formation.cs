@@ -14,6 +14,9 @@ internal enum FormationState
     Refused,
 }
 
+/// <summary>Evidence of lost records: the witness has an open genesis that this node has once held durably, but lacks.</summary>
+internal sealed record ForgottenGenesis(Member Witness);
+
 /// <summary>
 /// Decides whether this node takes part, from its journal and from the <see cref="Hello"/> of each other node. <see cref="Founding"/> forms
 /// a new cluster, <see cref="KnownMembers"/> follows joining and removal, and <see cref="JournalWitness"/> detects old disks.
@@ -108,6 +111,12 @@ internal sealed class Formation
     /// Returns the <see cref="Reason"/> for a shortfall. The host words it, together with all other kinds of lost records.
     /// </summary>
     public Func<Shortfall, string> Explain { get; init; } = shortfall => shortfall.ToString();
+
+    /// <summary>The evidence for which the node was refused as a copy from before the genesis, or null.</summary>
+    public ForgottenGenesis? Forgotten { get; private set; }
+
+    /// <summary>Returns the <see cref="Reason"/> for a forgotten genesis. The host words it, as for <see cref="Explain"/>.</summary>
+    public Func<ForgottenGenesis, string> ExplainForgotten { get; init; } = forgotten => forgotten.ToString();
 
     /// <summary>True if the node refuses its journal unless that belongs to a cluster of one.</summary>
     public bool MustBeAlone { get; init; }
@@ -303,7 +312,7 @@ internal sealed class Formation
         {
             // Founders and voters have held a genesis durably, so this data directory is an old copy.
             if (Search is not null && hello.IsOpen && (current.Epoch == Configuration.FirstEpoch ? current.Names(self.Member) : current.Voters.Contains(self.Member)))
-                Refuse(text.GenesisForgotten(from));
+                OnGenesisForgotten(from);
             if (hello.IsOpen && current.Names(from))
                 members.OnShown(current);
             Note(from, hello, journal);
@@ -326,9 +335,19 @@ internal sealed class Formation
 
     private void Consider(Configuration theirs, Member from, bool open)
     {
-        Refuse(founding.WhyNotAdopted(theirs, from, open, Rules));
+        // An open genesis names this incarnation, so this node once held it durably. The journal has lost it.
+        if (open && theirs.Find(self.Node) == self.Member)
+            OnGenesisForgotten(from);
+        else
+            Refuse(founding.WhyNotAdopted(theirs, from, Rules));
         if (Reason is null && MayFound)
             members.Offered = theirs;
+    }
+
+    private void OnGenesisForgotten(Member from)
+    {
+        Forgotten = new ForgottenGenesis(from);
+        Refuse(ExplainForgotten(Forgotten));
     }
 
     private string? OnSinceGenesis(Member from, Hello hello, ulong journal, Configuration genesis)

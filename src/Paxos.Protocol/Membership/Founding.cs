@@ -52,13 +52,10 @@ internal sealed class Founding(Identity self, Configuration settings, Succession
     }
 
     /// <summary>Returns why a node without a genesis must not adopt this one, or null.</summary>
-    public string? WhyNotAdopted(Configuration theirs, Member from, bool isOpen, ulong ownRules)
+    public string? WhyNotAdopted(Configuration theirs, Member from, ulong ownRules)
     {
         if (WhyNotNamed(theirs, from) is { } why)
             return why;
-        // An open genesis names this incarnation, so this node once held it durably. The journal has lost it.
-        if (isOpen)
-            return text.GenesisForgotten(from);
         if (!HasMembersOfSettings(theirs))
             return text.SettingsDiffer(settings, theirs, from);
         // This node announced newer rules, and was then restarted with an older version or a lower setting.

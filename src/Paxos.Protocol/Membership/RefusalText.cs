@@ -23,11 +23,6 @@ internal sealed class RefusalText(Identity self)
         + $"{Name(self.Member)} of cluster '{self.Cluster}'. This node takes no part. "
         + $"Start it with the journal that belongs to this directory. {IfItIsLost}";
 
-    public string GenesisForgotten(Member from) =>
-        $"Node {Name(from)} knows that this node ({Name(self.Member)}) was there when the cluster was formed, but its journal does not "
-        + "say so. The data directory is an older copy, or its journal was exchanged. The node does not know what it has promised since, "
-        + $"so it takes no part. Start it with its newest data directory. {IfItIsLost}";
-
     public string OtherIncarnation(Member known, Member from) =>
         $"Node {from.Id} knows this node ({self.Node}) by the incarnation {known.Incarnation}, but its data directory has the "
         + $"incarnation {self.Incarnation}. The directory is new, or it is not the one with which the cluster was formed. The node does "

@@ -95,7 +95,8 @@ public sealed class AutoJoinTests
 
         Say(nodes[1], nodes[2]);
 
-        Assert.Contains("older copy", nodes[2].Formation.Reason);
+        Assert.Equal(FormationState.Refused, nodes[2].Formation.State);
+        Assert.Equal(new ForgottenGenesis(nodes[1].Identity.Member), nodes[2].Formation.Forgotten);
     }
 
     private static FormingNode[] Founders(int first) => [Node("a", first), Node("b", first + 1), Node("c", first + 2)];

@@ -451,7 +451,7 @@ public sealed class FormationTests
         Form(a, b, c);
         a.Forget(kept: 1);
         a.Hear(b.Identity.Member, new Hello(b.Formation.Genesis, true, 3, new Heard(a.Identity.Incarnation, 99)));
-        Refused(a.Formation, "was there when the cluster was formed");
+        Refused(a.Formation, nameof(ForgottenGenesis));
         Assert.Null(a.Hear(new Member(a.Id, default), new Hello(null, false, 1, null)));
     }
 
@@ -506,7 +506,8 @@ public sealed class FormationTests
         c.Crash();
         a.Forget(kept: 1);
         Say(b, a);
-        Refused(a.Formation, "was there when the cluster was formed", "older copy");
+        Refused(a.Formation);
+        Assert.Equal(new ForgottenGenesis(b.Identity.Member), a.Formation.Forgotten);
     }
 
     [Fact]

@@ -46,6 +46,7 @@ internal sealed class FormationActor : JournaledActor
             inheritedId: node.InheritedId)
         {
             Explain = shortfall => directory.Losses.Explain(files!.LossOf(shortfall)),
+            ExplainForgotten = forgotten => directory.Losses.Explain(LossOf(forgotten)),
             Rules = node.Settings.NewestLogRules,
             MustBeAlone = node.Settings.IsSingleNode && !SingleNodeMark.IsIn(node.Settings),
             Rejoins = node.Settings is { AutoJoin: true, Healing: not null },
@@ -154,8 +155,15 @@ internal sealed class FormationActor : JournaledActor
 
     private bool MaySpeak => ownAddress.HasPassed && !Node.Settings.IsSingleNode;
 
+    // This refusal needs no file, because every member shows its genesis again after a restart.
+    private LostRecords LossOf(ForgottenGenesis forgotten) =>
+        new(Evidence.PeerGenesis, JournalName) { Subject = RefusalText.Name(forgotten.Witness), Witness = forgotten.Witness.Id };
+
     private void GoOn()
     {
+        // A shortfall in the same heartbeat was judged before, so its refusal is still saved.
+        if (formation.Forgotten is { } forgotten)
+            directory.Losses.Judge(LossOf(forgotten));
         files.KeepRefusal();
         if (formation.IsOut)
             report.PublishStandby();

@@ -34,7 +34,7 @@ internal sealed class LossVerdict(Identity self, OldCopyMark mark)
     /// <param name="isAudited">False while the roles wait for the first audit of the journal's ends.</param>
     public (NodeState State, string Reason) Judge(LostRecords lost, bool isAudited = true)
     {
-        var isOlderCopy = lost.Evidence is Evidence.PeerCount or Evidence.PeerCursor or Evidence.OldCopyMark
+        var isOlderCopy = lost.Evidence is Evidence.PeerCount or Evidence.PeerCursor or Evidence.PeerGenesis or Evidence.OldCopyMark
             || (lost.Evidence is Evidence.RoleEnd && !isAudited);
         if (!isOlderCopy)
             return (NodeState.Failed, Explain(lost));
@@ -78,6 +78,10 @@ internal sealed class LossVerdict(Identity self, OldCopyMark mark)
             $"Node {lost.Witness} has copied the decisions of this node ({RefusalText.Name(self.Member)}) up to row {lost.Expected}, but "
             + $"they end with row {lost.Found}. The data directory is an older copy, for example from a snapshot of a VM or a volume. "
             + $"{ForgotSince} Start it with its newest data directory. {RefusalText.IfItIsLost}",
+        Evidence.PeerGenesis =>
+            $"Node {lost.Subject} knows that this node ({RefusalText.Name(self.Member)}) was there when the cluster was formed, but its "
+            + $"journal does not say so. The data directory is an older copy, or its journal was exchanged. {ForgotSince} "
+            + $"Start it with its newest data directory. {RefusalText.IfItIsLost}",
         Evidence.OldCopyMark =>
             $"This node ({RefusalText.Name(self.Member)}) was refused as an older copy, and {lost.Subject} (file {lost.Place}). The node "
             + "does not know what it has promised, so it takes no part. Start it with its newest data directory and database. "

@@ -44,6 +44,9 @@ internal enum Evidence
     /// <summary>A peer's disk knows of more rows of decisions than this node's store had at the start.</summary>
     PeerCursor,
 
+    /// <summary>A peer has an open genesis that names this node, but the journal has none.</summary>
+    PeerGenesis,
+
     /// <summary>The file old-copy records an earlier refusal, and the data is still older.</summary>
     OldCopyMark,
 }
@@ -55,7 +58,7 @@ internal enum Evidence
 /// <param name="Expected">What the place must have, in the unit of the evidence.</param>
 internal sealed record LostRecords(Evidence Evidence, string Place, ulong Expected = 0, ulong Found = 0) : Fatal
 {
-    /// <summary>The persistence id, the other place, or the damage, depending on the evidence.</summary>
+    /// <summary>The persistence id, the other place, the peer, or the damage, depending on the evidence.</summary>
     public string Subject { get; init; } = "";
 
     /// <summary>The peer that has the evidence.</summary>

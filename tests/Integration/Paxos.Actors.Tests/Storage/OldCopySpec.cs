@@ -97,6 +97,30 @@ public sealed class OldCopySpec : IDisposable
         Assert.False(File.Exists(MarkOf(cluster)));
     });
 
+    [Fact]
+    public Task A_copy_from_before_the_genesis_is_refused_at_each_start_without_a_mark() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = SimulatedCluster.Create(nodes: 3);
+        cluster.Start("c");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+        await cluster.StopAsync("c");
+        Folders.Copy(cluster.DirectoryOf("c"), copies["unformed"]);
+        foreach (var name in cluster.Names)
+            cluster.Start(name);
+        await cluster.ReadyAsync();
+        await cluster.StopAsync("c");
+        // The peers forget how many events c had, so the genesis is the only evidence.
+        await Task.WhenAll(cluster.RestartAsync("a"), cluster.RestartAsync("b"));
+        PutBack(cluster, "unformed");
+
+        for (var start = 0; start < 2; start++)
+        {
+            await IsRefusedAsync(cluster, "was there when the cluster was formed");
+            await cluster.StopAsync("c");
+            Assert.False(File.Exists(MarkOf(cluster)));
+        }
+    });
+
     private static string MarkOf(SimulatedCluster cluster) => Path.Combine(cluster.DirectoryOf("c"), OldCopyMark.Name);
 
     private static async Task IsRefusedAsync(SimulatedCluster cluster, string evidence)
