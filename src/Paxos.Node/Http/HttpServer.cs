@@ -95,12 +95,14 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
         ZooKeeperRoutes.Map(app, setup.ZooKeeper);
         new ScenarioRoutes().Map(app);
         new DecisionRoute(decisions, setup.Time, app.Lifetime.ApplicationStopping).Map(app);
+        // The name never changes, and a liveness probe must not wait for a status.
+        var cluster = decisions.Status.Cluster;
         new StatusRoutes(() => decisions.Status)
         {
             ZooKeeper = () => setup.ZooKeeper?.Status is { } it
                 ? new(it.Address, it.IsServing, it.Clients, it.Watches, it.Sessions, it.Znodes)
                 : null,
-            Cluster = () => decisions.Status.Cluster,
+            Cluster = () => cluster,
             AddLiveHeaders = headers => headers[RepeatHeaders.Clock] = RepeatHeaders.ReadClock(),
         }.Map(app);
         if (setup.Registers is { } registers)

@@ -258,6 +258,17 @@ public sealed class HttpServerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_liveness_probe_names_the_cluster_without_building_a_status()
+    {
+        var before = decisions.StatusReads;
+
+        using var live = await http.GetAsync("/health/live");
+
+        Assert.Equal(("live\n", "c"), (await live.Content.ReadAsStringAsync(), live.Headers.GetValues("Paxos-Cluster").Single()));
+        Assert.Equal(before, decisions.StatusReads);
+    }
+
+    [Fact]
     public async Task A_node_whose_machine_was_found_out_is_not_ready_and_says_why()
     {
         (decisions.HasLeader, decisions.Fault) = (true, "it is not deterministic");

@@ -31,7 +31,18 @@ internal sealed class StandInDecisions : IDecisions
 
     public Task Cancelled => cancelled.Task;
 
-    public NodeStatus Status => new(
+    public int StatusReads { get; private set; }
+
+    public NodeStatus Status
+    {
+        get
+        {
+            StatusReads++;
+            return BuildStatus();
+        }
+    }
+
+    private NodeStatus BuildStatus() => new(
         "c",
         new NodeId("a"),
         new Incarnation(42),
