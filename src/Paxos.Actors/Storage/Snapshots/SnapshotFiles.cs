@@ -251,13 +251,14 @@ internal sealed class SnapshotFiles : IDisposable
     }
 
     /// <summary>Returns the snapshots of all groups in a directory, the newest of each group first. They may be damaged.</summary>
-    public static IEnumerable<(GroupId Group, ulong Slot, string Path)> Find(string directory)
+    /// <param name="suffix">Finds the files <see cref="Beside"/> the snapshots instead.</param>
+    public static IEnumerable<(GroupId Group, ulong Slot, string Path)> Find(string directory, string suffix = "")
     {
         if (!Directory.Exists(directory))
             return [];
         return
-            from path in Directory.EnumerateFiles(directory, $"*{Extension}")
-            let name = Path.GetFileNameWithoutExtension(path)
+            from path in Directory.EnumerateFiles(directory, $"*{Extension}{suffix}")
+            let name = Path.GetFileNameWithoutExtension(path[..^suffix.Length])
             let dash = name.LastIndexOf('-')
             where dash > 0 && NodeId.IsValid(name[..dash]) && ulong.TryParse(name[(dash + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out _)
             let slot = ulong.Parse(name[(dash + 1)..], CultureInfo.InvariantCulture)

@@ -51,7 +51,11 @@ internal sealed record DoctorReport(
     int? Decisions,
     IReadOnlyList<DoctorGroup> Groups,
     IReadOnlyList<DoctorProblem> Problems,
-    IReadOnlyList<DoctorRange> Retired);
+    IReadOnlyList<DoctorRange> Retired,
+    IReadOnlyList<DoctorNotice> Notices);
+
+/// <summary>A file or folder that needs the operator's attention, although it is no damage.</summary>
+internal sealed record DoctorNotice(string Path, string Notice, string WayOut);
 
 /// <inheritdoc cref="Protocol.SingleDecree.RetiredRange"/>
 internal sealed record DoctorRange(string Prefix, string? Below);

@@ -82,13 +82,16 @@ internal static class DoctorCommand
                 node.Decisions?.Count,
                 [.. node.Logs.Select(Describe)],
                 [.. node.Problems.Where(problem => problem.IsDamage).Select(problem => new DoctorProblem(problem.What, problem.WayOut))],
-                [.. node.Decisions?.Store.Retired.Items.Select(range => new DoctorRange(range.Prefix, range.Below)) ?? []]);
+                [.. node.Decisions?.Store.Retired.Items.Select(range => new DoctorRange(range.Prefix, range.Below)) ?? []],
+                [.. KeptStates.In(Path.GetFullPath(directory), node.Identity.Cluster).Select(Describe)]);
         }
         finally
         {
             scratch.Delete(recursive: true);
         }
     }
+
+    private static DoctorNotice Describe(KeptStates.Finding kept) => new(kept.Path, $"{kept.Path} {kept.Meaning}", kept.WayOut);
 
     private static DoctorGroup Describe(OfflineLog log) => new(
         log.Group.ToString(),
@@ -122,6 +125,15 @@ internal static class DoctorCommand
         {
             yield return $"- {problem.Problem}";
             yield return $"  What to do: {problem.WayOut}";
+        }
+        if (report.Notices.Count == 0)
+            yield break;
+        yield return "";
+        yield return "Notices:";
+        foreach (var notice in report.Notices)
+        {
+            yield return $"- {notice.Notice}";
+            yield return $"  What to do: {notice.WayOut}";
         }
     }
 

@@ -96,6 +96,9 @@ public sealed class StoredClusterTests : IDisposable
         await Releases.ExtractAsync("e9e3bb9/kept-state.tgz", scratch.Path);
         var recorded = Assert.Single(StatesIn(Path.Combine(Copies, stage, "a")));
         Assert.EndsWith($".snapshot.{stage}", recorded);
+        var doctor = await CommandLineRun.Of("doctor", Path.Combine(Copies, stage, "a"));
+        Assert.True(doctor.ExitCode == 0 && doctor.Output.Contains($"- {recorded} ", StringComparison.Ordinal), doctor.Output);
+        Assert.DoesNotContain("cannot be read", doctor.Output);
         await VirtualTime.RunAsync(async () =>
         {
             await using var cluster = Load(
@@ -107,10 +110,14 @@ public sealed class StoredClusterTests : IDisposable
             string[] expected = [.. SampleKeptState.MajorityItems, "later"];
             foreach (var node in cluster.Names)
                 Assert.Equal(expected, await SampleKeptState.ItemsAsync(cluster[node]));
+            var name = cluster["a"].Status.Cluster;
             var kept = Assert.Single(StatesIn(cluster.DirectoryOf("a")));
             Assert.EndsWith(".snapshot.aside", kept);
             Assert.Contains(kept, Assert.Single(cluster["a"].Status.Notices));
             Assert.Equal(SampleKeptState.OutvotedItems, await ReadKeptStateAsync(cluster, kept));
+            Assert.Equal(kept, Assert.Single(KeptStates.In(cluster.DirectoryOf("a"), name)).Path);
+            File.Move(kept, scratch["checked"]);
+            Assert.Empty(KeptStates.In(cluster.DirectoryOf("a"), name));
         });
     }
 
