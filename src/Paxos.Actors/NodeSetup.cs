@@ -93,7 +93,10 @@ internal static class NodeSetup
     private static Notice NotOpened(string group) => new(
         $"The data directory has the group {group}, but this release of the app does not open it. The node neither votes in that group nor "
         + "includes it in backups, and keeps its files. If you still need the group, start a release and settings that have its state "
-        + "machine, under the same name.");
+        + "machine, under the same name.")
+    {
+        AlertsFor = TimeSpan.FromDays(1),
+    };
 
     /// <param name="directory">Closed when the actor system ends.</param>
     public static NodeContext Prepare(
@@ -101,7 +104,7 @@ internal static class NodeSetup
     {
         var discovery = AddressSource.ForNode(system, settings.Discovery);
         var storeFolder = Path.GetDirectoryName(RealPath.Of(directory.StoreFile))!;
-        var notices = new Notices();
+        var notices = Notices.Of(system);
         var board = new StatusBoard(settings, settings.Time, notices)
         {
             Reported = new ReportedNodeState(settings.Time, notices)
@@ -110,8 +113,9 @@ internal static class NodeSetup
                 JournalBytes = directory.JournalBytes,
                 FreeBytes = () => DiskSpace.Of(Path.GetFullPath(settings.DataDirectory))?.FreeBytes,
             },
-            Disk = new DiskReserve(settings.Node, settings.DiskReserveBytes, () => DiskSpace.Of(storeFolder)),
+            Disk = new DiskReserve(settings.Node, settings.DiskReserveBytes, () => DiskSpace.Of(storeFolder), notices),
         };
+        DerivedNotices.Register(board, Tls.Of(system));
         var meter = new PaxosMeter(settings, board, directory.Identity.Member);
         system.RegisterOnTermination(meter.Dispose);
         system.RegisterOnTermination(new PortMeter(settings, ports).Dispose);

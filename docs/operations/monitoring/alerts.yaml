@@ -232,3 +232,41 @@ groups:
         annotations:
           summary: "The journal of node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} grows"
           description: "It holds {{ $value }} slots of group {{ $labels.paxos_group }}. A restart takes longer, and the disk may fill up."
+
+      # This rule must follow the rules that it names. It stays silent while one of them reports the same cause.
+      - alert: PaxosNotice
+        expr: |
+          max by (job, namespace, paxos_cluster, paxos_node, paxos_topic) (
+            last_over_time(paxos_notices{paxos_topic=~"quarantines|kept_states|ranges|roles|certificates"}[2m])
+              or last_over_time(paxos_notices{paxos_topic=~"storage|journal|unwritten_members|upkeep"}[2m])
+                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosProblem"}
+              or last_over_time(paxos_notices{paxos_topic="peers"}[2m])
+                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosNodeNotices"}
+              or last_over_time(paxos_notices{paxos_topic="damage"}[2m])
+                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosStorageDamaged"}
+              or last_over_time(paxos_notices{paxos_topic="disk"}[2m])
+                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosDecisionsNearDiskReserve"}
+              or last_over_time(paxos_notices{paxos_topic="snapshots"}[2m])
+                unless on (paxos_cluster, paxos_node) ALERTS{alertname="PaxosSnapshotFails"}
+              or last_over_time(paxos_notices{paxos_topic="quota"}[2m])
+                unless on (paxos_cluster) ALERTS{alertname="PaxosQuotaAlmostReached"}
+              or last_over_time(paxos_notices{paxos_topic="replicas"}[2m])
+                unless on (paxos_cluster) ALERTS{alertname="PaxosReplicasDiffer"}
+          ) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} has a notice about {{ $labels.paxos_topic }}"
+          description: "`paxos status` names the cause and the remedy. See also 'Notices' in troubleshooting.md."
+
+      # A rollout has these notices for a while. If yours take longer than an hour, raise the wait.
+      - alert: PaxosRolloutIncomplete
+        expr: |
+          max by (job, namespace, paxos_cluster, paxos_node, paxos_topic) (
+            last_over_time(paxos_notices{paxos_topic=~"rollout|closed_groups|dropped_messages"}[2m])
+          ) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} has a notice about {{ $labels.paxos_topic }}"
+          description: "The nodes have had different releases or settings for an hour. `paxos status` names the difference."

@@ -9,6 +9,7 @@ internal static class Attributes
     public const string Role = "paxos.role";
     public const string Stage = "paxos.stage";
     public const string Outcome = "paxos.outcome";
+    public const string Topic = "paxos.topic";
 
     /// <summary>nodes, http or zookeeper.</summary>
     public const string Port = "paxos.port";

@@ -2,7 +2,8 @@ using Akka.Event;
 
 namespace Paxos.Actors.Monitoring;
 
-/// <summary>The subject of a notice. Each topic has one owner, and the status lists the topics in this order.</summary>
+/// <summary>The subject of a notice. The status lists the topics in this order.</summary>
+/// <remarks>Each topic up to <see cref="Info"/> is a label of a metric, so its name must stay. Only the log has the later topics.</remarks>
 internal enum NoticeTopic
 {
     Storage,
@@ -11,12 +12,23 @@ internal enum NoticeTopic
     Peers,
     Quarantines,
     Damage,
-    Heartbeats,
     DroppedMessages,
-    Healing,
-    Replicas,
     KeptStates,
     ClosedGroups,
+    Disk,
+    Quota,
+    Ranges,
+    Replicas,
+    Rollout,
+    Snapshots,
+    Upkeep,
+    Roles,
+    Certificates,
+
+    /// <summary>The metric counts a notice here when its <see cref="Notice.AlertsFor"/> is over.</summary>
+    Info,
+    Heartbeats,
+    Healing,
 }
 
 /// <summary>A condition of the node that an operator should know of.</summary>
@@ -41,6 +53,15 @@ internal sealed record Notice(string Key, string Text)
 
     /// <summary>For a condition that an operator ends unnoticed. The status leaves the notice out while this returns false.</summary>
     public Func<bool>? HoldsWhile { get; init; }
+
+    /// <summary>For a failure that repeats, and whose end nobody reports. The notice ends if it is not raised for so long.</summary>
+    public TimeSpan? EndsAfter { get; init; }
+
+    /// <summary>The status has the notice only if it is still raised this long after the first time.</summary>
+    public TimeSpan ShownAfter { get; init; }
+
+    /// <summary>For a condition that may be intended, and that no action ends. After this time, the notice fires no alert.</summary>
+    public TimeSpan? AlertsFor { get; init; }
 
     public Exception? Cause { get; init; }
 

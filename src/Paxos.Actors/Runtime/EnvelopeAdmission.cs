@@ -13,6 +13,9 @@ namespace Paxos.Actors;
 internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory directory, HostedLogs hosted, ILoggingAdapter log)
 {
     private const string OtherIncarnation = "the configuration names another incarnation of that node";
+    private const string NotHosted = "which this node does not host";
+
+    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
     public Membership? Membership { get; set; }
 
@@ -25,7 +28,11 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
         if (Problem(envelope) is not { } problem)
             return true;
         var warning = $"Dropping messages from node {envelope.From.Id} ({envelope.From.Incarnation}), because {problem}.";
-        node.Board.Reported.Notices.Raise(NoticeTopic.DroppedMessages, new Notice(warning) { IsInStatus = false }, log);
+        // A change of the members causes a few drops, and a node need not host every group.
+        var notice = problem.EndsWith(NotHosted, StringComparison.Ordinal)
+            ? new Notice(warning) { IsInStatus = false }
+            : new Notice($"{warning} If this lasts, stop that node, or correct its settings.") { ShownAfter = Minute, EndsAfter = Minute };
+        node.Board.Reported.Notices.Raise(NoticeTopic.DroppedMessages, notice, log);
         return false;
     }
 
@@ -65,7 +72,7 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
         {
             return directory.Protocols.ContainsKey(envelope.Group.ToString())
                 ? null
-                : $"they are for group '{envelope.Group}', which this node does not host";
+                : $"they are for group '{envelope.Group}', {NotHosted}";
         }
         var named = open.Log.Group;
         return named.Names(envelope.From.Id) && !named.Knows(envelope.From) ? OtherIncarnation : null;

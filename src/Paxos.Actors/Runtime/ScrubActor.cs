@@ -25,6 +25,9 @@ internal sealed class ScrubActor(NodeContext node, DataDirectory directory) : Un
     // The journal does not report the end of an evacuation, so this actor resends Evacuate until the damaged segments are gone.
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
+    // Only a whole pass ends the notice of a failed one.
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMinutes(1);
+
     private readonly ILoggingAdapter log = Context.GetLogger();
 
     // The damaged segments that still exist, by their paths.
@@ -91,12 +94,17 @@ internal sealed class ScrubActor(NodeContext node, DataDirectory directory) : Un
             delay = scrub!.Step();
             if (!scrub.HasEnded)
                 return;
+            node.Board.Reported.Notices.Clear(NoticeTopic.Upkeep, nameof(ScrubActor), log);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // If a file is gone, the node says so in a moment.
             if (e is not (FileNotFoundException or DirectoryNotFoundException))
-                log.Warning("The scrub cannot read the data directory, and tries again later. {0}", e.Message);
+            {
+                var text = $"The scrub cannot read the data directory, and tries again later. Check its permissions. {e.Message}";
+                node.Board.Reported.Notices.Raise(NoticeTopic.Upkeep, new Notice(nameof(ScrubActor), text), log);
+                delay = delay < PauseAfterFailure ? delay : PauseAfterFailure;
+            }
         }
         finally
         {

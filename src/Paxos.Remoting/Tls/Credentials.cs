@@ -25,7 +25,7 @@ internal sealed class Credentials
     private static readonly TimeSpan WarnBeforeExpiry = TimeSpan.FromDays(30);
 
     private readonly Lock gate = new();
-    private readonly Func<IReadOnlyList<OwnCertificate>> certificates;
+    private readonly Source certificates;
     private readonly RenewedFile<Trust>? authorities;
     private readonly string authorityFile;
     private readonly ILoggingAdapter log;
@@ -36,6 +36,8 @@ internal sealed class Credentials
     private TlsIdentity? current;
     private string? refusal;
     private DateTime warnAt;
+    private (string Text, DateTime OverdueAt)? expiry;
+    private volatile string[] problems = [];
 
     public Credentials(TlsSettings settings, ILoggingAdapter log)
         : this(
@@ -51,7 +53,7 @@ internal sealed class Credentials
     {
     }
 
-    private Credentials(Func<IReadOnlyList<OwnCertificate>> certificates, string authorityFile, ILoggingAdapter log)
+    private Credentials(Source certificates, string authorityFile, ILoggingAdapter log)
     {
         (this.certificates, this.authorityFile, this.log) = (certificates, authorityFile, log);
         if (authorityFile.Length > 0)
@@ -66,7 +68,7 @@ internal sealed class Credentials
         {
             lock (gate)
             {
-                var (offers, trust) = (certificates(), authorities?.Current ?? Trust.OfMachine);
+                var (offers, trust) = (certificates.Read(), authorities?.Current ?? Trust.OfMachine);
                 var now = (offers, trust, DatesPassed(offers, trust));
                 if (now != offered)
                     Choose([.. offers.OrderBy(own => !Trust.IsInDate(own.Certificate))], trust);
@@ -75,6 +77,9 @@ internal sealed class Credentials
             }
         }
     }
+
+    /// <summary>The problems that the last <see cref="Check"/> has found, and that an operator must solve.</summary>
+    public IReadOnlyList<string> Problems => problems;
 
     /// <exception cref="CryptographicException">A file has no certificate.</exception>
     public static Trust TrustIn(IReadOnlyList<CertificateFile> files) =>
@@ -106,21 +111,28 @@ internal sealed class Credentials
         {
             var identity = Current;
             var now = DateTime.Now;
-            if (now < warnAt)
-                return;
-            var first = ChainOf(identity).MinBy(certificate => certificate.NotAfter)!;
-            var left = first.NotAfter - now;
-            // A certificate that is valid only for hours or days is healthy until late in its life.
-            var urgent = TimeSpan.FromTicks(Math.Min(TimeSpan.TicksPerDay, (first.NotAfter - first.NotBefore).Ticks / 4));
-            warnAt = now + (left > urgent ? TimeSpan.FromTicks(Math.Min(TimeSpan.TicksPerDay, (left - urgent).Ticks)) : TimeSpan.FromHours(1));
-            if (left >= WarnBeforeExpiry)
-                return;
-            var whose = ReferenceEquals(first, identity.Own.Certificate) ? "this system" : "this system's chain";
-            var source = identity.Trust.Authorities.Contains(first) ? $"the file {authorityFile}" : identity.Own.Source;
-            log.Warning(
-                "The TLS certificate {0} of {1} expires at {2:u}. Renew it in {3}. No restart is needed.",
-                Tls.Name(first), whose, first.NotAfter.ToUniversalTime(), source);
+            if (now >= warnAt)
+                CheckExpiry(identity, now);
+            var overdue = now >= expiry?.OverdueAt ? expiry?.Text : null;
+            problems = [.. new[] { certificates.File?.Problem, authorities?.Problem, refusal, overdue }.OfType<string>()];
         }
+    }
+
+    private void CheckExpiry(TlsIdentity identity, DateTime now)
+    {
+        var first = ChainOf(identity).MinBy(certificate => certificate.NotAfter)!;
+        var left = first.NotAfter - now;
+        // A certificate that is valid only for hours or days is healthy until late in its life.
+        var lastQuarter = (first.NotAfter - first.NotBefore).Ticks / 4;
+        var urgent = TimeSpan.FromTicks(Math.Min(TimeSpan.TicksPerDay, lastQuarter));
+        warnAt = now + (left > urgent ? TimeSpan.FromTicks(Math.Min(TimeSpan.TicksPerDay, (left - urgent).Ticks)) : TimeSpan.FromHours(1));
+        var whose = ReferenceEquals(first, identity.Own.Certificate) ? "this system" : "this system's chain";
+        var source = identity.Trust.Authorities.Contains(first) ? $"the file {authorityFile}" : identity.Own.Source;
+        var text = $"The TLS certificate {Tls.Name(first)} of {whose} expires at {first.NotAfter.ToUniversalTime():u}. "
+            + $"Renew it in {source}. No restart is needed.";
+        expiry = (text, first.NotAfter - TimeSpan.FromTicks(Math.Min(WarnBeforeExpiry.Ticks, lastQuarter)));
+        if (left < WarnBeforeExpiry)
+            log.Warning("{0}", text);
     }
 
     // The choice can change whenever a certificate becomes valid or expires, for example with a renewal that was staged early.
@@ -141,19 +153,20 @@ internal sealed class Credentials
         return [identity.Own.Certificate, .. chain.ChainElements.Skip(1).Select(element => element.Certificate)];
     }
 
-    private static Func<IReadOnlyList<OwnCertificate>> FromPath(string path, string? password, X509KeyStorageFlags storage, ILoggingAdapter log)
+    private static Source FromPath(string path, string? password, X509KeyStorageFlags storage, ILoggingAdapter log)
     {
         var file = new RenewedFile<IReadOnlyList<OwnCertificate>>(
             path, files => CertificateFile.OwnIn(files, password, storage, skipped => log.Warning("A file is not used for TLS. {0}", skipped)), log);
-        return () => file.Current;
+        return new Source(() => file.Current, file);
     }
 
-    private static Func<IReadOnlyList<OwnCertificate>> FromSetup(Func<X509Certificate2> read)
+    private static Source FromSetup(Func<X509Certificate2> read)
     {
         IReadOnlyList<OwnCertificate> last = [];
-        return () => read() is var now && last is [var known] && known.Certificate.RawDataMemory.Span.SequenceEqual(now.RawDataMemory.Span)
-            ? last
-            : last = [new OwnCertificate(now, [], "the app's setup or certificate store")];
+        return new Source(() =>
+            read() is var now && last is [var known] && known.Certificate.RawDataMemory.Span.SequenceEqual(now.RawDataMemory.Span)
+                ? last
+                : last = [new OwnCertificate(now, [], "the app's setup or certificate store")]);
     }
 
     private void Choose(IReadOnlyList<OwnCertificate> offers, Trust trust)
@@ -172,14 +185,15 @@ internal sealed class Credentials
             log.Info("The file {0} has changed. New connections use it.", authorityFile);
         if (current.Own != old.Own || current.Trust != old.Trust)
             warnAt = default;
-        if (problem is not null && problem != refusal)
-        {
-            var outcome = current.Trust != trust ? $"The earlier content of {authorityFile} stays in use."
-                : current.Own != wanted.Own ? $"The earlier certificate {Tls.Name(current.Own.Certificate)} stays in use."
-                : "There is no better certificate to fall back on.";
-            log.Error("Peers would refuse this system after the change of its TLS files, because {0}. {1}", problem, outcome);
-        }
-        refusal = problem;
+        var outcome = current.Trust != trust ? $"The earlier content of {authorityFile} stays in use."
+            : current.Own != wanted.Own ? $"The earlier certificate {Tls.Name(current.Own.Certificate)} stays in use."
+            : "There is no better certificate to fall back on.";
+        var text = problem is null
+            ? null
+            : $"Peers would refuse this system after the change of its TLS files, because {problem}. {outcome}";
+        if (text is not null && text != refusal)
+            log.Error("{0}", text);
+        refusal = text;
     }
 
     // The certificate and the CAs may be renewed together, one after the other, or only one of them wrongly.
@@ -216,4 +230,6 @@ internal sealed class Credentials
             return $"cannot be used for TLS: {e.Message.TrimEnd('.')}";
         }
     }
+
+    private sealed record Source(Func<IReadOnlyList<OwnCertificate>> Read, RenewedFile<IReadOnlyList<OwnCertificate>>? File = null);
 }

@@ -14,7 +14,10 @@ internal sealed class RenewedFile<T>(string path, Func<IReadOnlyList<Certificate
     // What the files contained at the last attempt, even if they were damaged.
     private List<CertificateFile> files = [];
     private T? parsed;
-    private string? problem;
+    private bool isDamaged;
+
+    /// <summary>Why the earlier content is still in use, or null.</summary>
+    public string? Problem { get; private set; }
 
     /// <summary>The same object until the content changes.</summary>
     /// <exception cref="ConfigurationException">The first attempt to read the file failed.</exception>
@@ -31,9 +34,10 @@ internal sealed class RenewedFile<T>(string path, Func<IReadOnlyList<Certificate
                 // Without an inner exception, because some callers show only the innermost one.
                 if (parsed is null)
                     throw new ConfigurationException($"The {Kind} {path} cannot be used for TLS. {e.Message}");
-                if (problem != e.Message)
-                    log.Error("The new {0} {1} cannot be used for TLS. Its earlier content stays in use. {2}", Kind, path, e.Message);
-                problem = e.Message;
+                var problem = $"The new {Kind} {path} cannot be used for TLS. Its earlier content stays in use. {e.Message}";
+                if (problem != Problem)
+                    log.Error("{0}", problem);
+                Problem = problem;
             }
             return parsed!;
         }
@@ -47,10 +51,12 @@ internal sealed class RenewedFile<T>(string path, Func<IReadOnlyList<Certificate
     private void Refresh()
     {
         var now = CertificateFile.ReadAll(path);
-        if (parsed is not null && now.Count == files.Count && now.Zip(files, IsSame).All(isSame => isSame))
-            return;
-        files = now;
-        parsed = parse(now);
-        problem = null;
+        if (parsed is null || now.Count != files.Count || !now.Zip(files, IsSame).All(isSame => isSame))
+        {
+            (files, isDamaged) = (now, true);
+            (parsed, isDamaged) = (parse(now), false);
+        }
+        if (!isDamaged)
+            Problem = null;
     }
 }

@@ -17,6 +17,7 @@ Json = dict[str, Any]
 # The name, the labels, and the values of a healthy and of a faulty node. A value with + grows by that much in each minute.
 METRICS = [
     ('node_notices', '', '0', '1'),
+    ('notices', 'paxos_topic="certificates"', '0', '1'),
     ('node_sent_messages_total', '', '+60', '+60'),
     ('healing_missing_voters', '', '0', '1'),
     ('log_leader', GROUP, '1', '0'),
@@ -99,7 +100,7 @@ def dashboard() -> Iterator[Json]:
 def cases(move: str) -> Iterator[tuple[str, list[Json], list[Json]]]:
     around = range(MOVE_MINUTE - 1, END_MINUTE)
     yield 'a healthy node', node(move, False), [*fire_once(set(), around), *dashboard()]
-    faults = ALERTS - {'PaxosClusterDown', 'PaxosNoMetrics', 'PaxosNodeNotRunning'}
+    faults = ALERTS - {'PaxosClusterDown', 'PaxosNoMetrics', 'PaxosNodeNotRunning', 'PaxosRolloutIncomplete'}
     if MOVES[move][1]:
         expected = fire_once(faults - QUICK, around[1:2]) + fire_once(faults, around[3:])
     else:

@@ -300,3 +300,57 @@ tests:
       - expr: count by (alertname, paxos_cluster) (ALERTS{alertstate="firing"})
         eval_time: 25m
         exp_samples: []
+  - name: a notice fires while it lasts, unless it needs no action
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x90'
+      - series: 'paxos_notices{paxos_cluster="shop", paxos_node="a", paxos_topic="journal"}'
+        values: '1x10 0x10'
+      - series: 'paxos_notices{paxos_cluster="shop", paxos_node="a", paxos_topic="info"}'
+        values: '1x90'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_topic) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (alertname, paxos_topic) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="PaxosNotice", paxos_topic="journal"}', value: 1 }
+      - expr: count by (alertname, paxos_topic) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: []
+  - name: one cause fires one alert
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x90'
+      - series: 'paxos_notices{paxos_cluster="shop", paxos_node="a", paxos_topic="storage"}'
+        values: '1x90'
+      - series: 'paxos_log_problem{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '1x90'
+      - series: 'paxos_notices{paxos_cluster="shop", paxos_node="a", paxos_topic="peers"}'
+        values: '1x90'
+      - series: 'paxos_node_notices{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x90'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_topic) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="PaxosProblem"}', value: 1 }
+          - { labels: '{alertname="PaxosNodeNotices"}', value: 1 }
+  - name: a rollout fires only if it does not end
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x90'
+      - series: 'paxos_notices{paxos_cluster="shop", paxos_node="a", paxos_topic="rollout"}'
+        values: '1x90'
+    promql_expr_test:
+      - expr: count by (alertname, paxos_topic) (ALERTS{alertstate="firing"})
+        eval_time: 55m
+        exp_samples: []
+      - expr: count by (alertname, paxos_topic) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - { labels: '{alertname="PaxosRolloutIncomplete", paxos_topic="rollout"}', value: 1 }

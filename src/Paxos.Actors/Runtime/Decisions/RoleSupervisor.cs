@@ -149,6 +149,8 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
         Board.PublishProposer(roles.Proposer?.Child);
         router.OnStopped(role);
         log.Warning("The {0} of this node stopped; it starts again in {1:F1} s.", role.Name, delay.TotalSeconds);
+        if (Board.Store.Damage is null)
+            RoleNotices.OnStopped(group.Node, $"{role.Name} of the decisions", log);
         Timers.StartSingleTimer(role, role, delay);
     }
 

@@ -4,7 +4,7 @@ using Paxos.Remoting;
 
 namespace Paxos.Actors.Log;
 
-/// <summary>Publishes how much memory a replica uses, and warns of the quota and of idempotency keys that are forgotten early.</summary>
+/// <summary>Publishes how much memory a replica uses, and warns of idempotency keys that are forgotten early.</summary>
 internal sealed class LimitsReport(LogContext log, ILoggingAdapter logger)
 {
     private readonly LogThrottle throttle = new(LogThrottle.TenMinutes, logger, () => log.Group.Node.Platform.Time.GetElapsedTime(0));
@@ -16,8 +16,7 @@ internal sealed class LimitsReport(LogContext log, ILoggingAdapter logger)
         if (change != 0)
         {
             log.Board.PublishStateBytes(replica.SizeBytes);
-            if (log.Group.Node.Board.Quota.Add(change) is { } warning)
-                logger.Warning("{0}", warning);
+            log.Group.Node.Board.Quota.Add(change);
         }
         log.Board.Reported.KeyBytes = replica.KeyBytes;
         if (replica.KeyEvictions == evictions)

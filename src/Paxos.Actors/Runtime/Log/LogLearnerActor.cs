@@ -17,6 +17,10 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     // If more slots are applied at once, the learner is catching up, and the times say nothing about latency.
     private const ulong MaxTimed = 100;
 
+    // A failed snapshot is repeated, so that its notice ends on an idle node too. The pause doubles, because each try may fill the disk.
+    private static readonly TimeSpan MinSnapshotPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxSnapshotPause = TimeSpan.FromMinutes(10);
+
     private readonly ILoggingAdapter logger = Context.GetLogger();
     private readonly LogContext log;
     private readonly IActorRef client;
@@ -44,6 +48,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     // The learner has paused within the first of these messages.
     private readonly Queue<Delivery> deliveries = new();
     private bool isPaused;
+    private TimeSpan snapshotPause = MinSnapshotPause;
 
     // False after a failure, because the last entry may be half applied.
     private bool isWhole;
@@ -99,6 +104,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         SnapshotStore.WarmUp(replica.Freeze);
         var slot = snapshots.Start(effects);
         repair.OnLoaded(slot);
+        store.Notices.ForgetFailedWrite();
         report.OnRestored();
         if (slot > 0)
             logger.Info("Group {0} goes on from the snapshot of slot {1}.", log.Group.Group, slot);
@@ -377,23 +383,31 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         {
             log.Board.Reported.Counts.Snapshots.Add();
             log.Board.Reported.Counts.SnapshotBytes.Add(written.Bytes);
-            repair.OnDurable(Math.Max(written.Slot, log.Board.SnapshotSlot));
+            OnSnapshotDurable(Math.Max(written.Slot, log.Board.SnapshotSlot));
             differing.OnOwnSnapshot(written.Slot);
             snapshots.OnWritten(written.Slot, written.Bytes, effects);
             return;
         }
         log.Board.Reported.Counts.SnapshotFailures.Add();
         snapshots.OnFailed();
-        logger.Error(
-            "The snapshot of group {0} at slot {1} could not be written. The previous snapshot stays, and the log is not trimmed. {2}",
-            log.Group.Group, written.Slot, StorageFault.IsDiskFull(written.Mistake) ? "The disk is full." : written.Mistake.Message);
+        store.Notices.OnWriteFailed(written.Slot, written.Mistake);
+        Timers.StartSingleTimer(nameof(TakeSnapshot), new TakeSnapshot(), snapshotPause);
+        snapshotPause = snapshotPause * 2 < MaxSnapshotPause ? snapshotPause * 2 : MaxSnapshotPause;
+    }
+
+    private void OnSnapshotDurable(ulong slot)
+    {
+        repair.OnDurable(slot);
+        store.Notices.ForgetFailedWrite();
+        Timers.Cancel(nameof(TakeSnapshot));
+        snapshotPause = MinSnapshotPause;
     }
 
     private bool Install()
     {
         if (!snapshots.Install(effects))
             return false;
-        repair.OnDurable(replica.AppliedSlot);
+        OnSnapshotDurable(replica.AppliedSlot);
         report.OnRestored();
         logger.Info("Group {0} was restored from another node's snapshot of slot {1}.", log.Group.Group, replica.AppliedSlot);
         return true;

@@ -287,6 +287,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         if (life.State.Fault is not null && role == Role.Learner)
             return;
         logger.Warning("Group {0}: the {1} stopped; it starts again in {2:F1} s.", log.Group.Group, child.Name, delay.TotalSeconds);
+        RoleNotices.OnStopped(log.Group.Node, $"{child.Name} of group {log.Group.Group}", logger);
         Timers.StartSingleTimer(child, new Revive(role), delay);
     }
 

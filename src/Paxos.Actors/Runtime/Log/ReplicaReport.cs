@@ -1,6 +1,5 @@
 using Akka.Event;
 using Paxos.Actors.Monitoring;
-using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -15,6 +14,8 @@ internal sealed class ReplicaReport
     private ReplicatedSettings? settings;
     private ulong rulesOfNotice;
     private Exception? lastLogged;
+    private Notice? otherSettings;
+    private (bool InResults, bool InState, bool FromMajority) differs;
 
     // The log of this node begins after this slot, which the replica has not reached, and no snapshot has arrived since this time.
     private (ulong Through, long SinceMs)? gap;
@@ -22,10 +23,23 @@ internal sealed class ReplicaReport
     public ReplicaReport(LogContext log, Replica replica, ILoggingAdapter logger)
     {
         (this.log, this.replica, this.logger) = (log, replica, logger);
-        Notices = new ReplicaNotices();
+        // The notices of an earlier replica say nothing about this one.
+        (log.Board.Reported.Differs, log.Board.Reported.IsChangedByRestore) = (false, false);
+        foreach (var subject in Enum.GetValues<Subject>())
+            Clear(subject);
     }
 
-    private ReplicaNotices Notices { get => log.Board.Reported.Notices; set => log.Board.Reported.Notices = value; }
+    private enum Subject
+    {
+        OtherResults,
+        OtherState,
+        OtherSettings,
+        NoSnapshot,
+        ChangedByRestore,
+        NoHash,
+    }
+
+    private Notices Notices => log.Group.Node.Board.Reported.Notices;
 
     private GroupId Group => log.Group.Group;
 
@@ -42,27 +56,31 @@ internal sealed class ReplicaReport
         log.Board.PublishRules(replica.Rules, Math.Max(log.Board.Version, replica.Version));
         if (!ReferenceEquals(settings, replica.Settings) || rulesOfNotice != replica.Rules)
             OnSettings();
-        if (Notices.OtherSettings is { } waiting && replica.Rules < LogRules.SettingsAreReplicated && HasCaughtUp)
-            WarnOnce("settings", waiting);
+        if (otherSettings is { Level: null } && replica.Rules < LogRules.SettingsAreReplicated && HasCaughtUp)
+            Raise(Subject.OtherSettings, otherSettings = otherSettings with { Level = LogLevel.WarningLevel });
         if (replica.HashFailure is { } failure)
-            WarnOnce("hash", $"Group {Group}: StateHash has thrown an exception, so this state is not compared.", failure);
+            OnHashFailed(failure);
         if (gap?.Through <= replica.AppliedSlot)
             OnSnapshotArrives();
     }
 
     public void On(Disagreement disagreement)
     {
-        var notice = disagreement.Nodes.Count == 0 ? null : Describe(disagreement);
-        Notices = disagreement.IsOnlyInState ? Notices with { OtherState = notice } : Notices with { OtherResults = notice };
-        if (notice is not null)
+        var (subject, isRaised) = (disagreement.IsOnlyInState ? Subject.OtherState : Subject.OtherResults, disagreement.Nodes.Count > 0);
+        differs = disagreement.IsOnlyInState ? differs with { InState = isRaised } : differs with { InResults = isRaised };
+        log.Board.Reported.Differs = differs != default;
+        if (isRaised)
         {
-            logger.Log(disagreement.IsOnlyInState ? LogLevel.WarningLevel : LogLevel.ErrorLevel, cause: null, "{0}", notice);
+            // Each disagreement is logged, because it names other members than the last one.
+            var text = Describe(disagreement);
+            Raise(subject, new Notice(text) { Level = null });
+            logger.Log(disagreement.IsOnlyInState ? LogLevel.WarningLevel : LogLevel.ErrorLevel, cause: null, "{0}", text);
             LogFailures();
+            return;
         }
-        else if (!Notices.Differs)
-        {
+        Clear(subject);
+        if (differs == default)
             logger.Info("Group {0}: no member's replica is known to differ from this one any more.", Group);
-        }
     }
 
     /// <summary>Call this after a restore, before the next entry. The replica goes on, because a release may change the hash.</summary>
@@ -74,13 +92,14 @@ internal sealed class ReplicaReport
             + "hash than before. Unless this release computes StateHash differently, Freeze or Restore has lost data, so restart no other "
             + "node, and stop sending commands to this state machine before the log is compacted. "
             + $"{KeepSnapshot()} See docs/guide/changes.md.";
-        Notices = Notices with { ChangedByRestore = notice };
-        logger.Error("{0}", notice);
+        log.Board.Reported.IsChangedByRestore = true;
+        Clear(Subject.ChangedByRestore);
+        Raise(Subject.ChangedByRestore, new Notice(notice) { Level = LogLevel.ErrorLevel, AlertsFor = TimeSpan.FromDays(1) });
     }
 
     public void OnDiverged()
     {
-        Notices = Notices with { HasDiverged = true };
+        log.Board.Reported.Differs = differs.FromMajority = true;
         LogFailures();
     }
 
@@ -98,8 +117,7 @@ internal sealed class ReplicaReport
     public void OnSnapshotArrives()
     {
         gap = null;
-        if (Notices.NoSnapshot is not null)
-            Notices = Notices with { NoSnapshot = null };
+        Clear(Subject.NoSnapshot);
     }
 
     /// <summary>The learner repeats a request that nobody has answered.</summary>
@@ -108,19 +126,28 @@ internal sealed class ReplicaReport
         var node = log.Group.Node;
         if (gap is not var (through, sinceMs) || node.Platform.NowMs - sinceMs < node.Settings.OperationTimeout.TotalMilliseconds)
             return;
-        if (Notices.NoSnapshot is not null)
-            return;
         var notice = $"Group {Group} needs a snapshot of slot {through} or later. Node {Self} has none, and no other node sends one. "
             + "Start a node that has one and can serve the group, or put back the snapshots that were moved away.";
-        Notices = Notices with { NoSnapshot = notice };
-        logger.Error("{0}", notice);
+        Raise(Subject.NoSnapshot, new Notice(notice) { Level = LogLevel.ErrorLevel });
     }
 
     // During a replay, the rules of old entries say nothing about those in force.
     private bool HasCaughtUp => log.Board.State.Leader != default && log.Board.WhyNotReady(Self) is null;
 
-    private void WarnOnce(string subject, string warning, Exception? cause = null) => log.Group.Node.Board.Reported.Notices.Raise(
-        NoticeTopic.Replicas, new Notice($"{Group}/{subject}", warning) { IsInStatus = false, Cause = cause }, logger);
+    private static NoticeTopic TopicOf(Subject subject) => subject == Subject.OtherSettings ? NoticeTopic.Rollout : NoticeTopic.Replicas;
+
+    private void Raise(Subject subject, Notice notice) => Notices.Raise(TopicOf(subject), notice with { Key = KeyOf(subject) }, logger);
+
+    private void Clear(Subject subject) => Notices.Clear(TopicOf(subject), KeyOf(subject), logger);
+
+    private string KeyOf(Subject subject) => $"{Group}/{subject}";
+
+    private void OnHashFailed(Exception failure)
+    {
+        // The hash is optional, so the node is as healthy as one without it.
+        var text = $"Group {Group}: StateHash has thrown an exception, so this state is not compared.";
+        Raise(Subject.NoHash, new Notice(text) { Cause = failure, IsInStatus = false });
+    }
 
     private string KeepSnapshot()
     {
@@ -145,10 +172,14 @@ internal sealed class ReplicaReport
         var reason = replica.Rules >= LogRules.SettingsAreReplicated
             ? "The values of the leader are in force, so use the same on all nodes."
             : $"The change waits until the cluster uses log rules {LogRules.SettingsAreReplicated}.";
-        Notices = Notices with
-        {
-            OtherSettings = SettingChanges.Of(log.OwnSettings, settings, log) is { } own ? $"Node {Self} has {own}. {reason}" : null,
-        };
+        // A replica that is behind has the settings of old entries.
+        otherSettings = SettingChanges.Of(log.OwnSettings, settings, log) is { } own
+            ? new Notice($"Node {Self} has {own}. {reason}") { Level = null, HoldsWhile = () => log.Board.WhyNotReady(Self) is null }
+            : null;
+        if (otherSettings is null)
+            Clear(Subject.OtherSettings);
+        else
+            Raise(Subject.OtherSettings, otherSettings);
     }
 
     private string Describe(Disagreement disagreement)

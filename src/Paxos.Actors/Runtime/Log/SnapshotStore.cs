@@ -11,7 +11,7 @@ internal sealed record SnapshotWritten(ulong Slot, long Bytes, Exception? Mistak
 /// <summary>Keeps the snapshots of one log in files. A background thread writes them.</summary>
 internal sealed class SnapshotStore(LogContext log, DifferingState differing, IActorRef learner, ILoggingAdapter logger) : ISnapshotStore
 {
-    private bool cannotReceive;
+    public SnapshotNotices Notices { get; } = new(log, logger);
 
     /// <summary>The last snapshot that was damaged or unreadable, with the reason, if none was restored.</summary>
     public string? Unreadable { get; private set; }
@@ -78,15 +78,13 @@ internal sealed class SnapshotStore(LogContext log, DifferingState differing, IA
         try
         {
             log.Snapshots.Receive(offset, piece.Bytes.Span);
-            cannotReceive = false;
+            Notices.OnReceived();
             return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // The learner tries again ten times a second, until the disk has space.
-            if (!cannotReceive)
-                logger.Warning("A part of another node's snapshot could not be stored, and is requested again. {0}", e.Message);
-            cannotReceive = true;
+            Notices.OnReceiveFailed(e);
             return false;
         }
     }

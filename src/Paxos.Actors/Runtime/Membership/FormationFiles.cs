@@ -1,3 +1,5 @@
+using Akka.Event;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
@@ -70,10 +72,18 @@ internal sealed class FormationFiles(NodeContext node, DataDirectory directory, 
         try
         {
             write();
+            node.Board.Reported.Notices.Clear(NoticeTopic.Upkeep, otherwise, NoLogger.Instance);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             warn($"{otherwise}: {e.Message}");
+            // The heartbeats repeat each write for as long as the file is needed.
+            var notice = new Notice(otherwise, $"{otherwise}: {e.Message} Check the disk and its permissions.")
+            {
+                Level = null,
+                EndsAfter = TimeSpan.FromMinutes(1),
+            };
+            node.Board.Reported.Notices.Raise(NoticeTopic.Upkeep, notice, NoLogger.Instance);
         }
     }
 }

@@ -22,10 +22,7 @@ internal sealed class FormationReport(
     /// <summary>Called with each round of heartbeats. Updates the notices in the status, and logs each one that lasts.</summary>
     public void Publish(ILoggingAdapter log)
     {
-        List<Notice> notices = [.. Problems().Select(Lasting)];
-        // The status gets the next kind from its owner.
-        notices.AddRange(node.Board.Peers.Preferred.Notices(formation.Newest).Select(line => Lasting(line) with { IsInStatus = false }));
-        node.Board.Reported.Notices.Replace(NoticeTopic.Peers, notices, log);
+        node.Board.Reported.Notices.Replace(NoticeTopic.Peers, [.. Problems().Select(Lasting)], log);
         PublishStandby();
 
         static Notice Lasting(string line) => new(line) { RaisesUntilLogged = BeatsUntilLogged };

@@ -9,7 +9,7 @@ using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
-/// <summary>Logs what this node waits for, which nodes fall silent, and which come back.</summary>
+/// <summary>Logs what this node waits for, its derived notices, which nodes fall silent, and which come back.</summary>
 internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -34,6 +34,7 @@ internal sealed class PeersActor(NodeContext node) : UntypedActor, IWithTimers
             ? new NodeStatus(node.Settings.Cluster, node.Self.Id, node.Self.Incarnation, phase.State, phase.Reason, Groups: [], Peers: [])
             : node.Status.Read();
         readiness.Observe(status);
+        node.Board.Reported.Notices.LogDerived(log);
         if (status.State == NodeState.Running)
             LogPeers(status.Peers);
     }

@@ -53,7 +53,7 @@ internal sealed class PaxosMeter : IDisposable
             log => log.State.Fault is not null || board.Storage.IsJournalFailing ? 1 : 0);
         Gauge(
             "paxos.log.replicas_differ", null, "1 while this node knows that its replica of the group differs from that of another member.",
-            log => log.Board.Reported.Notices.Differs ? 1 : 0);
+            log => log.Board.Reported.Differs ? 1 : 0);
         meter.CreateObservableGauge(
             "paxos.log.ballot_round", () => Rounds(settings), null,
             "The round of the leader's ballot, or of the highest ballot that this node has heard of. With Raft, the term.");
@@ -137,6 +137,7 @@ internal sealed class PaxosMeter : IDisposable
         meter.CreateObservableGauge(
             "paxos.node.notices", () => OfNode(board.Reported.Notices.InStatus(NoticeTopic.Peers).Count), "{notice}",
             "Problems with other nodes, such as another cluster of the same name. The status has their texts.");
+        meter.CreateObservableGauge("paxos.notices", NoticesByTopic, "{notice}", "The notices in the status, by topic.");
         meter.CreateObservableGauge(
             "paxos.healing.missing_voters", () => OfNode(MissingVoters(settings)), "{node}",
             "The wanted voters minus the actual ones. 0 without self-healing.");
@@ -181,6 +182,13 @@ internal sealed class PaxosMeter : IDisposable
         settings.Healing is { } policy && board.State == NodeState.Running && board.Logs.Membership.State.InForce is { } inForce
             ? Math.Max(0, policy.Voters - inForce.Configuration.Voters.Length)
             : 0;
+
+    private IEnumerable<Measurement<long>> NoticesByTopic()
+    {
+        var all = board.Current.IsFinal ? [] : board.Reported.Notices.InMetric();
+        return Notices.Labels.Select(each =>
+            new Measurement<long>(all.Count(topic => topic == each.Topic), cluster, node, new(Attributes.Topic, each.Label)));
+    }
 
     private IEnumerable<Measurement<long>> FreeSpace() => board.Reported.FreeBytes?.Invoke() is { } bytes ? [OfNode(bytes)] : [];
 

@@ -31,12 +31,8 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             HasSettled = HasSettled(),
             Healing = now.State == NodeState.Running ? board.Reported.Healing : null,
             PreferredLeaders = board.Peers.Preferred.Named,
-            Notices = now.State is NodeState.Refused or NodeState.Failed
-                ? []
-                : [.. board.Reported.Notices.InStatus(), .. NoticesOfDecisions(), .. NoticesOfLeaders(), .. OfLogs()],
+            Notices = now.IsFinal ? [] : board.Reported.Notices.InStatus(),
         };
-
-        IEnumerable<string> OfLogs() => Logs.All.SelectMany(NoticesOf);
 
         // A removed member is listed as long as a group still needs it.
         IEnumerable<NodeId> Others() => (described.Count > 0 ? described.Keys.SelectMany(configuration => configuration.Everyone) : settings.Members.Keys)
@@ -106,23 +102,6 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
             JournalBytes = journalBytes,
         };
     }
-
-    private IEnumerable<string> NoticesOf(LogGroup log)
-    {
-        // A replica that is behind has the settings of old entries.
-        var all = log.Board.Reported.Notices;
-        var notices = log.Board.WhyNotReady(self.Id) is null ? all : all with { OtherSettings = null };
-        return new VersionObstacles(log, self.Id, board.Hearing).Notice() is { } version ? notices.All.Append(version) : notices.All;
-    }
-
-    private IEnumerable<string> NoticesOfDecisions() => new[]
-    {
-        board.Decisions.Reported.Notice ?? board.Disk.Notice,
-        RangeLimit.Of(board).Notice(board.Decisions.Known?.State.Retired ?? default),
-    }.OfType<string>();
-
-    private IEnumerable<string> NoticesOfLeaders() =>
-        board.Peers.Preferred.Notices(Logs.All.Count > 0 ? Logs.Membership.State.InForce?.Configuration : null);
 
     // The first group stands for the whole node.
     private string? Awaited(GroupId group) => group == GroupId.Default ? board.Decisions.WhyNotReady ?? Votes.WhyNotReady() : null;

@@ -45,7 +45,11 @@ internal abstract class RoleActor(NodeContext node, string persistenceId) : Jour
         else
         {
             if (message is DeleteMessagesSuccess or DeleteMessagesFailure)
-                OnDeletionEnded((message as DeleteMessagesFailure)?.Cause);
+            {
+                var failure = (message as DeleteMessagesFailure)?.Cause;
+                OnDeletionEnded(failure);
+                RoleNotices.OnDeletionEnded(Node, PersistenceId, failure, Log);
+            }
             Handle(message);
         }
     }

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Paxos.Protocol;
-using Paxos.Protocol.SingleDecree;
 
 namespace Paxos.Actors.State;
 
@@ -16,10 +15,6 @@ internal sealed class DecisionBoard
     private volatile IActorRef? callReceiver;
     private volatile IActorRef? proposer;
     private long openBytes;
-
-    public DecisionBoard() => Reported = new ReportedDecisionState(this);
-
-    public ReportedDecisionState Reported { get; }
 
     public StoreWitness Witness { get; } = new();
 

@@ -1,4 +1,5 @@
 using Akka.Event;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
 
@@ -10,7 +11,7 @@ namespace Paxos.Actors.State;
 /// </summary>
 /// <param name="setBytes">Null: the reserve depends on the size of the volume.</param>
 /// <param name="measure">Returns null if the space is unknown. Then there is no limit.</param>
-internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> measure)
+internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> measure, Notices notices)
 {
     public const string WayOut =
         "Enlarge the volume, free some space, or lower paxos.decisions.disk-reserve-bytes. 'paxos retire' deletes old decisions.";
@@ -28,6 +29,8 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
     private long admittedBytes;
     private long reusableBytes;
     private Level level;
+    private string? importWait;
+    private string? copyWait;
 
     private enum Level
     {
@@ -61,17 +64,9 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
     /// <summary>True if the room that is left must be kept for new decisions.</summary>
     public bool IsNear => LevelOf(RoomBytes) != Level.Ample;
 
-    /// <summary>The warning that the status shows. Null: there is ample room.</summary>
-    public string? Notice => level switch
-    {
-        Level.Near => $"The disk of node {self} is near its reserve. {Figures} {WayOut}",
-        Level.Reached => $"The disk of node {self} has reached its reserve. {Figures} {WayOut}",
-        _ => null,
-    };
-
     private string Figures => $"With less than {Bytes / (1024 * 1024)} MiB of free space, new decisions need a quorum of other voters.";
 
-    /// <summary>Measures the free space, and logs if it has passed a threshold.</summary>
+    /// <summary>Measures the free space, and updates the notice if it has passed a threshold.</summary>
     public void Measure(ILoggingAdapter log)
     {
         var space = measure();
@@ -85,10 +80,30 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
             var before = level;
             // The level falls only with a margin, so that compaction does not flood the log.
             level = (Level)Math.Clamp((int)level, (int)LevelOf(room), (int)LevelOf(room - (Bytes / 16)));
-            if (level > before)
-                log.Warning("{0}", Notice);
-            else if (level < before)
-                log.Info("{0}", Notice ?? "The disk has room for decisions again.");
+            if (level != Level.Ample || before != Level.Ample)
+                Publish(log, isImproving: level < before);
+            if (level == Level.Ample && before != Level.Ample)
+                log.Info("The disk has room for decisions again.");
+        }
+    }
+
+    /// <summary>Sets whether the import of the old format waits for room.</summary>
+    public void SetImportWaits(bool waits, ILoggingAdapter log)
+    {
+        lock (gate)
+        {
+            importWait = waits ? MigrationWaits : null;
+            Publish(log);
+        }
+    }
+
+    /// <param name="reason">Why the copy of the other stores waits for room, or null.</param>
+    public void SetCopyWait(string? reason, ILoggingAdapter log)
+    {
+        lock (gate)
+        {
+            copyWait = reason;
+            Publish(log);
         }
     }
 
@@ -133,6 +148,19 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
             admittedBytes += bytes;
             return null;
         }
+    }
+
+    // The status has one notice, because all have the same remedy.
+    private void Publish(ILoggingAdapter log, bool isImproving = false)
+    {
+        List<Notice> all = (importWait ?? copyWait) is { } wait ? [new Notice(wait)] : [];
+        if (level != Level.Ample)
+        {
+            var text = $"The disk of node {self} {(level == Level.Near ? "is near" : "has reached")} its reserve. {Figures} {WayOut}";
+            var severity = isImproving ? LogLevel.InfoLevel : LogLevel.WarningLevel;
+            all.Add(new Notice($"{level}", text) { IsInStatus = all.Count == 0, Level = severity });
+        }
+        notices.Replace(NoticeTopic.Disk, all, log);
     }
 
     private Level LevelOf(long? room) => room <= 0 ? Level.Reached : room <= Bytes / 2 ? Level.Near : Level.Ample;

@@ -7,7 +7,11 @@ internal sealed class ReportedLogState
 {
     public LogCounts Counts { get; } = new();
 
-    public ReplicaNotices Notices { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new();
+    /// <summary>True while this replica is known to differ from that of another member.</summary>
+    public bool Differs { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>True if the state has another hash than it had before its snapshot.</summary>
+    public bool IsChangedByRestore { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The slot up to which the journal's entries are deleted.</summary>
     public ulong Trimmed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Paxos.Actors.Monitoring;
 
 namespace Paxos.Actors.State;
 
@@ -15,7 +16,6 @@ internal sealed class StateQuota(long ownBytes)
     private const double QuietAt = 0.7;
 
     private long usedBytes;
-    private int isWarned;
 
     public long UsedBytes => Volatile.Read(ref usedBytes);
 
@@ -34,14 +34,19 @@ internal sealed class StateQuota(long ownBytes)
     /// <summary>Returns the size to which a group of this size may grow, 1 or more.</summary>
     public long LimitOf(long groupBytes) => Math.Max(1, Bytes - Math.Max(0, UsedBytes - groupBytes));
 
-    /// <summary>The state of a group has changed its size. Returns a warning when the quota comes near, or null.</summary>
-    public string? Add(long changeBytes)
+    /// <summary>The state of a group has changed its size.</summary>
+    public void Add(long changeBytes) => Interlocked.Add(ref usedBytes, changeBytes);
+
+    /// <summary>Returns a notice while the quota is near.</summary>
+    public IEnumerable<Notice> Notices()
     {
-        var used = Interlocked.Add(ref usedBytes, changeBytes);
-        if (used < Bytes * QuietAt)
-            Volatile.Write(ref isWarned, 0);
-        return used >= Bytes * WarnAt && Interlocked.Exchange(ref isWarned, 1) == 0
-            ? string.Create(CultureInfo.InvariantCulture, $"The state has {used} bytes, and its quota is {Bytes}. At the quota, writes that grow it are refused. {WayOut}")
-            : null;
+        var (used, quota) = (UsedBytes, Bytes);
+        if (used < quota * QuietAt)
+            return [];
+        var text = string.Create(
+            CultureInfo.InvariantCulture,
+            $"The state has {used} bytes, and its quota is {quota}. At the quota, writes that grow it are refused. {WayOut}");
+        var notice = new Notice("quota", text);
+        return [used >= quota * WarnAt ? notice : notice with { IsInStatus = false, Level = null }];
     }
 }

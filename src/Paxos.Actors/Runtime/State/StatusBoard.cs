@@ -45,7 +45,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time, Not
     // These are budgets and not facts. Several actors draw on each, and each synchronizes itself.
     public StateQuota Quota { get; } = new(settings.QuotaBytes);
 
-    public DiskReserve Disk { get; init; } = new(settings.Node, settings.DiskReserveBytes, measure: () => null);
+    public DiskReserve Disk { get; init; } = new(settings.Node, settings.DiskReserveBytes, measure: () => null, notices);
 
     public GroupsMemory Memory { get; private set; } = new(settings.Log.Limits, []);
 

@@ -43,7 +43,10 @@ internal static class JournalPolicy
         var questions = open.Select(finding => finding.Question).Distinct().Order().ToList();
         var duties = string.Concat(questions.Select(question => $"Make sure that {DutyOf(question)}. "));
         var causes = string.Join(' ', open.Select(finding => $"{finding.Text.ReplaceLineEndings(" ").TrimEnd('.')}.").Distinct());
-        return new Notice(string.Join(',', questions), $"The journal {journal} is not checked. {duties}{causes}");
+        return new Notice(string.Join(',', questions), $"The journal {journal} is not checked. {duties}{causes}")
+        {
+            AlertsFor = TimeSpan.Zero,
+        };
     }
 
     private static string DutyOf(JournalQuestion question) => question switch

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using Paxos.Actors.Monitoring;
 
 namespace Paxos.Actors.Storage;
 
@@ -22,18 +23,17 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
     private readonly ILoggingAdapter log = Context.GetLogger();
     private readonly IScheduler scheduler = Context.System.Scheduler;
     private readonly EventStream events = Context.System.EventStream;
+    private readonly Notices notices = Notices.Of(Context.System);
     private readonly CompactionFailures failures = new();
     private readonly SegmentJournalSettings settings;
     private readonly string directory;
     private bool isCompacting;
-    private bool hasWarned;
 
     // The store's number of records at the last step of a compaction.
     private ulong records;
 
     // Not null from the plan of a sync to its outcome.
     private ICancelable? endSync;
-    private bool hasEndFailed;
 
     public SegmentJournal(Config section)
         : this(new SegmentJournalSettings(section, SectionPath), section.GetString(DirectorySetting))
@@ -50,6 +50,7 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
     protected override SegmentStore OpenStore()
     {
         var store = SegmentStore.Open(directory, settings.SegmentBytes);
+        notices.Clear(NoticeTopic.Upkeep, directory, log);
         // The last process may have ended between a deletion and its compaction.
         OnDeleted(store);
         return store;
@@ -126,21 +127,17 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
 
     private void OnEndSynced(SegmentStore store)
     {
-        if (hasEndFailed)
+        if (notices.Clear(NoticeTopic.Upkeep, DurableEndFile.Name, log))
             log.Info("The file {0} can be written again.", store.EndFile.Path);
-        (endSync, hasEndFailed) = (null, false);
+        endSync = null;
     }
 
     private void OnEndFailed(Exception failure)
     {
-        if (!hasEndFailed)
-        {
-            log.Warning(
-                "The file {0} could not be written. Until a retry succeeds, damage to the newest records may go unnoticed. {1}",
-                DurableEndFile.PathOf(directory),
-                failure.Message);
-        }
-        (endSync, hasEndFailed) = (null, true);
+        var text = $"The file {DurableEndFile.PathOf(directory)} could not be written. Until a retry succeeds, damage to the newest "
+            + $"records may go unnoticed. Check the disk. {failure.Message}";
+        notices.Raise(NoticeTopic.Upkeep, new Notice(DurableEndFile.Name, text), log);
+        endSync = null;
     }
 
     // Any thread may call it.
@@ -165,9 +162,9 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
         }
         else
         {
-            if (hasWarned)
+            if (notices.Clear(NoticeTopic.Upkeep, directory, log))
                 log.Info("The old segments in {0} are deleted.", directory);
-            (isCompacting, hasWarned) = (false, false);
+            isCompacting = false;
         }
     }
 
@@ -191,9 +188,9 @@ internal sealed class SegmentJournal : BatchingJournal<SegmentStore>
                 + $"Without this record the node does not know what it promised. {StorageFault.WayBack("that directory")}"));
             return;
         }
-        if (!hasWarned)
-            log.Warning("The oldest segment in {0} could not be deleted, so the journal grows until a retry succeeds. {1}", directory, failure.Message);
-        hasWarned = true;
+        var text = $"The oldest segment in {directory} could not be deleted, so the journal grows until a retry succeeds. Check the disk "
+            + $"and its permissions. {failure.Message}";
+        notices.Raise(NoticeTopic.Upkeep, new Notice(directory, text), log);
         scheduler.Advanced.ScheduleOnce(CompactionFailures.IsOfRecord(failure) ? RereadDelay : RetryDelay, BeginCompaction);
     }
 }

@@ -33,7 +33,7 @@ internal sealed class EarlySnapshots(SimulatedCluster cluster)
                 cluster.Spec.Warnings.Add($"Machine '{group.Group}' lacks Freeze or Restore, or one fails. Its snapshots are untested.");
             else if (IsChosen(node) && group.Client.IsCompletedSuccessfully)
                 group.Client.Result.Tell(new TakeSnapshot(), ActorRefs.NoSender);
-            if (group.Board.Reported.Notices.ChangedByRestore is not null)
+            if (group.Board.Reported.IsChangedByRestore)
                 cluster.Spec.Warnings.Add($"The machine '{group.Group}' had another StateHash after Restore than before Freeze.");
         }
     }

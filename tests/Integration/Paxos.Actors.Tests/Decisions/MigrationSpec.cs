@@ -162,7 +162,7 @@ public sealed class MigrationSpec
         var names = await cluster.DecideManyAsync(150, new string('n', 400));
         VirtualDisk.Of(cluster.DirectoryOf("c"))!.Space = new(1200 << 10, TotalBytes: 1L << 40);
         await UpgradeAsync(cluster, "a", "b", "c");
-        await cluster.UntilAsync(() => cluster["c"].DecisionBoard.Reported.ImportNotice is not null, "c waits");
+        await cluster.NoticedAsync("c", "migration of the decisions waits");
         await cluster.CrashAsync("c");
         await cluster.UntilAsync(() => HasMigrated(cluster, "a") && HasMigrated(cluster, "b"), "a and b have switched");
         await cluster.Start("c", Upgraded).ReadyAsync();

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Akka.Event;
 using Paxos.Actors.Monitoring;
 
@@ -40,6 +41,46 @@ public sealed class NoticesTests
 
         Assert.Equal(["logged", "both"], log.All);
         Assert.Equal(["both", "shown"], notices.InStatus());
+    }
+
+    [Fact]
+    public void A_repeating_failure_is_shown_if_it_lasts_and_ends_by_itself()
+    {
+        var now = TimeSpan.Zero;
+        var timed = new Notices(() => now);
+        var notice = new Notice("fails") { ShownAfter = TimeSpan.FromSeconds(20), EndsAfter = TimeSpan.FromSeconds(15) };
+        var shown = new List<int>();
+        foreach (var isRaised in (bool[])[true, true, true, false, false, true])
+        {
+            now += TimeSpan.FromSeconds(10);
+            if (isRaised)
+                timed.Raise(NoticeTopic.Roles, notice, log);
+            shown.Add(timed.InStatus().Count);
+        }
+
+        Assert.Equal([0, 0, 1, 1, 0, 0], shown);
+        Assert.Equal(["fails", "fails"], log.All);
+    }
+
+    [Fact]
+    public void A_notice_that_needs_no_action_counts_as_info()
+    {
+        notices.Replace(NoticeTopic.Journal, [new Notice("unchecked") { AlertsFor = TimeSpan.Zero }, new Notice("not durable")], log);
+
+        Assert.Equal([NoticeTopic.Info, NoticeTopic.Journal], notices.InMetric());
+    }
+
+    [Fact]
+    public void Each_topic_has_a_row_in_the_manual_and_each_but_info_has_an_alert_rule()
+    {
+        var folder = Path.Combine(Repository.Root, "docs", "operations");
+        var rules = File.ReadAllText(Path.Combine(folder, "monitoring", "alerts.yaml"));
+        var watched = Regex.Matches(rules, "paxos_topic=~?\"([^\"]+)\"").SelectMany(match => match.Groups[1].Value.Split('|'));
+        var manual = File.ReadAllText(Path.Combine(folder, "troubleshooting.md"));
+        var labels = Notices.Labels.Select(each => each.Label).ToList();
+
+        Assert.Equal(labels.Except(["info"]).Order(), watched.Order());
+        Assert.All(labels, label => Assert.Contains($"\n| `{label}` |", manual, StringComparison.Ordinal));
     }
 
     internal sealed class Lines() : LoggingAdapterBase(DefaultLogMessageFormatter.Instance)

@@ -185,6 +185,28 @@ public sealed class CredentialsTests : IDisposable
     }
 
     [Theory]
+    [InlineData("damaged", "cannot be used for TLS")]
+    [InlineData("missing", "cannot be used for TLS")]
+    [InlineData("other CA", "Peers would refuse")]
+    public void A_problem_lasts_until_its_cause_is_removed(string fault, string says)
+    {
+        var credentials = Open("a.pem");
+        var good = File.ReadAllText(PathOf("a.pem"));
+        var foreign = Leaf("a", Authority("other"));
+        if (fault == "missing")
+            File.Delete(PathOf("a.pem"));
+        else
+            Write("a.pem", fault == "damaged" ? "text" : Pem(foreign) + Key(foreign));
+        credentials.Check();
+        credentials.Check();
+        Assert.Contains(says, Assert.Single(credentials.Problems), StringComparison.Ordinal);
+
+        Write("a.pem", good);
+        credentials.Check();
+        Assert.Empty(credentials.Problems);
+    }
+
+    [Theory]
     [InlineData("empty", "It is empty")]
     [InlineData("text", "neither PEM")]
     [InlineData("no key", "CN=a, but no private key")]

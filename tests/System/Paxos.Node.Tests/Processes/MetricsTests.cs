@@ -81,9 +81,12 @@ public sealed partial class MetricsTests(CalmCluster cluster) : IClassFixture<Ca
             foreach (Match label in LabelName().Matches(selected.Groups[2].Value))
             {
                 // A value that begins with $ is a variable of the dashboard.
-                var value = label.Groups[2].Value is var given && given.StartsWith('$') ? "" : $"{given}\"";
-                var (name, wanted) = (selected.Groups[1].Value, $"{label.Groups[1].Value}=\"{value}");
-                Assert.Contains(series, one => one.Name == name && one.Labels.Contains(wanted, StringComparison.Ordinal));
+                foreach (var given in label.Groups[2].Value.Split('|'))
+                {
+                    var value = given.StartsWith('$') ? "" : $"{given}\"";
+                    var (name, wanted) = (selected.Groups[1].Value, $"{label.Groups[1].Value}=\"{value}");
+                    Assert.Contains(series, one => one.Name == name && one.Labels.Contains(wanted, StringComparison.Ordinal));
+                }
             }
         }
     }

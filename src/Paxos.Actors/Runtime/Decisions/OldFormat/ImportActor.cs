@@ -122,9 +122,7 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
     {
         Node.Board.Disk.Measure(Log);
         var hasRoom = !Node.Board.Disk.IsNear || (isFinal && finalBytes <= Node.Board.Disk.RestBytes);
-        if (!hasRoom && Board.Reported.Notice is null)
-            Log.Warning(DiskReserve.MigrationWaits);
-        Board.Reported.ImportNotice = hasRoom ? null : DiskReserve.MigrationWaits;
+        Node.Board.Disk.SetImportWaits(!hasRoom, Log);
         return hasRoom;
     }
 
@@ -147,7 +145,8 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
         else
         {
             Board.PublishMostlyImported();
-            (Board.Reported.ImportNotice, pauseTicks) = (null, TicksBetweenPasses);
+            Node.Board.Disk.SetImportWaits(false, Log);
+            pauseTicks = TicksBetweenPasses;
             Rewind();
         }
     }
@@ -161,7 +160,7 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
     private void ReportEnd()
     {
         Board.PublishMostlyImported();
-        Board.Reported.ImportNotice = null;
+        Node.Board.Disk.SetImportWaits(false, Log);
         Context.Parent.Tell(new OldFormatProgress(IsImported: true));
     }
 }

@@ -40,11 +40,9 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
         Disk.Measure(log);
         // The count of the excess begins anew at each start, so a node that is far behind must not use it.
         var fits = HasRoom && (!IsReached || MissingBytes(page, count) <= Disk.RestBytes);
-        var notice = fits ? null : IsMigrating ? DiskReserve.MigrationWaits : NoRoom;
-        if (notice is not null && Board.Reported.Notice is null)
-            log.Warning("{0}", notice);
-        Wait = notice;
-        return notice is null;
+        Wait = fits ? null : IsMigrating ? DiskReserve.MigrationWaits : NoRoom;
+        Disk.SetCopyWait(Wait, log);
+        return fits;
     }
 
     /// <summary>Counts the rows that a page or a commit has added to the store.</summary>

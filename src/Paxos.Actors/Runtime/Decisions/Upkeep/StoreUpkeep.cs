@@ -1,5 +1,6 @@
 using System.Globalization;
 using Akka.Event;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
@@ -78,6 +79,7 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     public TimeSpan Rewrite()
     {
         EndScrub();
+        EndSweepWait();
         (sweep, swept) = (null, default);
         if (rewrite is null)
         {
@@ -115,6 +117,7 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     public void Dispose()
     {
         EndScrub();
+        EndSweepWait();
         sweep?.Dispose();
         rewrite?.Dispose();
         Disk.AwaitsRoom = false;
@@ -151,9 +154,10 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
             yield return true;
             if (growth == 0 || !MustWait())
                 continue;
-            log.Warning("{0}", SweepWaits);
+            node.Board.Reported.Notices.Raise(NoticeTopic.Upkeep, new Notice(SweepWaits), log);
             while (MustWait())
                 yield return true;
+            EndSweepWait();
         }
         if (NeedsPacking)
         {
@@ -171,6 +175,8 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
 
     // The write-ahead log cannot use the store's free pages.
     private bool IsDiskTight() => Disk.RoomBytes - Disk.ReusableBytes <= Disk.Bytes / 2;
+
+    private void EndSweepWait() => node.Board.Reported.Notices.Clear(NoticeTopic.Upkeep, SweepWaits, log);
 
     private void EndScrub()
     {
