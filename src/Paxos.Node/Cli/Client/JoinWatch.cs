@@ -42,17 +42,22 @@ internal sealed class JoinWatch(NodeClient node, IReadOnlyList<Uri> endpoints, s
 
     private async Task<StatusDocument?> StatusAsync(CancellationToken ct)
     {
+        StatusDocument? sick = null;
         await foreach (var (_, (_, status, _)) in SideBySide.AskAsync(endpoints, node.StatusAsync, ct))
         {
-            if (status is { State: "running", Groups: [var first, ..] } && first.Configuration.Epoch >= epoch)
+            if (status is not { State: "running", Groups: [var first, ..] } || first.Configuration.Epoch < epoch)
+                continue;
+            if (status.StorageTrouble() is null)
                 return status;
+            sick = status;
         }
         ct.ThrowIfCancellationRequested();
-        return null;
+        return sick;
     }
 
     private string? Silence(StatusDocument status) =>
         !status.Groups[0].QuorumConnected ? $"node {status.Node} reaches no quorum"
+        : status.StorageTrouble() is not null ? $"node {status.Node} cannot write, so it cannot tell. Add another node to --endpoints"
         : status.Peers.FirstOrDefault(peer => peer.Id == id)?.Problem is { } problem ? $"{id} does not answer at {problem}"
         : null;
 

@@ -18,13 +18,14 @@ internal static class StatusTable
             yield return line;
         foreach (var endpoint in all)
         {
-            // A fault of the storage is the reason of every group, and a notice too.
-            List<string> faults = [.. (endpoint.Status?.Groups ?? []).Select(group => group.Reason).OfType<string>().Distinct()];
-            foreach (var fault in faults)
-                yield return $"{endpoint.Status!.Node}: {fault}";
+            foreach (var group in endpoint.Status?.Groups ?? [])
+            {
+                if (group.Reason is { } fault && fault != endpoint.Status!.StorageTrouble())
+                    yield return $"{endpoint.Status!.Node}: {fault}";
+            }
             if ((endpoint.Problem ?? endpoint.Status?.Reason) is { } why)
                 yield return $"{endpoint.Status?.Node ?? endpoint.Endpoint}: {why}";
-            foreach (var notice in (endpoint.Status?.Notices ?? []).Where(notice => !faults.Contains(notice)))
+            foreach (var notice in endpoint.Status?.Notices ?? [])
                 yield return $"{endpoint.Status!.Node}: {notice}";
             // The reason of a node that is not running already names the nodes that it waits for.
             if (endpoint.Status is not { Reason: null } status)

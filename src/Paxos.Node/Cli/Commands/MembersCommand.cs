@@ -66,17 +66,22 @@ internal static class MembersCommand
     {
         using var client = run.Connect();
         var said = new List<string>();
+        StatusDocument? running = null;
         await foreach (var (_, (endpoint, status, problem)) in SideBySide.AskAsync(run.Endpoints, client.StatusAsync, ct))
         {
             said.Add($"  {endpoint}: {problem ?? status?.Reason ?? status?.State}");
             // Only a running node knows the current members.
-            if (status is { State: "running", Groups: [var group, ..] })
-            {
-                await PrintAsync(run, group.Configuration);
-                if (!run.Json)
-                    await run.Output.WriteLineAsync(status.Settled ? Settled : NotSettled);
-                return ExitCode.Done;
-            }
+            if (status is { State: "running", Groups: [_, ..] } && (running = status).StorageTrouble() is null)
+                break;
+        }
+        if (running is not null)
+        {
+            await PrintAsync(run, running.Groups[0].Configuration);
+            if (!run.Json)
+                await run.Output.WriteLineAsync(running.Settled ? Settled : NotSettled);
+            if (running.StorageTrouble() is { } trouble)
+                await run.Error.WriteLineAsync(Printable.Line($"Node {running.Node} is not settled while it cannot write. {trouble}"));
+            return ExitCode.Done;
         }
         await run.Error.WriteLineAsync($"{run.Name}: no running member of a cluster answers at --endpoints.");
         said.ForEach(line => run.Error.WriteLine(Printable.Line(line)));
