@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Akka.Persistence;
 using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring;
@@ -8,9 +9,11 @@ using Paxos.Remoting;
 
 namespace Paxos.Actors;
 
-/// <summary>Tells its parent if a file of the running node is deleted or replaced.</summary>
+/// <summary>Tells its parent if a file of the running node is deleted or replaced. It also runs the test of the free space.</summary>
 internal sealed class FileWatch(NodeContext node, DataDirectory directory) : UntypedActor, IWithTimers
 {
+    private readonly FreeSpaceTest space = new(node, directory, Context.GetLogger());
+
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(NodeContext node, DataDirectory directory) =>
@@ -32,6 +35,7 @@ internal sealed class FileWatch(NodeContext node, DataDirectory directory) : Unt
 
     private void Look()
     {
+        space.Run();
         foreach (var plugin in node.Journal.PluginsWithFiles)
             Persistence.Instance.Apply(Context.System).JournalFor(plugin).Tell(new FindLostFiles());
         // A snapshot needs no stop, because the replica can write it again.

@@ -303,7 +303,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
         if (open is null)
             return;
         // An acceptor that cannot write keeps restarting, and would lose some reads.
-        if (message is Vouch vouch && node.Board.Storage.IsJournalFailing)
+        if (message is Vouch vouch && node.Board.Storage.IsLogFailing(open.Log.Group.Group))
             (to, message) = (vouch.Leader, new ConfirmRead(vouch.Id));
         var traceParent = Spans.AreWanted && message is Submit submit ? TraceParentOf(submit) : null;
         if (to == node.Self.Id)

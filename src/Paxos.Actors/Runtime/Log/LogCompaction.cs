@@ -15,6 +15,7 @@ internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAda
     private ulong keepAfter = ulong.MaxValue;
     private bool hasFailed;
     private int failures;
+    private bool isDiskAtFault;
     private bool isBlocked;
 
     // The log must not keep the entries up to this slot. 0: it may keep all.
@@ -31,7 +32,7 @@ internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAda
     /// <summary>Call this after each step of the learner.</summary>
     public void OnStep(Effects effects)
     {
-        ReportBlocked(failures > 0 && log.Memory.IsFull);
+        ReportBlocked(isDiskAtFault && log.Memory.IsFull);
         if (discardThrough > 0)
             Discard(effects);
         if (!log.Memory.IsLong || log.Memory.IsCompacting || hasFailed)
@@ -62,8 +63,12 @@ internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAda
     }
 
     /// <summary>Call this before the learner hears of the snapshot.</summary>
-    public void OnSnapshotEnded(bool isDurable)
+    /// <param name="failure">Null: the snapshot is durable.</param>
+    public void OnSnapshotEnded(Exception? failure)
     {
+        var isDurable = failure is null;
+        // A bug of the state machine fails on all nodes, and must not make them all unready.
+        isDiskAtFault = failure is IOException or UnauthorizedAccessException;
         (log.Memory.IsCompacting, hasFailed, failures) = (false, !isDurable, isDurable ? 0 : failures + 1);
         Retain();
     }
@@ -98,7 +103,7 @@ internal sealed class LogCompaction(LogContext log, Learner learner, ILoggingAda
         var trouble = $"The log of group {log.Group.Group} is full, because its snapshots fail. This node does not vote there until a "
             + "snapshot succeeds. The node's log has the cause.";
         if (blocks)
-            health.OnWriteFailed(writer, trouble, logger);
+            health.OnWriteFailed(writer, trouble, logger, log.Group.Group);
         else
             health.Forget(writer, logger);
     }

@@ -378,7 +378,7 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
 
     private void OnWritten(SnapshotWritten written)
     {
-        compaction.OnSnapshotEnded(isDurable: written.Mistake is null);
+        compaction.OnSnapshotEnded(written.Mistake);
         if (written.Mistake is null)
         {
             log.Board.Reported.Counts.Snapshots.Add();

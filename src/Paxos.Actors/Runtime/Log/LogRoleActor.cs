@@ -112,7 +112,8 @@ internal sealed class LogRoleActor : RoleActor, IHost
                 PassWaitingCommands();
                 return;
             // A vouched read would depend on this node's acceptor, which keeps restarting.
-            case Delivery { Message: ConfirmRead { IsVouched: true } read } delivery when Node.Board.Storage.IsJournalFailing:
+            case Delivery { Message: ConfirmRead { IsVouched: true } read } delivery
+                when Node.Board.Storage.IsLogFailing(log.Group.Group):
                 message = delivery with { Message = new ConfirmRead(read.Id) };
                 break;
             case RenewRecords when role.Checkpoint() is { } checkpoint:

@@ -12,9 +12,6 @@ namespace Paxos.Actors.Members;
 internal sealed class HeartbeatFacts(
     NodeContext node, DataDirectory directory, Formation formation, PeerAddresses whereabouts, IActorRef endpoint)
 {
-    // With less free space, the next write may fail.
-    private const long MinFreeBytes = 64 * 1024;
-
     private PeerBoard Peers => node.Board.Peers;
 
     private StoreWitness Witness => node.Board.Decisions.Witness;
@@ -23,8 +20,6 @@ internal sealed class HeartbeatFacts(
     public void Refresh(ILoggingAdapter log)
     {
         node.Board.Disk.Measure(log);
-        if (node.Board.Disk is { RoomBytes: { } room, Bytes: var reserve } && room + reserve < MinFreeBytes)
-            endpoint.Tell(new WriteTestWanted());
         node.Status.Votes.Observe();
     }
 

@@ -50,7 +50,7 @@ internal sealed class PaxosMeter : IDisposable
             log => log.State.InForce?.Configuration.Voters.Count(voter => voter != self && !board.Peers.HasRecentHeartbeat(voter.Id)) ?? 0);
         Gauge(
             "paxos.log.problem", null, "1 while a problem, such as a full disk, prevents this node from doing its part in the group.",
-            log => log.State.Fault is not null || board.Storage.IsJournalFailing ? 1 : 0);
+            log => log.State.Fault is not null || board.Storage.IsLogFailing(log.Group) ? 1 : 0);
         Gauge(
             "paxos.log.replicas_differ", null, "1 while this node knows that its replica of the group differs from that of another member.",
             log => log.Board.Reported.Differs ? 1 : 0);

@@ -53,10 +53,12 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     /// <summary>False if the actor only adds events.</summary>
     protected virtual bool ReadsBack => true;
 
-    /// <summary>False if no new actor may follow this one after a failure.</summary>
+    /// <summary>True if the supervisor always starts a new actor after a failure.</summary>
     protected virtual bool IsPermanent => true;
 
     private StorageHealth Health => Node.Board.Storage;
+
+    private GroupId? GroupOfLog => Roles.PersistenceId.Parse(PersistenceId) is { IsOfLog: true } id ? new GroupId(id.Group) : null;
 
     protected abstract void Recover(Event @event);
 
@@ -213,14 +215,15 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
             PersistenceId, sequenceNr, JournalName, Explain(cause));
         Context.System.EventStream.Publish(new JournalFailed(JournalName, cause));
         if (IsPermanent)
-            Health.OnWriteFailed(PersistenceId, TroubleOf(cause, "written"), Log);
+            Health.OnWriteFailed(PersistenceId, TroubleOf(cause, "written"), Log, GroupOfLog);
         else
             Node.LeaveToWriteTest(TroubleOf(cause, "written"), Context.System, Log);
     }
 
     private string TroubleOf(Exception cause, string verb) => StorageFault.IsDiskFull(cause)
         ? $"The disk of the journal {JournalName} is full. This node does not vote until there is space."
-        : $"The journal {JournalName} could not be {verb}. This node does not vote until the journal can be {verb} again. {cause.Message}";
+        : $"The journal {JournalName} could not be {verb}. This node does not vote until the journal can be {verb} again. "
+            + cause.Message.ReplaceLineEndings(" ");
 
     protected static string Explain(Exception cause) =>
         StorageFault.IsDiskFull(cause) ? "The disk is full. Free some space." : cause.Message;

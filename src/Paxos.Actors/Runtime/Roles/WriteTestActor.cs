@@ -9,8 +9,8 @@ namespace Paxos.Actors.Roles;
 internal sealed record WriteTestWanted : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
 /// <summary>
-/// Makes a test write after a check of the journal has failed, so that an idle node also learns whether it can vote. The records mean
-/// nothing, and each one replaces the one before. A node whose checks pass writes none.
+/// Makes a test write if the journal may be unwritable, so that an idle node also learns whether it can vote. A healthy node writes none.
+/// Each record replaces the one before. It has no content, but a journal that loses it is an older copy all the same.
 /// </summary>
 internal sealed class WriteTestActor : JournaledActor
 {

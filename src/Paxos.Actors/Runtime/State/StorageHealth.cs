@@ -1,14 +1,15 @@
 using System.Collections.Immutable;
 using Akka.Event;
 using Paxos.Actors.Monitoring;
+using Paxos.Protocol;
 
 namespace Paxos.Actors.State;
 
 /// <summary>Knows whether this node can write its journal and its store of decisions. Any thread may use it.</summary>
 /// <remarks>
 /// <para>
-/// Invariant: a writer that has failed counts until its own write succeeds. No check and no warning changes that, because checks can
-/// fail on all nodes while writes work. A writer with nothing to write makes a test write.
+/// Invariant: a writer that has failed counts until its own write succeeds, or until the node no longer needs that write. No check and no
+/// warning changes that, because checks can fail on all nodes while writes work. A writer with nothing to write makes a test write.
 /// </para>
 /// <para>A stale value delays readiness or a handover, or lets one pass. No protocol depends on it for its safety.</para>
 /// </remarks>
@@ -24,18 +25,19 @@ internal sealed class StorageHealth(Notices notices)
     /// <summary>Why this node cannot vote, with the remedy. Null: no write is known to fail.</summary>
     public string? Trouble => failures is { IsEmpty: false } all ? all.Values.First().Reason : null;
 
-    /// <summary>True if the <see cref="Trouble"/> concerns the journal. The logs do not need the store.</summary>
-    public bool IsJournalFailing => failures is var all && all.Count > (all.ContainsKey(Store) ? 1 : 0);
-
     public bool IsStoreFailing => failures.ContainsKey(Store);
+
+    /// <summary>Returns true if a writer of this group's log has failed.</summary>
+    public bool IsLogFailing(GroupId group) => !failures.IsEmpty && HasWriterOf(group);
 
     public string? TroubleOf(string writer) => failures.GetValueOrDefault(writer)?.Reason;
 
     /// <summary>Returns the number of the writer's writes that have failed in a row.</summary>
     public int FailedWritesOf(string writer) => failures.GetValueOrDefault(writer)?.Writes ?? 0;
 
-    public void OnWriteFailed(string writer, string reason, ILoggingAdapter log) =>
-        Change(writer, earlier => new Failure(reason, (earlier?.Writes ?? 0) + 1), log);
+    /// <param name="group">The group whose log the writer belongs to, if any.</param>
+    public void OnWriteFailed(string writer, string reason, ILoggingAdapter log, GroupId? group = null) =>
+        Change(writer, earlier => new Failure(reason, (earlier?.Writes ?? 0) + 1, group), log);
 
     public void OnWritten(string writer, ILoggingAdapter log)
     {
@@ -57,6 +59,8 @@ internal sealed class StorageHealth(Notices notices)
             Change(writer, earlier => earlier is { Writes: > 0 } ? earlier : null, log);
     }
 
+    private bool HasWriterOf(GroupId group) => failures.Values.Any(failure => failure.Group == group);
+
     private void Change(string writer, Func<Failure?, Failure?> change, ILoggingAdapter log)
     {
         lock (gate)
@@ -67,8 +71,8 @@ internal sealed class StorageHealth(Notices notices)
         }
     }
 
-    private static Notice NoticeOf(string trouble) => new("Unwritable", trouble) { WhenCleared = "This node can write its data again." };
+    private static Notice NoticeOf(string trouble) => new("Unwritable", trouble) { WhenCleared = "The storage of this node no longer keeps it from voting." };
 
     /// <param name="Writes">The number of failed writes in a row. It is 0 if only the recovery has failed.</param>
-    private sealed record Failure(string Reason, int Writes);
+    private sealed record Failure(string Reason, int Writes, GroupId? Group = null);
 }

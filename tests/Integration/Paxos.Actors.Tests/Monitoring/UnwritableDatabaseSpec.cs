@@ -1,6 +1,5 @@
 using Paxos.MariaDb;
 using Paxos.Postgres;
-using Paxos.TestKit.Clusters;
 
 namespace Paxos.Actors.Tests;
 

@@ -110,6 +110,39 @@ public sealed class UnwritableNodeSpec
         await cluster.ReadyAsync();
     });
 
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task An_idle_node_without_free_space_is_ready_only_while_a_large_write_succeeds() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        SetFreeBytes(cluster, 70_000);
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
+        // The file system takes writes, whatever it reports.
+        Assert.True(cluster["b"].Status.IsReady);
+
+        cluster.DiskOf("b").Fill();
+        await cluster.UntilAsync(() => cluster["b"].Status.Missing?.Contains("is full", StringComparison.Ordinal) == true, "b knows");
+    });
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task A_node_without_room_for_decisions_is_ready_again_while_others_keep_deciding() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync("paxos.members.b.roles = [learner]", nodes: 2);
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
+        cluster.DiskOf("b").Fill();
+        await cluster.DecideManyAsync(3);
+        await cluster.UntilAsync(() => !cluster["b"].Status.IsReady, "the store has failed");
+        await cluster.SetFreeSpaceAsync("b", mebibytes: 1000);
+        cluster.DiskOf("b").Heal();
+        for (var step = 0; !cluster["b"].Status.IsReady; step++)
+        {
+            Assert.True(step < 500, cluster["b"].Status.Missing);
+            await cluster["a"].DecideAsync($"more/{step}", "value");
+            await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(20));
+        }
+    });
+
     // A node knows of a fault only if it uses the file. A disk without free space also causes a test write.
     private static bool MustMeet(string journal, string fault, Workload workload) => fault switch
     {

@@ -85,7 +85,7 @@ internal sealed class StoreChores(
             case Chore.Repair:
                 repair.OnRetry(effects);
                 break;
-            case Chore.TestWrite when report.HasFailed && store.Damage is null && !known.HasWaiting:
+            case Chore.TestWrite when report.NeedsTestWrite && store.Damage is null:
                 store.Append([], store.State);
                 report.OnWritten();
                 break;
@@ -121,7 +121,7 @@ internal sealed class StoreChores(
         }
         if (upkeep.NeedsSweep(known.MarkedRanges))
             Schedule(new Chore.Sweep(), SweepPause);
-        if (report.HasFailed)
+        if (report.NeedsTestWrite)
             Schedule(new Chore.TestWrite(), group.Node.Settings.BackoffMax);
         var hasHoles = store.Holes.Count > 0;
         if (hasHoles)

@@ -101,7 +101,9 @@ internal sealed class StoreGuard(
         context.Stop(context.Self);
         if (known.ReportIfFatal(failure))
             return;
-        var cause = StorageFault.IsDiskFull(failure) ? "The disk is full. Free some space." : failure.Message;
+        var cause = StorageFault.IsDiskFull(failure)
+            ? "The disk is full. Free some space."
+            : $"{failure.Message} Check the disk, the file's permissions, and that no other program has locked it.";
         report.OnFailed($"The file {store.Path} cannot be used. {cause}");
         context.System.EventStream.Publish(new JournalFailed(store.Path, failure));
     }

@@ -11,8 +11,7 @@ internal sealed class StoreReport(GroupContext group, StoreLearner learner, Know
     // Fewer rows are copied within a moment.
     private const ulong FarBehindRows = 1000;
 
-    /// <summary>True from a failure of the store until its next commit.</summary>
-    public bool HasFailed => Health.IsStoreFailing;
+    public bool NeedsTestWrite => Health.IsStoreFailing;
 
     private DecisionBoard Board => group.Node.Board.Decisions;
 

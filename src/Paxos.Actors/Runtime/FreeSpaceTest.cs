@@ -1,0 +1,49 @@
+using Akka.Event;
+using Paxos.Actors.Roles;
+using Paxos.Actors.Storage;
+
+namespace Paxos.Actors;
+
+/// <summary>Tries a write of the size of a large record if the disk seems to have no room for one.</summary>
+/// <remarks>
+/// A small write still succeeds in space that the node's files have reserved. The measurement alone proves nothing either, because some
+/// file systems report no free space while they take writes.
+/// </remarks>
+internal sealed class FreeSpaceTest(NodeContext node, DataDirectory directory, ILoggingAdapter log)
+{
+    private const string Name = "write-test";
+    private const int TestBytes = 1024 * 1024;
+
+    /// <summary>Call this regularly, on a thread that may wait for the disk.</summary>
+    public void Run()
+    {
+        var disk = node.Board.Disk;
+        if (disk.RoomBytes + disk.Bytes < TestBytes && FindFullFolder() is { } folder)
+            node.Board.Storage.OnWriteFailed(Name, $"The disk of {folder} is full, so this node's votes may fail. Free some space.", log);
+        else
+            node.Board.Storage.OnWritten(Name, log);
+    }
+
+    private string? FindFullFolder()
+    {
+        // The free space is measured at the store, which may be a link to another disk.
+        var folder = Path.GetDirectoryName(RealPath.Of(directory.StoreFile))!;
+        var path = Path.Combine(folder, Name);
+        try
+        {
+            using var file = PrivateFiles.Open(path, FileMode.Create);
+            file.Write(new byte[TestBytes]);
+            file.Flush();
+            FileSync.Sync(file.SafeFileHandle, path);
+            return null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return StorageFault.IsDiskFull(e) ? folder : null;
+        }
+        finally
+        {
+            CleanUp.Try(() => File.Delete(path));
+        }
+    }
+}
