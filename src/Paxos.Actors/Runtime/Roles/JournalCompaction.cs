@@ -1,11 +1,10 @@
-using Akka.Event;
 using Akka.Persistence;
 using Paxos.Actors.Wire;
 
 namespace Paxos.Actors.Roles;
 
 /// <summary>Deletes the old records of an actor that writes its whole state again from time to time.</summary>
-internal sealed class JournalCompaction(JournaledActor actor, ILoggingAdapter log)
+internal sealed class JournalCompaction(JournaledActor actor)
 {
     private const ulong RecordsOfLastEvent = 256;
 
@@ -30,10 +29,7 @@ internal sealed class JournalCompaction(JournaledActor actor, ILoggingAdapter lo
     /// <param name="answer">The journal's <see cref="DeleteMessagesSuccess"/> or <see cref="DeleteMessagesFailure"/>.</param>
     public void OnDeletionEnded(object answer)
     {
-        var failure = (answer as DeleteMessagesFailure)?.Cause;
-        actor.OnDeletionEnded(failure);
-        if (failure is not null)
-            log.Warning("Old records of {0} could not be deleted. They are deleted later. {1}", actor.PersistenceId, failure.Message);
+        actor.OnDeletionEnded((answer as DeleteMessagesFailure)?.Cause);
         isDeleting = false;
     }
 

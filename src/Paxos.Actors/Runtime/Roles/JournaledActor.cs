@@ -104,9 +104,10 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
         });
     }
 
-    /// <summary>Stops the node if two deletions of old records meet damage, because no retry cures that.</summary>
+    /// <summary>Reports a deletion of old records. Stops the node if two deletions meet damage, because no retry cures that.</summary>
     public void OnDeletionEnded(Exception? failure)
     {
+        RoleNotices.OnDeletionEnded(Node, PersistenceId, failure, Log);
         var isDamage = StorageFault.IsDamage(failure);
         if (isDamage && hasDeletionMetDamage)
         {

@@ -45,11 +45,7 @@ internal abstract class RoleActor(NodeContext node, string persistenceId) : Jour
         else
         {
             if (message is DeleteMessagesSuccess or DeleteMessagesFailure)
-            {
-                var failure = (message as DeleteMessagesFailure)?.Cause;
-                OnDeletionEnded(failure);
-                RoleNotices.OnDeletionEnded(Node, PersistenceId, failure, Log);
-            }
+                OnDeletionEnded((message as DeleteMessagesFailure)?.Cause);
             Handle(message);
         }
     }

@@ -27,9 +27,9 @@ internal static class RoleNotices
         else if (node.Board.Storage.Trouble is null)
         {
             var text = $"The journal grows, because old records of {persistenceId} cannot be deleted. Check the journal's disk, or the "
-                + $"rights of its user. {failure.Message}";
+                + $"permissions of its user. {failure.Message.ReplaceLineEndings(" ")}";
             // Only the next compaction tries again, and an idle role has none.
-            var notice = new Notice(persistenceId, text) { Level = null, ShownAfter = TimeSpan.FromSeconds(1), EndsAfter = Minute * 60 };
+            var notice = new Notice(persistenceId, text) { ShownAfter = TimeSpan.FromSeconds(1), EndsAfter = TimeSpan.FromHours(1) };
             node.Board.Reported.Notices.Raise(NoticeTopic.Upkeep, notice, log);
         }
     }

@@ -17,7 +17,7 @@ internal sealed class WriteTestActor : JournaledActor
     private readonly JournalCompaction compaction;
 
     public WriteTestActor(NodeContext node)
-        : base(node, node.WriteTestId) => compaction = new JournalCompaction(this, Log);
+        : base(node, node.WriteTestId) => compaction = new JournalCompaction(this);
 
     public override Recovery Recovery => Recovery.None;
 

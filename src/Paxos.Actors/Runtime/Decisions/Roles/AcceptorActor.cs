@@ -42,7 +42,7 @@ internal sealed class AcceptorActor : JournaledActor
         (this.group, this.known) = (group, known);
         instances = new OpenInstances(known, PromiseBlocks.Default);
         batcher = new EventBatcher(Self, Persist);
-        checkpoints = new Checkpoints(this, instances, Node.Settings, Log);
+        checkpoints = new Checkpoints(this, instances, Node.Settings);
         sweeps = new InstanceSweeps(Node, instances, Timers);
         listing = new InstanceListing(instances, known, Node.Settings);
     }

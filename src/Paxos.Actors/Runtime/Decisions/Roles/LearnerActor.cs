@@ -49,7 +49,7 @@ internal sealed class LearnerActor : JournaledActor, IHost
         guard = new StoreGuard(Node, directory, store, known, report, Context);
         intake = new StoreIntake(group, directory, learner, store, known, limit);
         chores = new StoreChores(group, store, known, limit, report, Context, Timers);
-        compaction = new JournalCompaction(this, Log);
+        compaction = new JournalCompaction(this);
     }
 
     public static Props Props(GroupContext group, DataDirectory directory, ChosenStore store, KnownValues known) =>

@@ -30,7 +30,7 @@ internal sealed class ProposerActor : JournaledActor
     {
         this.group = group;
         rounds = new Rounds(Node.Settings.RoundsABlock);
-        compaction = new JournalCompaction(this, Log);
+        compaction = new JournalCompaction(this);
     }
 
     public static Props Props(GroupContext group) => JournaledProps.Create(() => new ProposerActor(group));

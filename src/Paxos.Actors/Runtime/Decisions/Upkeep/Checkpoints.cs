@@ -1,4 +1,3 @@
-using Akka.Event;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Wire;
@@ -8,7 +7,7 @@ using Paxos.Protocol.SingleDecree;
 namespace Paxos.Actors.SingleDecree;
 
 /// <summary>Keeps the acceptor's journal short. A checkpoint writes the open instances again, and deletes the earlier records.</summary>
-internal sealed class Checkpoints(JournaledActor acceptor, OpenInstances instances, PaxosSettings settings, ILoggingAdapter log)
+internal sealed class Checkpoints(JournaledActor acceptor, OpenInstances instances, PaxosSettings settings)
 {
     // These two bound the journal, and so the time of a restart.
     private const int AfterBytes = 4 * 1024 * 1024;
@@ -17,7 +16,7 @@ internal sealed class Checkpoints(JournaledActor acceptor, OpenInstances instanc
     private long keptBytes;
     private bool isInProgress;
 
-    public JournalCompaction Compaction { get; } = new(acceptor, log);
+    public JournalCompaction Compaction { get; } = new(acceptor);
 
     /// <summary>True if the journal is long, and a checkpoint would be much smaller than the records that it replaces.</summary>
     public bool IsDue => keptBytes > 4 * instances.Bytes
