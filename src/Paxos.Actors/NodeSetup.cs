@@ -115,7 +115,7 @@ internal static class NodeSetup
             },
             Disk = new DiskReserve(settings.Node, settings.DiskReserveBytes, () => DiskSpace.Of(storeFolder), notices),
         };
-        DerivedNotices.Register(board, Tls.Of(system));
+        DerivedNotices.Register(board, system);
         var meter = new PaxosMeter(settings, board, directory.Identity.Member);
         system.RegisterOnTermination(meter.Dispose);
         system.RegisterOnTermination(new PortMeter(settings, ports).Dispose);

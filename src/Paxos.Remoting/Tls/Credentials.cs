@@ -78,7 +78,7 @@ internal sealed class Credentials
         }
     }
 
-    /// <summary>The problems that the last <see cref="Check"/> has found, and that an operator must solve.</summary>
+    /// <summary>The problems that the last <see cref="Check()"/> has found, and that an operator must solve.</summary>
     public IReadOnlyList<string> Problems => problems;
 
     /// <exception cref="CryptographicException">A file has no certificate.</exception>
@@ -115,6 +115,19 @@ internal sealed class Credentials
                 CheckExpiry(identity, now);
             var overdue = now >= expiry?.OverdueAt ? expiry?.Text : null;
             problems = [.. new[] { certificates.File?.Problem, authorities?.Problem, refusal, overdue }.OfType<string>()];
+        }
+    }
+
+    /// <summary>Like <see cref="Check()"/>, but logs a failure, because a timer has no caller to catch it.</summary>
+    public void Check(LogThrottle failures)
+    {
+        try
+        {
+            Check();
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            failures.Warn($"The TLS certificate cannot be checked: {e.Message}");
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
@@ -14,6 +15,11 @@ namespace Paxos.Remoting;
 /// </summary>
 internal sealed class ServerCertificates
 {
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
+
+    // The servers of a system share these credentials if its transport has none.
+    private static readonly ConditionalWeakTable<ActorSystem, Credentials> Separate = [];
+
     private readonly string server;
     private readonly Credentials credentials;
     private readonly LogThrottle failures;
@@ -40,8 +46,13 @@ internal sealed class ServerCertificates
         var settings = new TlsSettings(system, system.Settings.Config.GetConfig("akka.remote.dot-netty.tcp"));
         if (settings is { IsOn: false, AcceptsBoth: false })
             throw new ConfigurationException("TLS needs a certificate. Turn on akka.remote.dot-netty.tcp.enable-ssl.");
-        return new ServerCertificates(server, Tls.Of(system)?.Credentials ?? new Credentials(settings, log), log);
+        var credentials = Tls.Of(system)?.Credentials ?? Separate.GetValue(system, _ => Watch(system, new Credentials(settings, log), log));
+        return new ServerCertificates(server, credentials, log);
     }
+
+    /// <summary>Returns the <see cref="Credentials.Problems"/> of the transport and the servers of an actor system.</summary>
+    public static IReadOnlyList<string> ProblemsOf(ActorSystem system) =>
+        Tls.Of(system)?.Credentials.Problems ?? (Separate.TryGetValue(system, out var separate) ? separate.Problems : []);
 
     /// <summary>Returns the options for a new connection. If the client's certificate is refused, the reason is logged.</summary>
     public SslServerAuthenticationOptions ForConnection(EndPoint? client) =>
@@ -68,6 +79,14 @@ internal sealed class ServerCertificates
     /// <summary>Logs that a client was refused. The same line is logged once in ten minutes.</summary>
     public void Warn(EndPoint? client, string reason) =>
         failures.Warn($"{server}: {(client as IPEndPoint)?.Address} was refused. {reason}.");
+
+    private static Credentials Watch(ActorSystem system, Credentials credentials, ILoggingAdapter log)
+    {
+        var failures = new LogThrottle(LogThrottle.TenMinutes, log);
+        var timer = TimeProvider.System.CreateTimer(_ => credentials.Check(failures), state: null, TimeSpan.Zero, CheckInterval);
+        system.RegisterOnTermination(timer.Dispose);
+        return credentials;
+    }
 
     private static SslServerAuthenticationOptions Options(TlsIdentity identity, bool needsClient, Action<string> refuse) => new()
     {

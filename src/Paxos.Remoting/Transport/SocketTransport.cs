@@ -210,14 +210,7 @@ internal sealed class SocketTransport : Transport
         await Task.Yield();
         do
         {
-            try
-            {
-                credentials.Check();
-            }
-            catch (Exception e) when (e is not OutOfMemoryException)
-            {
-                failures.Warn($"The TLS certificate cannot be checked: {e.Message}");
-            }
+            credentials.Check(failures);
         }
         while (await certificateChecks.WaitForNextTickAsync().ConfigureAwait(false));
     }

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Paxos.Actors.State;
 using Paxos.Remoting;
 
@@ -6,15 +7,15 @@ namespace Paxos.Actors.Monitoring.Reports;
 /// <summary>The notices that no actor raises, because they follow from the facts of the node.</summary>
 internal static class DerivedNotices
 {
-    public static void Register(StatusBoard board, Tls? tls)
+    public static void Register(StatusBoard board, ActorSystem system)
     {
         var notices = board.Reported.Notices;
         notices.Derive(NoticeTopic.Quota, board.Quota.Notices);
         notices.Derive(NoticeTopic.Ranges, () => OfRanges(board));
         notices.Derive(NoticeTopic.Rollout, () => OfLeaders(board).Concat(OfVersions(board)));
         // The credentials log their problems themselves, because clients have them too.
-        if (tls is not null)
-            notices.Derive(NoticeTopic.Certificates, () => tls.Credentials.Problems.Select(text => new Notice(text) { Level = null }));
+        notices.Derive(
+            NoticeTopic.Certificates, () => ServerCertificates.ProblemsOf(system).Select(text => new Notice(text) { Level = null }));
     }
 
     private static IEnumerable<Notice> OfRanges(StatusBoard board) =>

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Paxos.Remoting;
@@ -188,15 +189,16 @@ public sealed class CredentialsTests : IDisposable
     [InlineData("damaged", "cannot be used for TLS")]
     [InlineData("missing", "cannot be used for TLS")]
     [InlineData("other CA", "Peers would refuse")]
+    [InlineData("old", "expires at")]
     public void A_problem_lasts_until_its_cause_is_removed(string fault, string says)
     {
         var credentials = Open("a.pem");
         var good = File.ReadAllText(PathOf("a.pem"));
-        var foreign = Leaf("a", Authority("other"));
+        var other = fault == "old" ? Leaf("a", root, untilDays: 1) : Leaf("a", Authority("other"));
         if (fault == "missing")
             File.Delete(PathOf("a.pem"));
         else
-            Write("a.pem", fault == "damaged" ? "text" : Pem(foreign) + Key(foreign));
+            Write("a.pem", fault == "damaged" ? "text" : Pem(other) + Key(other));
         credentials.Check();
         credentials.Check();
         Assert.Contains(says, Assert.Single(credentials.Problems), StringComparison.Ordinal);
@@ -204,6 +206,20 @@ public sealed class CredentialsTests : IDisposable
         Write("a.pem", good);
         credentials.Check();
         Assert.Empty(credentials.Problems);
+    }
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public async Task The_certificate_of_a_server_is_checked_although_the_transport_has_none()
+    {
+        var old = Leaf("a", root, untilDays: 1);
+        Write("a.pem", Pem(old) + Key(old));
+        using var system = ActorSystem.Create("servers", ConfigurationFactory.ParseString($$"""
+            akka.remote.dot-netty.tcp { enable-ssl = on, ssl.certificate.path = "{{PathOf("a.pem").Replace('\\', '/')}}" }
+            """));
+        ServerCertificates.Of("HTTPS", system, NoLogger.Instance);
+        await Eventually.HoldsAsync(() => ServerCertificates.ProblemsOf(system).Count > 0, () => "The certificate has no problem.");
+        Assert.Contains("expires at", Assert.Single(ServerCertificates.ProblemsOf(system)), StringComparison.Ordinal);
     }
 
     [Theory]
