@@ -1,9 +1,10 @@
 using Akka.Event;
+using Paxos.Remoting;
 
 namespace Paxos.Actors.Monitoring;
 
 /// <summary>The subject of a notice. The status lists the topics in this order.</summary>
-/// <remarks>Each topic up to <see cref="Info"/> is a label of a metric, so its name must stay. Only the log has the later topics.</remarks>
+/// <remarks>Each topic up to <see cref="Info"/> is a label of a metric, so its name must stay. Only the log has the last topic.</remarks>
 internal enum NoticeTopic
 {
     Storage,
@@ -27,7 +28,6 @@ internal enum NoticeTopic
 
     /// <summary>The metric counts a notice here when its <see cref="Notice.AlertsFor"/> is over.</summary>
     Info,
-    Heartbeats,
     Healing,
 }
 
@@ -36,6 +36,8 @@ internal enum NoticeTopic
 /// <param name="Text">Names the cause and the remedy.</param>
 internal sealed record Notice(string Key, string Text)
 {
+    private const int MaxCharactersOfMessage = 1000;
+
     /// <summary>Creates a notice whose text is its key.</summary>
     public Notice(string text)
         : this(text, text)
@@ -64,6 +66,13 @@ internal sealed record Notice(string Key, string Text)
     public TimeSpan? AlertsFor { get; init; }
 
     public Exception? Cause { get; init; }
+
+    /// <summary>Returns the notice for a message of another node. The status has it only while such messages keep arriving.</summary>
+    public static Notice OfMessage(string text) => new(UntrustedText.Printable(text, MaxCharactersOfMessage))
+    {
+        ShownAfter = TimeSpan.FromMinutes(1),
+        EndsAfter = TimeSpan.FromMinutes(1),
+    };
 
     /// <summary>The line to log at INFO when the notice is cleared, if any.</summary>
     public string? WhenCleared { get; init; }

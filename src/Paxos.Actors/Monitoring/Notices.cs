@@ -66,7 +66,7 @@ internal sealed class Notices(Func<TimeSpan>? clock = null)
         lock (gate)
         {
             var all = topics[(int)topic];
-            if (topic is NoticeTopic.DroppedMessages or NoticeTopic.Heartbeats or NoticeTopic.Healing && all.Count >= MaxOfOtherNodes)
+            if (topic is NoticeTopic.DroppedMessages or NoticeTopic.Healing && all.Count >= MaxOfOtherNodes)
                 all.Clear();
             all[notice.Key] = raised = Again(all, notice);
         }

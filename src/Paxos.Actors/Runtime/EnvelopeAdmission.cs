@@ -15,8 +15,6 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
     private const string OtherIncarnation = "the configuration names another incarnation of that node";
     private const string NotHosted = "which this node does not host";
 
-    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
-
     public Membership? Membership { get; set; }
 
     /// <summary>Null: this node takes no part in decisions.</summary>
@@ -28,10 +26,14 @@ internal sealed class EnvelopeAdmission(NodeContext node, DataDirectory director
         if (Problem(envelope) is not { } problem)
             return true;
         var warning = $"Dropping messages from node {envelope.From.Id} ({envelope.From.Incarnation}), because {problem}.";
-        // A change of the members causes a few drops, and a node need not host every group.
+        // A group that this node lacks has one member fewer, which may be intended. One notice stands for all such groups.
         var notice = problem.EndsWith(NotHosted, StringComparison.Ordinal)
-            ? new Notice(warning) { IsInStatus = false }
-            : new Notice($"{warning} If this lasts, stop that node, or correct its settings.") { ShownAfter = Minute, EndsAfter = Minute };
+            ? Notice.OfMessage($"{warning} If the group needs this node, start a release and settings that have its state machine.") with
+            {
+                Key = $"{envelope.From.Id}/groups",
+                AlertsFor = TimeSpan.FromDays(1),
+            }
+            : Notice.OfMessage($"{warning} If this lasts, check the members and the settings of both nodes.");
         node.Board.Reported.Notices.Raise(NoticeTopic.DroppedMessages, notice, log);
         return false;
     }

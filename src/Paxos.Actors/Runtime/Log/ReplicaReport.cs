@@ -14,6 +14,7 @@ internal sealed class ReplicaReport
     private ReplicatedSettings? settings;
     private ulong rulesOfNotice;
     private Exception? lastLogged;
+    private bool hasHashFailed;
     private Notice? otherSettings;
     private (bool InResults, bool InState, bool FromMajority) differs;
 
@@ -58,7 +59,7 @@ internal sealed class ReplicaReport
             OnSettings();
         if (otherSettings is { Level: null } && replica.Rules < LogRules.SettingsAreReplicated && HasCaughtUp)
             Raise(Subject.OtherSettings, otherSettings = otherSettings with { Level = LogLevel.WarningLevel });
-        if (replica.HashFailure is { } failure)
+        if (!hasHashFailed && replica.HashFailure is { } failure)
             OnHashFailed(failure);
         if (gap?.Through <= replica.AppliedSlot)
             OnSnapshotArrives();
@@ -144,6 +145,7 @@ internal sealed class ReplicaReport
 
     private void OnHashFailed(Exception failure)
     {
+        hasHashFailed = true;
         // The hash is optional, so the node is as healthy as one without it.
         var text = $"Group {Group}: StateHash has thrown an exception, so this state is not compared.";
         Raise(Subject.NoHash, new Notice(text) { Cause = failure, IsInStatus = false });

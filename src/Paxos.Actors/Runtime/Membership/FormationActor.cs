@@ -57,7 +57,7 @@ internal sealed class FormationActor : JournaledActor
             node.Settings.AutoJoin && node.Remote is not null ? AddressQuery.Of(Context.System) : null, node.Settings.SilentAfter);
         report = new FormationReport(node, formation, peers.Search, peers.Senders, ownAddress, peers.Incumbents);
         announcer = new FormationAnnouncer(node, formation, ownAddress, report, Context.Parent, Log);
-        files = new FormationFiles(node, directory, formation, JournalName, announcer.Warn);
+        files = new FormationFiles(node, directory, formation, JournalName, Log);
         facts = new HeartbeatFacts(node, directory, formation, peers.Addresses, Context.Parent);
         sender = new HeartbeatSender(node, formation, facts, peers.Addresses, peers.Senders, peers.Search);
         receiver = new HeartbeatReceiver(node, directory, formation, peers, facts, sender, files, announcer, Context.Parent, GoOn);

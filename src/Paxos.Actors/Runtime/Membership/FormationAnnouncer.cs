@@ -15,6 +15,8 @@ internal sealed class FormationAnnouncer(
     private Formed? told;
     private Membership? membership;
 
+    private Notices Notices => node.Board.Reported.Notices;
+
     private PeerBoard Peers => node.Board.Peers;
 
     private StoreWitness Witness => node.Board.Decisions.Witness;
@@ -67,11 +69,14 @@ internal sealed class FormationAnnouncer(
             return;
         told = now;
         if (formation.Difference is { } difference && !node.Settings.IsSingleNode)
-            Warn(difference);
+            Notices.Raise(NoticeTopic.Rollout, new Notice(difference) { IsInStatus = false }, log);
         endpoint.Tell(now);
     }
 
-    // Each warning is logged once, because heartbeats repeat.
-    public void Warn(string warning) =>
-        node.Board.Reported.Notices.Raise(NoticeTopic.Heartbeats, new Notice(warning) { IsInStatus = false }, log);
+    /// <summary>Warns of a heartbeat. The warning is logged once, and is in the status while such heartbeats keep arriving.</summary>
+    public void Warn(string warning, NoticeTopic topic = NoticeTopic.DroppedMessages) =>
+        Notices.Raise(topic, Notice.OfMessage(warning) with { HoldsWhile = () => !IsReported(warning) }, log);
+
+    // The report names a node of another cluster with the same text.
+    private bool IsReported(string warning) => Notices.InStatus(NoticeTopic.Peers).Contains(warning);
 }

@@ -8,7 +8,7 @@ using Paxos.Protocol.Log;
 namespace Paxos.Actors.Members;
 
 /// <summary>Keeps the small files of the data directory in step with the formation's journal.</summary>
-internal sealed class FormationFiles(NodeContext node, DataDirectory directory, Formation formation, string journal, Action<string> warn)
+internal sealed class FormationFiles(NodeContext node, DataDirectory directory, Formation formation, string journal, ILoggingAdapter log)
 {
     // The assumed settings of the last member that was heard before this node became one.
     private Value offeredSettings;
@@ -59,7 +59,7 @@ internal sealed class FormationFiles(NodeContext node, DataDirectory directory, 
         if (genesis.FirstRules >= LogRules.SettingsAreReplicated || !node.Succession.IsNone)
             return;
         directory.AssumedSettings.Adopt(offeredSettings);
-        directory.AssumedSettings.Complete(node.Board.Logs.All.Select(log => (log.Group, log.Settings)));
+        directory.AssumedSettings.Complete(node.Board.Logs.All.Select(each => (each.Group, each.Settings)));
     }
 
     // A full disk must not keep an upgraded node from starting.
@@ -72,18 +72,16 @@ internal sealed class FormationFiles(NodeContext node, DataDirectory directory, 
         try
         {
             write();
-            node.Board.Reported.Notices.Clear(NoticeTopic.Upkeep, otherwise, NoLogger.Instance);
+            node.Board.Reported.Notices.Clear(NoticeTopic.Upkeep, otherwise, log);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            warn($"{otherwise}: {e.Message}");
             // The heartbeats repeat each write for as long as the file is needed.
             var notice = new Notice(otherwise, $"{otherwise}: {e.Message} Check the disk and its permissions.")
             {
-                Level = null,
                 EndsAfter = TimeSpan.FromMinutes(1),
             };
-            node.Board.Reported.Notices.Raise(NoticeTopic.Upkeep, notice, NoLogger.Instance);
+            node.Board.Reported.Notices.Raise(NoticeTopic.Upkeep, notice, log);
         }
     }
 }

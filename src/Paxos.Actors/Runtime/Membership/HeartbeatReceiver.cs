@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Actors.Storage;
@@ -84,7 +85,7 @@ internal sealed class HeartbeatReceiver(
             facts.Publish(from, heartbeat);
             peers.Addresses.HearOf(heartbeat.Addresses);
             if (directory.AssumedSettings.WarningAbout(from.Id, heartbeat.AssumedSettings) is { } warning)
-                announcer.Warn(warning);
+                announcer.Warn(warning, NoticeTopic.Replicas);
             if (heartbeat.StoredThrough is { } position)
                 endpoint.Tell(new StoreAnnounced(new(from, position)));
         }

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
+using Akka.Persistence;
 using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Storage;
@@ -11,6 +12,9 @@ namespace Paxos.Actors.Tests;
 /// <summary>A lasting condition is in the status and in the metric, is logged once, and its notice ends with it.</summary>
 public sealed class NoticeConditionsSpec
 {
+    // Some notices begin only after a minute of failures, and end after a minute without one.
+    private static readonly TimeSpan LongerThanQuietTime = TimeSpan.FromMinutes(2);
+
     private static readonly Dictionary<string, Condition> Conditions = new()
     {
         ["little room"] = new(
@@ -31,6 +35,23 @@ public sealed class NoticeConditionsSpec
             "names no voter",
             cluster => cluster.RestartAsync("a", more: "paxos.election.preferred-leaders = [x]"),
             cluster => cluster.RestartAsync("a", more: "paxos.election.preferred-leaders = []")),
+        ["failing role"] = new("roles", "fails again and again", StopLearnerRepeatedlyAsync, _ => Task.CompletedTask, Lines: 0),
+        ["failed deletion of a log"] = FailedDeletion("log-default/acceptor-*"),
+        ["failed deletion of the decisions"] = FailedDeletion("roles/learner*"),
+        ["failed small file"] = new("upkeep", "Check the disk and its permissions", FailAddressesAsync, Heal),
+        ["stranger"] = new(
+            "dropped_messages", "is not one of the members", cluster => JoinAsync(cluster, ""), cluster => cluster.StopAsync("d")),
+        ["other cluster"] = new(
+            "dropped_messages",
+            "it is in cluster 'other'",
+            cluster => JoinAsync(cluster, "paxos.cluster = other"),
+            cluster => cluster.StopAsync("d")),
+        ["group that is not hosted"] = new(
+            "dropped_messages",
+            "If the group needs this node",
+            HostLeasesElsewhereAsync,
+            cluster => cluster.RestartAsync("a", more: "paxos.leases = on"),
+            Lines: 2),
     };
 
     public static TheoryData<string> Names => [.. Conditions.Keys];
@@ -43,7 +64,7 @@ public sealed class NoticeConditionsSpec
     [Trait("Tier", "nightly")]
     public Task A_condition_has_a_notice_while_it_lasts(string name) => VirtualTime.RunAsync(async () =>
     {
-        var (topic, words, cause, cure, settings) = Conditions[name];
+        var (topic, words, cause, cure, settings, lines) = Conditions[name];
         // The meters of all clusters in this process have the same name.
         var id = $"notices-{Guid.NewGuid():N}";
         await using var cluster = await Simulated.StartAsync($"{settings}\npaxos.cluster = {id}");
@@ -53,10 +74,10 @@ public sealed class NoticeConditionsSpec
         await cluster.NoticedAsync("a", words);
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(6));
         Assert.Equal([topic], RaisedTopics(id));
-        Assert.Equal(1, cluster.CountLines("a", words));
+        Assert.Equal(lines, cluster.CountLines("a", words));
 
         await cure(cluster);
-        await cluster.UntilAsync(() => cluster["a"].Status.Notices is [], "the notice ends");
+        await cluster.UntilAsync(() => cluster["a"].Status.Notices is [], "the notice ends", LongerThanQuietTime);
         Assert.Empty(RaisedTopics(id));
     });
 
@@ -72,6 +93,54 @@ public sealed class NoticeConditionsSpec
     {
         cluster.DiskOf("a").FailSyncs(file: DurableEndFile.Name);
         await cluster["a"].Register<int>("count").WriteAsync(1);
+    }
+
+    private static async Task FailAddressesAsync(SimulatedCluster cluster)
+    {
+        cluster.DiskOf("a").FailSyncs(file: DataDirectory.AddressesName);
+        cluster.Join("d");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
+        await cluster["b"].Members.AddAsync(new("d"));
+    }
+
+    private static async Task StopLearnerRepeatedlyAsync(SimulatedCluster cluster)
+    {
+        for (var second = 0; second < LongerThanQuietTime.TotalSeconds; second++)
+        {
+            cluster.System("a").ActorSelection("/user/paxos/log-default/learner-*").Tell(PoisonPill.Instance);
+            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+        }
+    }
+
+    private static Task JoinAsync(SimulatedCluster cluster, string settings)
+    {
+        cluster.Join("d", settings);
+        return VirtualTime.DelayAsync(LongerThanQuietTime);
+    }
+
+    private static async Task HostLeasesElsewhereAsync(SimulatedCluster cluster)
+    {
+        foreach (var node in cluster.Others("a"))
+            await cluster.RestartAsync(node, more: "paxos.leases = on");
+        await VirtualTime.DelayAsync(LongerThanQuietTime);
+    }
+
+    // The role gets the answers of a journal that refuses two deletions, and then accepts one.
+    private static Condition FailedDeletion(string role)
+    {
+        var failure = new DeleteMessagesFailure(new IOException("Permission denied."), toSequenceNr: 0);
+        return new("upkeep", "cannot be deleted", cluster => AnswerAsync(cluster, failure, failure), AcceptAsync);
+
+        Task AcceptAsync(SimulatedCluster cluster) => AnswerAsync(cluster, new DeleteMessagesSuccess(toSequenceNr: 0));
+
+        async Task AnswerAsync(SimulatedCluster cluster, params object[] answers)
+        {
+            foreach (var answer in answers)
+            {
+                cluster.System("a").ActorSelection($"/user/paxos/{role}").Tell(answer);
+                await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
+            }
+        }
     }
 
     private static Task Heal(SimulatedCluster cluster)
@@ -102,5 +171,10 @@ public sealed class NoticeConditionsSpec
     }
 
     private sealed record Condition(
-        string Topic, string Words, Func<SimulatedCluster, Task> Cause, Func<SimulatedCluster, Task> Cure, string Settings = "");
+        string Topic,
+        string Words,
+        Func<SimulatedCluster, Task> Cause,
+        Func<SimulatedCluster, Task> Cure,
+        string Settings = "",
+        int Lines = 1);
 }
