@@ -66,7 +66,7 @@ public sealed class NoticeConditionsSpec
     {
         var (topic, words, cause, cure, settings, lines) = Conditions[name];
         // The meters of all clusters in this process have the same name.
-        var id = $"notices-{Guid.NewGuid():N}";
+        const string id = "notice-conditions";
         await using var cluster = await Simulated.StartAsync($"{settings}\npaxos.cluster = {id}");
         Assert.Empty(RaisedTopics(id));
 
