@@ -123,8 +123,7 @@ internal sealed class LogRoleActor : RoleActor, IHost
             case DeleteMessagesSuccess success:
                 trimming.OnDeleted((ulong)success.ToSequenceNr);
                 return;
-            case DeleteMessagesFailure failure:
-                Log.Warning("Old records of {0} could not be deleted. They are deleted with the next trimming. {1}", PersistenceId, failure.Cause.Message);
+            case DeleteMessagesFailure:
                 trimming.OnFailed();
                 return;
             case ElectionPermit.TurnOver:

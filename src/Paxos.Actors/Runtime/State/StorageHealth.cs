@@ -71,7 +71,8 @@ internal sealed class StorageHealth(Notices notices)
         }
     }
 
-    private static Notice NoticeOf(string trouble) => new("Unwritable", trouble) { WhenCleared = "The storage of this node no longer keeps it from voting." };
+    private static Notice NoticeOf(string trouble) =>
+        new("Unwritable", trouble) { WhenCleared = "The storage of this node no longer keeps it from voting." };
 
     /// <param name="Writes">The number of failed writes in a row. It is 0 if only the recovery has failed.</param>
     private sealed record Failure(string Reason, int Writes, GroupId? Group = null);
