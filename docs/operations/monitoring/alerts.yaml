@@ -82,8 +82,13 @@ groups:
           summary: "Cluster {{ $labels.paxos_cluster }} has {{ $value }} voters fewer than wanted"
           description: "The cluster survives fewer failures. `paxos healing` says what self-healing waits for."
 
+      # Each node that has restarted may cause two more changes. Its counter was reset, or it has a second series.
       - alert: PaxosLeaderChanges
-        expr: max by (paxos_cluster, paxos_group) (increase(paxos_log_leader_changes_total[15m])) > 4
+        expr: |
+          max by (paxos_cluster, paxos_group) (increase(paxos_log_leader_changes_total[15m]))
+            > 4 + 2 * sum by (paxos_cluster, paxos_group) (
+              sum by (paxos_cluster, paxos_group, paxos_node) (resets(paxos_log_leader_changes_total[15m]) + 1) > bool 1
+            )
         labels: { severity: warning }
         annotations:
           summary: "Group {{ $labels.paxos_group }} of cluster {{ $labels.paxos_cluster }} changes its leader again and again"
@@ -215,7 +220,9 @@ groups:
           description: "'paxos status' names the file and the remedy. Act while the other nodes are healthy, and before you restart this one."
 
       - alert: PaxosSnapshotFails
-        expr: max by (job, namespace, paxos_cluster, paxos_node, paxos_group) (increase(paxos_snapshot_failures_total[1h])) > 0
+        expr: |
+          max by (job, namespace, paxos_cluster, paxos_node, paxos_group) (increase(paxos_snapshot_failures_total[1h])) > 0
+            unless on (paxos_cluster, paxos_node) max_over_time(paxos_notices{paxos_topic="snapshots"}[2m]) == 0
         labels: { severity: warning }
         annotations:
           summary: "Node {{ $labels.paxos_node }} of cluster {{ $labels.paxos_cluster }} cannot write snapshots"

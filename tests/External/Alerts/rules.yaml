@@ -143,6 +143,23 @@ tests:
           - { labels: '{alertname="PaxosSlowJournal", paxos_cluster="shop"}', value: 1 }
           - { labels: '{alertname="PaxosSlowCommands", paxos_cluster="shop"}', value: 1 }
           - { labels: '{alertname="PaxosOverload", paxos_cluster="shop"}', value: 1 }
+  - name: two rollouts, and a snapshot that has failed once
+    interval: 1m
+    input_series:
+      - series: 'paxos_node_running{paxos_cluster="shop", paxos_node="a"}'
+        values: '1x30'
+      - series: 'paxos_log_leader_changes_total{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '3x5 1 2 3 1 2 3x20'
+      - series: 'paxos_log_leader_changes_total{paxos_cluster="shop", paxos_node="b", paxos_group="default"}'
+        values: '3x5 4 1 2 3 1 2x20'
+      - series: 'paxos_snapshot_failures_total{paxos_cluster="shop", paxos_node="a", paxos_group="default"}'
+        values: '0x3 1x26'
+      - series: 'paxos_notices{paxos_cluster="shop", paxos_node="a", paxos_topic="snapshots"}'
+        values: '0x3 1 0x25'
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 13m
+        exp_samples: []
   - name: a full disk
     interval: 1m
     input_series:

@@ -69,7 +69,7 @@ internal sealed class StatusReport(PaxosSettings settings, StatusBoard board, Me
 
     private bool HasSettled() =>
         Logs.All.Count > 0
-        && board.Storage.Trouble is null
+        && board is { Storage.Trouble: null, State: not NodeState.Failed }
         && Logs.Membership.State.InForce is { Configuration: { Joining.IsEmpty: true } newest }
         && Logs.Open.All(log => log.State.HasSettled(newest.Epoch))
         && board.DecisionsHaveMoved(newest, self);
