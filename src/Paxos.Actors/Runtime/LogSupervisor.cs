@@ -49,7 +49,7 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
     protected override void PostStop()
     {
         var node = log.Group.Node;
-        foreach (var writer in children.Keys.Select(role => log.Group.PersistenceId(RoleNames.OfLog(role), "")))
+        foreach (var writer in children.Keys.Select(log.PersistenceIdOf))
         {
             if (node.Board.Storage.TroubleOf(writer) is not { } trouble)
                 continue;
@@ -66,14 +66,21 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         {
             if (children.ContainsKey(role))
                 continue;
-            var props = role == Role.Learner ? LogLearnerActor.Props(log, client, watches) : LogRoleActor.Props(log, role);
-            children.Add(role, new SupervisedRole(role.ToString().ToLowerInvariant(), props, log.Group.Node.Settings));
+            children.Add(role, new SupervisedRole(role.ToString().ToLowerInvariant(), PropsOf(role), log.Group.Node.Settings));
             if (role != Role.Learner || life.State.Fault is null)
                 Start(role);
             else
                 log.Router.Set(role, ActorRefs.Nobody);
         }
     }
+
+    private Props PropsOf(Role role) => role switch
+    {
+        Role.Acceptor => LogAcceptorActor.Props(log),
+        Role.Proposer => LogProposerActor.Props(log),
+        Role.Server => RaftServerActor.Props(log),
+        _ => LogLearnerActor.Props(log, client, watches),
+    };
 
     // The state of a failed role may be ahead of its journal, so a new actor recovers from the disk.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(exception =>

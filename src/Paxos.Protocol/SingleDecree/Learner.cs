@@ -4,6 +4,10 @@ namespace Paxos.Protocol.SingleDecree;
 /// Learns the chosen value and never forgets it ("Paxos Made Simple", section 2.3). If it missed the message, it asks all nodes. If no node
 /// knows the value, a proposer must find out with a read round.
 /// </summary>
+/// <remarks>
+/// This learner of one name runs only in the scenarios and the model checker. In a node, <c>LearnerActor</c> runs a
+/// <see cref="StoreLearner"/>, which learns the values of all names.
+/// </remarks>
 internal sealed class Learner(NodeId self, Configuration configuration, RetryDelays delays)
 {
     private Value? chosen;

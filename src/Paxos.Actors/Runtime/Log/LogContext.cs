@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
@@ -88,6 +89,17 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
     {
         SkipsUndecodableThrough = Settings.SkipsUndecodableThrough.GetValueOrDefault(log.Group),
     };
+
+    public string PersistenceIdOf(Role role) => Group.PersistenceId(RoleNames.OfLog(role), "");
+
+    /// <summary>Sends a message of a journaled role to a node, which may be this one.</summary>
+    public void Send(NodeId to, Message message, IActorRef supervisor, string? traceParent = null)
+    {
+        if (to == Group.Node.Self.Id)
+            Router.Deliver(this, new Delivery(to, "", message) { TraceParent = traceParent }, supervisor);
+        else
+            Group.Send(to, "", message, traceParent);
+    }
 
     /// <summary>Describes a ballot in the words of the protocol, for log lines.</summary>
     public string Describe(Ballot ballot) => IsRaft(Group) ? $"term {ballot.Round}" : $"ballot {ballot}";

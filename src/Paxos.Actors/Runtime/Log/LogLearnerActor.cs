@@ -11,7 +11,18 @@ using Paxos.Remoting;
 
 namespace Paxos.Actors.Log;
 
-/// <summary>Runs the learner and the state machine of a log. They recover from the newest snapshot and the log.</summary>
+/// <summary>
+/// The learner of one log, with Multi-Paxos and with Raft. It runs a <see cref="Protocol.Log.Learner"/>, which applies the chosen entries
+/// to the state machine, and gives the callers on this node their results.
+/// </summary>
+/// <remarks>
+/// <para>
+/// Takes: the chosen <see cref="Entries"/> from the role that stores the log on this node, and queries. It fetches missed entries, or a
+/// snapshot, from other nodes.
+/// </para>
+/// <para>Writes: snapshots, to files. It has no journal, and recovers from its newest snapshot and the stored log.</para>
+/// <para>Invariant: all replicas pass through the same states, because each applies only chosen entries, once and in slot order.</para>
+/// </remarks>
 internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
 {
     // If more slots are applied at once, the learner is catching up, and the times say nothing about latency.

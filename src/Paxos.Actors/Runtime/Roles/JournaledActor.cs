@@ -69,7 +69,8 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
 
     protected bool IsWriting => writing > 0;
 
-    protected ulong FirstRecord => (ulong)records.First;
+    /// <summary>The first record that the actor has read, or 0.</summary>
+    public ulong FirstRecord => (ulong)records.First;
 
     /// <summary>Records before this number may be missing.</summary>
     public ulong KeptFrom => records.KeptFrom;
@@ -79,7 +80,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
 
     private Action<Event> OnWritten => field ??= Written;
 
-    protected void Write(Event @event) => Write(@event, OnWritten);
+    public void Write(Event @event) => Write(@event, OnWritten);
 
     /// <summary>Persists the event with Akka.Persistence. The actor handles further messages during the write.</summary>
     /// <param name="onDurable">Runs in the actor when the journal has confirmed the event, in the order of the writes.</param>

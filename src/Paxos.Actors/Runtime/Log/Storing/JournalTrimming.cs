@@ -1,13 +1,12 @@
+using Akka.Persistence;
+using Paxos.Actors.Roles;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Log;
 
 /// <summary>Finds the journal records that a role no longer needs, and deletes them in parts.</summary>
-/// <param name="delete">
-/// Deletes the records up to a number. The caller then reports the outcome to <see cref="OnDeleted"/> or <see cref="OnFailed"/>.
-/// </param>
-internal sealed class JournalTrimming(ILogProtocol protocol, Action<long> delete)
+internal sealed class JournalTrimming(ILogProtocol protocol, JournaledActor actor)
 {
     // A deletion blocks writes to the journal.
     private const ulong MaxDeleted = 10_000;
@@ -19,11 +18,11 @@ internal sealed class JournalTrimming(ILogProtocol protocol, Action<long> delete
 
     public void Add(ulong number, Event @event) => records.Add(number, @event);
 
-    /// <param name="first">The first record in the journal, or 0.</param>
-    public void Start(ulong keptFrom, ulong first)
+    /// <summary>Call this when the actor has read its records.</summary>
+    public void Start()
     {
-        deletedThrough = first > 0 ? first - 1 : 0;
-        Keep(keptFrom);
+        deletedThrough = actor.FirstRecord > 0 ? actor.FirstRecord - 1 : 0;
+        Keep(actor.KeptFrom);
     }
 
     /// <summary>If this is not null, it must be written to the journal before records are deleted.</summary>
@@ -35,20 +34,22 @@ internal sealed class JournalTrimming(ILogProtocol protocol, Action<long> delete
         Delete();
     }
 
-    public void OnDeleted(ulong through)
+    /// <summary>After a failure, the next trimming deletes these records too.</summary>
+    /// <param name="answer">The journal's <see cref="DeleteMessagesSuccess"/> or <see cref="DeleteMessagesFailure"/>.</param>
+    public void OnDeletionEnded(object answer)
     {
-        deletedThrough = through;
         isDeleting = false;
+        if (answer is not DeleteMessagesSuccess success)
+            return;
+        deletedThrough = (ulong)success.ToSequenceNr;
         Delete();
     }
-
-    public void OnFailed() => isDeleting = false;
 
     private void Delete()
     {
         if (isDeleting || deletedThrough + 1 >= keptFrom)
             return;
         isDeleting = true;
-        delete((long)Math.Min(keptFrom - 1, deletedThrough + MaxDeleted));
+        actor.DeleteMessages((long)Math.Min(keptFrom - 1, deletedThrough + MaxDeleted));
     }
 }
