@@ -13,9 +13,10 @@ internal static class AppMessages
             ? content
             : null;
 
-    /// <summary>Returns true if the message or an envelope has this type. <see cref="object"/> stands for all of the app's.</summary>
-    public static bool Contains<T>(object message) =>
-        typeof(T) == typeof(object) ? In(message) is not null : ActorMessage.LayersOf(message).Any(layer => layer is T);
+    /// <summary>Returns true if the message or an envelope is a matching T. <see cref="object"/> stands for all of the app's.</summary>
+    public static bool Contains<T>(object message, Func<T, bool> matches) => typeof(T) == typeof(object)
+        ? In(message) is T content && matches(content)
+        : ActorMessage.LayersOf(message).OfType<T>().Any(matches);
 
     // The envelope of Akka.Delivery is generic, and does not show its content.
     private static bool IsOfApp(Type type) => !LibraryCode.Contains(type.Assembly) || Array.Exists(type.GenericTypeArguments, IsOfApp);

@@ -102,7 +102,8 @@ public sealed class Fault
         }
     }
 
-    internal static Fault Of<TMessage>(TimeProvider time, FaultKind kind, string? from, string? to, int times, string? group, TimeSpan by = default)
+    internal static Fault Of<TMessage>(
+        TimeProvider time, FaultKind kind, string? from, string? to, int times, string? group, TimeSpan by, Func<TMessage, bool>? condition)
     {
         var isOfPaxos = typeof(TMessage).IsAssignableTo(typeof(Message));
         // Decisions and the log have messages of the same name. The end of the namespace distinguishes them.
@@ -112,20 +113,24 @@ public sealed class Fault
         GroupId? of = group is null ? null : new GroupId(group);
         return new Fault(
             kind,
-            envelope => isOfPaxos && envelope.Message is TMessage
+            envelope => isOfPaxos && envelope.Message is TMessage message
                 && (sender is null || envelope.From.Id == sender)
                 && (receiver is null || envelope.To.Id == receiver)
-                && (of is null || envelope.Group == of),
+                && (of is null || envelope.Group == of)
+                && (condition is null || condition(message)),
             times,
             $"{kind} {(times == int.MaxValue ? "every" : $"{times}")} {name}"
+                + (condition is null ? "" : " that meets the condition")
                 + (by == default ? "" : $" by {by.TotalMilliseconds} ms")
                 + $" from {from ?? "any node"} to {to ?? "any node"}{(group is null ? "" : $" in group {group}")}",
             time)
         {
             By = by,
             MatchesOfApp = sent => !isOfPaxos && (from ?? sent.From) == sent.From && (to ?? sent.To) == sent.To
-                && AppMessages.Contains<TMessage>(sent.Message),
-            DelayedLink = kind == FaultKind.Delay && typeof(TMessage) == typeof(Message) && group is null ? (from, to) : null,
+                && AppMessages.Contains(sent.Message, condition ?? (_ => true)),
+            DelayedLink = kind == FaultKind.Delay && typeof(TMessage) == typeof(Message) && group is null && condition is null
+                ? (from, to)
+                : null,
         };
     }
 }

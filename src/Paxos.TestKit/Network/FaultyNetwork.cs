@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Paxos.Actors;
 using Paxos.Actors.Transport;
@@ -51,6 +52,9 @@ public sealed class FaultyNetwork
 
     private readonly HashSet<string> apps = [];
 
+    // Null until a fault has a condition.
+    private SentAccepts? accepts;
+
     // Null: any node may join.
     private readonly HashSet<string>? names;
 
@@ -75,13 +79,38 @@ public sealed class FaultyNetwork
     public Fault Lose<TMessage>(string? from = null, string? to = null, int times = int.MaxValue, string? group = null) =>
         Add<TMessage>(FaultKind.Lose, from, to, times, group);
 
+    // The low priority keeps a call such as Lose<T>(null, "b") unambiguous.
+    /// <summary>Loses the next <paramref name="times"/> messages of this type that meet a condition.</summary>
+    /// <param name="matches">
+    /// The condition, such as <c>accept => accept.IsFor("blue")</c> or <c>accept => accept.Slot == 7</c>. It runs in the sender, so it
+    /// must not block or throw.
+    /// </param>
+    [OverloadResolutionPriority(-1)]
+    public Fault Lose<TMessage>(
+        Func<TMessage, bool> matches, string? from = null, string? to = null, int times = int.MaxValue, string? group = null) =>
+        Add(FaultKind.Lose, from, to, times, group, matches: Required(matches));
+
     /// <summary>Delivers the next <paramref name="times"/> messages of this type twice.</summary>
     public Fault Duplicate<TMessage>(string? from = null, string? to = null, int times = int.MaxValue, string? group = null) =>
         Add<TMessage>(FaultKind.Duplicate, from, to, times, group);
 
+    /// <summary>Delivers the next <paramref name="times"/> messages of this type that meet a condition twice.</summary>
+    /// <inheritdoc cref="Lose{TMessage}(Func{TMessage, bool}, string, string, int, string)" path="/param"/>
+    [OverloadResolutionPriority(-1)]
+    public Fault Duplicate<TMessage>(
+        Func<TMessage, bool> matches, string? from = null, string? to = null, int times = int.MaxValue, string? group = null) =>
+        Add(FaultKind.Duplicate, from, to, times, group, matches: Required(matches));
+
     /// <summary>Holds the next <paramref name="times"/> messages of this type back until <see cref="Release"/>.</summary>
     public Fault Hold<TMessage>(string? from = null, string? to = null, int times = int.MaxValue, string? group = null) =>
         Add<TMessage>(FaultKind.Hold, from, to, times, group);
+
+    /// <summary>Holds back the next <paramref name="times"/> messages of this type that meet a condition.</summary>
+    /// <inheritdoc cref="Lose{TMessage}(Func{TMessage, bool}, string, string, int, string)" path="/param"/>
+    [OverloadResolutionPriority(-1)]
+    public Fault Hold<TMessage>(
+        Func<TMessage, bool> matches, string? from = null, string? to = null, int times = int.MaxValue, string? group = null) =>
+        Add(FaultKind.Hold, from, to, times, group, matches: Required(matches));
 
     /// <summary>Delays the next <paramref name="times"/> messages of this type. Less delayed messages may overtake them.</summary>
     /// <remarks>
@@ -96,9 +125,25 @@ public sealed class FaultyNetwork
         return Add<TMessage>(FaultKind.Delay, from, to, times, group, by);
     }
 
+    /// <summary>Delays the next <paramref name="times"/> messages of this type that meet a condition.</summary>
+    /// <inheritdoc cref="Lose{TMessage}(Func{TMessage, bool}, string, string, int, string)" path="/param"/>
+    [OverloadResolutionPriority(-1)]
+    public Fault Delay<TMessage>(
+        TimeSpan by, Func<TMessage, bool> matches, string? from = null, string? to = null, int times = int.MaxValue, string? group = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(by, TimeSpan.Zero);
+        return Add(FaultKind.Delay, from, to, times, group, by, Required(matches));
+    }
+
     /// <summary>Counts the messages of this type. They arrive unchanged.</summary>
     public Fault Watch<TMessage>(string? from = null, string? to = null, string? group = null) =>
         Add<TMessage>(FaultKind.Watch, from, to, int.MaxValue, group);
+
+    /// <summary>Counts the messages of this type that meet a condition. They arrive unchanged.</summary>
+    /// <inheritdoc cref="Lose{TMessage}(Func{TMessage, bool}, string, string, int, string)" path="/param"/>
+    [OverloadResolutionPriority(-1)]
+    public Fault Watch<TMessage>(Func<TMessage, bool> matches, string? from = null, string? to = null, string? group = null) =>
+        Add(FaultKind.Watch, from, to, int.MaxValue, group, matches: Required(matches));
 
     /// <summary>Loses all messages that match.</summary>
     public Fault Lose(Func<NodeEnvelope, bool> matches) => Add(new Fault(FaultKind.Lose, matches, int.MaxValue, "Lose what matches", time));
@@ -236,7 +281,11 @@ public sealed class FaultyNetwork
         ? new NodeId(node)
         : throw new ArgumentException($"There is no node '{node}': the nodes are {string.Join(", ", names.Order(StringComparer.Ordinal))}.", nameof(node));
 
-    private Fault Add<TMessage>(FaultKind kind, string? from, string? to, int times, string? group, TimeSpan by = default)
+    private static Func<TMessage, bool> Required<TMessage>(Func<TMessage, bool> matches) =>
+        matches ?? throw new ArgumentNullException(nameof(matches));
+
+    private Fault Add<TMessage>(
+        FaultKind kind, string? from, string? to, int times, string? group, TimeSpan by = default, Func<TMessage, bool>? matches = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(times, 1);
         if (!typeof(TMessage).IsAssignableTo(typeof(Message)))
@@ -250,8 +299,10 @@ public sealed class FaultyNetwork
         {
             foreach (var node in (string?[])[from, to])
                 _ = node is null ? default : Id(node);
+            if (matches is not null)
+                accepts ??= new SentAccepts();
         }
-        return Add(Fault.Of<TMessage>(time, kind, from, to, times, group, by));
+        return Add(Fault.Of(time, kind, from, to, times, group, by, matches));
     }
 
     private Fault Add(Fault fault)
@@ -273,6 +324,7 @@ public sealed class FaultyNetwork
             if (link is { IsDead: true } || (sent is NodeEnvelope envelope && cuts.Stop(envelope.From.Id, envelope.To.Id)))
                 return false;
 
+            accepts?.Note(sent);
             foreach (var fault in faults)
             {
                 if (!fault.Meets(sent))
