@@ -25,6 +25,13 @@ public sealed class DocumentTests
     }
 
     [Fact]
+    public void The_page_on_specs_shows_a_spec_of_the_story_of_the_log()
+    {
+        var members = Page.Split("class AdoptionSpec\n{\n")[1].Split("}\n```")[0].Split("\n\n    //");
+        Assert.All(members, member => Assert.Contains(member, Code("../MultiPaxosStorySpec.cs"), StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void The_page_on_actors_shows_the_partitions_app_as_it_stands() => Assert.Contains(
         $"```csharp\n{Code("../Classic/Partitions.cs")}```",
         File.ReadAllText(Path.Combine(Repository.Root, "docs", "guide", "actors.md")),
