@@ -21,7 +21,7 @@ FRAMES = [
     ("acceptor", r"AcceptorActor|MultiPaxos\.Acceptor"),
     ("proposer", r"ProposerActor|MultiPaxos\.Proposer"),
     ("Raft's server", r"RaftServerActor|Protocol\.Raft"),
-    ("the actors of the log's roles", r"StoringDuties|LeadingDuties"),
+    ("the duties of the log's roles", r"StoringDuties|LeadingDuties"),
     ("the node's client of its log", r"LogClientActor|Protocol\.Log\.LogClient::"),
     ("calls of apps", r"Actors\.Clients"),
     ("encoding", r"Actors\.Wire|Google\.Protobuf"),

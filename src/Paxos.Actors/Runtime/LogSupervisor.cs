@@ -79,7 +79,8 @@ internal sealed class LogSupervisor : UntypedActor, IWithTimers, IHost
         Role.Acceptor => LogAcceptorActor.Props(log),
         Role.Proposer => LogProposerActor.Props(log),
         Role.Server => RaftServerActor.Props(log),
-        _ => LogLearnerActor.Props(log, client, watches),
+        Role.Learner => LogLearnerActor.Props(log, client, watches),
+        _ => throw new ArgumentOutOfRangeException(nameof(role), role, "No actor runs this role."),
     };
 
     // The state of a failed role may be ahead of its journal, so a new actor recovers from the disk.

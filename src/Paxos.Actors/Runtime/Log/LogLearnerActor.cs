@@ -13,11 +13,11 @@ namespace Paxos.Actors.Log;
 
 /// <summary>
 /// The learner of one log, with Multi-Paxos and with Raft. It runs a <see cref="Protocol.Log.Learner"/>, which applies the chosen entries
-/// to the state machine, and gives the callers on this node their results.
+/// to the state machine, and then gives the callers on this node their results, without waiting for the disk.
 /// </summary>
 /// <remarks>
 /// <para>
-/// Takes: the chosen <see cref="Entries"/> from the role that stores the log on this node, and queries. It fetches missed entries, or a
+/// Takes: the chosen <see cref="Entries"/> from this node's acceptor or Raft server, and queries. It fetches missed entries, or a
 /// snapshot, from other nodes.
 /// </para>
 /// <para>Writes: snapshots, to files. It has no journal, and recovers from its newest snapshot and the stored log.</para>

@@ -14,11 +14,13 @@ namespace Paxos.Actors.Log;
 /// <para>
 /// Takes: <see cref="Prepare"/>, which it answers with a <see cref="Promise"/> that lists its votes, and <see cref="Accept"/>, which it
 /// answers with <see cref="Accepted"/>. A lower ballot gets a <see cref="Nack"/>. The leader's next Accept, or a <see cref="Chosen"/>, says
-/// which slots are chosen, and the acceptor passes their entries to the <see cref="LogLearnerActor"/> of its node.
+/// which slots are chosen, and the acceptor passes their entries to the <see cref="LogLearnerActor"/> of its node. It also
+/// confirms the leader for reads, and sends entries to nodes that lag.
 /// </para>
 /// <para>
 /// Writes: <see cref="Promised"/> for a higher ballot, and <see cref="EntryAccepted"/> for each vote. It also writes
-/// <see cref="EntryLearned"/> for a chosen entry that it has missed, and <see cref="LogTrimmed"/> when a snapshot covers old slots.
+/// <see cref="EntryLearned"/> for a chosen entry that it has missed or that changes the members, and <see cref="LogTrimmed"/> when a
+/// snapshot covers old slots.
 /// </para>
 /// <para>Invariant: the acceptor never forgets, because a Promise or an Accepted leaves only when all earlier events are durable.</para>
 /// </remarks>
@@ -32,7 +34,7 @@ internal sealed class LogAcceptorActor : RoleActor, IHost
         : base(log.Group.Node, log.PersistenceIdOf(Role.Acceptor))
     {
         this.log = log;
-        acceptor = new Acceptor(Node.Self.Id, log.Options);
+        acceptor = (Acceptor)log.Create(Role.Acceptor);
         storing = new StoringDuties(log, acceptor, this, Log);
     }
 
@@ -77,7 +79,7 @@ internal sealed class LogAcceptorActor : RoleActor, IHost
         storing.Stop();
     }
 
-    // Phases 1b and 2b. CarryOut begins the writes at once, and holds the replies behind them until they are durable.
+    // Phases 1b and 2b. CarryOut begins the writes at once, and holds each Promise and Accepted until they are durable.
     private void OnRequest(Delivery request)
     {
         storing.BeforeStep(request);

@@ -14,15 +14,17 @@ namespace Paxos.Actors.Log;
 /// </summary>
 /// <remarks>
 /// <para>
-/// The majority is counted in two places. <see cref="Preparation.IsComplete"/> counts the promises of phase 1.
-/// <see cref="ProposedSlots.TakeChosen"/> counts the votes of phase 2, for each slot.
+/// The majority is counted in two places. <see cref="Preparation"/> counts the promises of phase 1, and <see cref="ProposedSlots"/> counts
+/// the votes of phase 2 for each slot. They compare the count with the <see cref="QuorumRule"/>, which is a majority by default.
 /// </para>
 /// <para>
 /// Takes: the clients' commands in a <see cref="Submit"/>, the acceptors' <see cref="Promise"/>, <see cref="Accepted"/> and
-/// <see cref="Nack"/>, and the failure detector's view, which says when to campaign. It answers no write, because the caller gets the
-/// result from the <see cref="LogLearnerActor"/> of its own node.
+/// <see cref="Nack"/>, and the failure detector's view, which says when to campaign. It also confirms reads, and proposes changes of the
+/// members. It answers a write only to refuse it, because the caller gets the result from the <see cref="LogLearnerActor"/> of its node.
 /// </para>
-/// <para>Writes: <see cref="RoundsReserved"/>, once for each ballot. A crash loses the leadership and the waiting commands.</para>
+/// <para>
+/// Writes: <see cref="RoundsReserved"/> with the round of each ballot that it begins. A crash loses only the leadership and its queue.
+/// </para>
 /// <para>Invariant: no ballot is used twice, because a Prepare leaves only when the reservation of its round is durable.</para>
 /// </remarks>
 internal sealed class LogProposerActor : RoleActor, IHost
@@ -35,7 +37,7 @@ internal sealed class LogProposerActor : RoleActor, IHost
     public LogProposerActor(LogContext log)
         : base(log.Group.Node, log.PersistenceIdOf(Role.Proposer))
     {
-        proposer = new Proposer(Node.Self.Id, log.First, new Rounds(1), log.Options);
+        proposer = (Proposer)log.Create(Role.Proposer);
         leading = new LeadingDuties(log, proposer, Effects, Context, Timers, Log);
         trimming = new JournalTrimming(log.Protocol, this);
     }
@@ -62,13 +64,13 @@ internal sealed class LogProposerActor : RoleActor, IHost
             case RenewRecords when proposer.Checkpoint() is { } reservation:
                 isRenewing = true;
                 Effects.Persist(reservation);
-                CarryOut(this);
+                Step(message);
                 break;
             case DeleteMessagesSuccess or DeleteMessagesFailure:
                 trimming.OnDeletionEnded(message);
                 break;
             default:
-                if (leading.InputOf(message) is { } input)
+                if (leading.Pass(message) is { } input)
                     Step(input);
                 break;
         }
@@ -94,7 +96,7 @@ internal sealed class LogProposerActor : RoleActor, IHost
         leading.Stop();
     }
 
-    // Phases 1a and 2a. CarryOut begins the write of a reservation at once, and holds the Prepare behind it until it is durable.
+    // CarryOut begins the write of a reservation at once, and holds the Prepare behind it until it is durable.
     private void Step(object input)
     {
         leading.BeforeStep(input);
@@ -117,7 +119,8 @@ internal sealed class LogProposerActor : RoleActor, IHost
 
     private void PassWaitingCommands()
     {
-        foreach (var commands in leading.TakeWaiting())
+        leading.FollowGate();
+        while (leading.TakeWaiting() is { } commands)
             Step(commands);
         CarryOut(this);
     }

@@ -19,7 +19,7 @@ namespace Paxos.Actors.Log;
 /// </para>
 /// <para>
 /// Writes: <see cref="TermBegan"/> for each term and vote, <see cref="EntryWritten"/> for each entry, and <see cref="RaftTrimmed"/> when a
-/// snapshot covers old entries.
+/// snapshot covers old entries or a configuration is committed.
 /// </para>
 /// <para>
 /// Invariant: the server never forgets, because a <see cref="Voted"/> or an <see cref="Appended"/> that grants a request leaves only when
@@ -35,7 +35,7 @@ internal sealed class RaftServerActor : RoleActor, IHost
     public RaftServerActor(LogContext log)
         : base(log.Group.Node, log.PersistenceIdOf(Role.Server))
     {
-        server = new Server(Node.Self.Id, log.First, log.Options);
+        server = (Server)log.Create(Role.Server);
         storing = new StoringDuties(log, server, this, Log);
         leading = new LeadingDuties(log, server, Effects, Context, Timers, Log);
     }
@@ -67,13 +67,13 @@ internal sealed class RaftServerActor : RoleActor, IHost
                 break;
             case RenewRecords when server.Checkpoint() is { } checkpoint:
                 Effects.Persist(checkpoint);
-                CarryOut(this);
+                Step(message);
                 break;
             case DeleteMessagesSuccess or DeleteMessagesFailure:
                 storing.OnDeletionEnded(message);
                 break;
             default:
-                if (leading.InputOf(message) is { } input)
+                if (leading.Pass(message) is { } input)
                     Step(input);
                 break;
         }
@@ -92,7 +92,7 @@ internal sealed class RaftServerActor : RoleActor, IHost
         leading.Stop();
     }
 
-    // CarryOut begins the writes at once, and holds the replies behind them until they are durable.
+    // CarryOut begins the writes at once, and holds each granted vote and each successful Appended until they are durable.
     private void Step(object input)
     {
         leading.BeforeStep(input);
@@ -117,7 +117,8 @@ internal sealed class RaftServerActor : RoleActor, IHost
 
     private void PassWaitingCommands()
     {
-        foreach (var commands in leading.TakeWaiting())
+        leading.FollowGate();
+        while (leading.TakeWaiting() is { } commands)
             Step(commands);
         CarryOut(this);
     }

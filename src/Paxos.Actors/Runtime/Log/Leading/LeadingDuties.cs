@@ -7,10 +7,13 @@ using Paxos.Protocol.Log;
 namespace Paxos.Actors.Log;
 
 /// <summary>
-/// The duties beside the protocol of an actor that may lead a log. It limits the elections of a node, lets commands wait while the log is
+/// What an actor that may lead a log does besides the protocol. It limits the elections of a node, lets commands wait while the log is
 /// full, runs the role's timers, and reports the progress. Only that actor's thread uses it.
 /// </summary>
-/// <remarks>For each step, call <see cref="BeforeStep"/>, the role, <see cref="AfterStep"/>, and then <see cref="AfterEffects"/>.</remarks>
+/// <remarks>
+/// For each step, call <see cref="BeforeStep"/>, the role and <see cref="AfterStep"/>. Then carry out the effects, and call
+/// <see cref="AfterEffects"/>.
+/// </remarks>
 internal sealed class LeadingDuties(
     LogContext log, ILeadingRole role, Effects effects, IActorContext context, ITimerScheduler timers, ILoggingAdapter logger)
 {
@@ -29,16 +32,11 @@ internal sealed class LeadingDuties(
     /// <summary>Returns false if the commands of this <see cref="Submit"/> must wait, or are refused.</summary>
     public bool Admits(Delivery commands) => (!IsLeader && gate.IsEmpty) || gate.Admits(commands, (Submit)commands.Message, effects);
 
-    /// <summary>Returns the waiting commands that may go on. Take each step before you ask for the next one.</summary>
-    public IEnumerable<Delivery> TakeWaiting()
-    {
-        FollowGate();
-        while (gate.Next(IsLeader, effects) is { } next)
-            yield return next;
-    }
+    /// <summary>Returns the oldest waiting commands if they may go on, or null.</summary>
+    public Delivery? TakeWaiting() => gate.Next(IsLeader, effects);
 
-    /// <summary>Returns what the role gets for a message of its actor, or null. An election must wait for its permit.</summary>
-    public object? InputOf(object message)
+    /// <summary>Returns what the role gets for a message of its actor, or null. It takes and ends the permit of an election.</summary>
+    public object? Pass(object message)
     {
         switch (message)
         {
@@ -64,7 +62,7 @@ internal sealed class LeadingDuties(
         }
     }
 
-    /// <summary>Returns true for a vote of a node, or of an incarnation, that is not in the role's configuration.</summary>
+    /// <summary>Returns true for a vote of another node, or another incarnation, that is not in the role's configuration.</summary>
     public bool IsVoteOfStranger(Delivery delivery) =>
         delivery.From != node.Self.Id
         && log.Protocol.IsVote(delivery.Message)
@@ -132,7 +130,8 @@ internal sealed class LeadingDuties(
         permit.End();
     }
 
-    private void FollowGate()
+    /// <summary>Stops the log's time while the log is full, and asks for an <see cref="OpenGate"/> while commands wait.</summary>
+    public void FollowGate()
     {
         if (holdsTime != (log.Memory.IsFull && IsLeader))
             role.HoldTime(holdsTime = !holdsTime, node.Now, effects);
@@ -152,7 +151,7 @@ internal sealed class LeadingDuties(
         logger.Debug("Group {0}: this node is {1}, {2}.", log.Group.Group, stage, log.Describe(role.Ballot));
     }
 
-    /// <summary>The actor must call <see cref="TakeWaiting"/>.</summary>
+    /// <summary>Tells the actor to pass the waiting commands to its role.</summary>
     public sealed record OpenGate : INoSerializationVerificationNeeded
     {
         public static readonly OpenGate Instance = new();

@@ -34,7 +34,7 @@ internal sealed class JournalTrimming(ILogProtocol protocol, JournaledActor acto
         Delete();
     }
 
-    /// <summary>After a failure, the next trimming deletes these records too.</summary>
+    /// <summary>Goes on with the next part. After a failure, the next trimming deletes these records too.</summary>
     /// <param name="answer">The journal's <see cref="DeleteMessagesSuccess"/> or <see cref="DeleteMessagesFailure"/>.</param>
     public void OnDeletionEnded(object answer)
     {

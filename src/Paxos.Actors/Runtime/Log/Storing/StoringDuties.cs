@@ -11,7 +11,7 @@ using Paxos.Protocol.Log;
 namespace Paxos.Actors.Log;
 
 /// <summary>
-/// The duties beside the protocol of an actor that stores a log. It counts the memory of the entries, deletes trimmed records, traces the
+/// What an actor that stores a log does besides the protocol. It counts the memory of the entries, deletes trimmed records, traces the
 /// writes, and begins the log after a backup.
 /// </summary>
 internal sealed class StoringDuties(LogContext log, IJournaledRole role, JournaledActor actor, ILoggingAdapter logger)
@@ -41,6 +41,7 @@ internal sealed class StoringDuties(LogContext log, IJournaledRole role, Journal
     /// <summary>Call this for each message that leaves the mailbox, even if the role does not get it.</summary>
     public void OnArrived(Delivery delivery) => intake.OnDelivered(delivery);
 
+    /// <summary>Begins a span if the message is a traced proposal.</summary>
     public void BeforeStep(Delivery delivery)
     {
         if (delivery.TraceParent is { } traceParent && log.Protocol.ProposalIn(delivery.Message) is var (slot, _))
