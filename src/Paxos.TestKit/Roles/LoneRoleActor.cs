@@ -24,8 +24,10 @@ internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirect
     private KnownValues known = null!;
     private IActorRef child = ActorRefs.Nobody;
 
-    // Waits for the end of a restart.
-    private IActorRef? restarter;
+    // Waits for the end of a stop or a restart.
+    private IActorRef? waiter;
+    private bool staysDown;
+    private bool isStopping;
 
     public IStash Stash { get; set; } = null!;
 
@@ -33,19 +35,27 @@ internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirect
     {
         switch (message)
         {
-            // The role has recovered. That can take seconds, which no expectation of the spec should include.
-            case Relayed { Told: RowsMarked } or TakeInstances or RetryNow when restarter is not null && Sender.Equals(child):
-                OnStarted();
+            case TakeInstances when isStopping && Sender.Equals(child):
+                Context.Stop(child);
                 break;
-            case InstanceMessage or Decision.Request or RetryNow or Restart when restarter is not null:
+            // The role has recovered. That can take seconds, which no expectation of the spec should include.
+            case Relayed { Told: RowsMarked } or TakeInstances or RetryNow when waiter is not null && !isStopping && Sender.Equals(child):
+                AnswerWaiter();
+                break;
+            case InstanceMessage or Decision.Request or RetryNow or Halt when waiter is not null:
                 Stash.Stash();
                 break;
-            case Restart:
-                restarter = Sender;
-                StopAndStart();
+            case Halt halt:
+                (waiter, staysDown) = (Sender, !halt.Restarts);
+                StopRole();
                 break;
-            case Terminated when restarter is not null:
-                Start();
+            case Terminated:
+                OnStopped();
+                break;
+            case RetryNow or Decision.Request when child.IsNobody():
+                Sender.Tell(new Status.Failure(new InvalidOperationException("The role is stopped. Call RestartAsync first.")));
+                break;
+            case InstanceMessage when child.IsNobody():
                 break;
             case RetryNow:
                 child.Forward(message);
@@ -82,14 +92,29 @@ internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirect
             group.Send(from, RoleHarness.Name, new Chosen(value));
     }
 
-    private void StopAndStart()
+    // The role first handles the messages that it has got. Otherwise, chance would decide what its disk knows.
+    private void StopRole()
     {
-        (var running, child) = (child, ActorRefs.Nobody);
-        if (running.IsNobody())
-            Start();
+        isStopping = true;
+        if (child.IsNobody())
+            OnStopped();
         else
-            Context.Stop(running);
+            child.Tell(role == NodeRoles.Acceptor ? NewEcho() : PoisonPill.Instance);
     }
+
+    private void OnStopped()
+    {
+        (child, isStopping) = (ActorRefs.Nobody, false);
+        if (waiter is null)
+            return;
+        if (staysDown)
+            AnswerWaiter();
+        else
+            Start();
+    }
+
+    // An acceptor returns this message when all its earlier writes are durable.
+    private static TakeInstances NewEcho() => new(Role.Acceptor, []);
 
     private void Start()
     {
@@ -97,13 +122,13 @@ internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirect
         child = Spawn();
         // The role returns this message when it has recovered. The learner reports its first mark instead.
         if (role != NodeRoles.Learner)
-            child.Tell(role == NodeRoles.Proposer ? new RetryNow() : new TakeInstances(Role.Acceptor, []));
+            child.Tell(role == NodeRoles.Proposer ? new RetryNow() : NewEcho());
     }
 
-    private void OnStarted()
+    private void AnswerWaiter()
     {
-        restarter.Tell(Status.Success.Instance);
-        restarter = null;
+        waiter.Tell(Status.Success.Instance);
+        waiter = null;
         Stash.UnstashAll();
     }
 
@@ -122,5 +147,5 @@ internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirect
         }));
     }
 
-    public sealed record Restart;
+    public sealed record Halt(bool Restarts);
 }

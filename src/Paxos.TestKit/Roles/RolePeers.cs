@@ -8,7 +8,11 @@ namespace Paxos.TestKit.Roles;
 
 /// <param name="Sender">The sender of the peer's messages.</param>
 /// <param name="Receiver">Gets the messages for the peer.</param>
-internal sealed record RolePeer(NodeId Id, IActorRef Sender, IActorRef Receiver, bool IsVoter);
+internal sealed record RolePeer(NodeId Id, IActorRef Sender, IActorRef Receiver, bool IsVoter)
+{
+    /// <summary>If it is set, it gets the messages instead of <see cref="Receiver"/>.</summary>
+    public WaitingMessages? Waiting { get; init; }
+}
 
 /// <summary>The peers of one <see cref="RoleHarness"/>, and its transport to them.</summary>
 internal sealed class RolePeers : ITransport
@@ -22,6 +26,8 @@ internal sealed class RolePeers : ITransport
 
     public NodeId? IdOf(IActorRef sender) => all.Find(peer => peer.Sender.Equals(sender))?.Id;
 
+    public WaitingMessages? WaitingFor(IActorRef other) => all.Find(peer => peer.Sender.Equals(other))?.Waiting;
+
     public Configuration ConfigurationOf(Member self, bool isAcceptor)
     {
         var byVote = all.ToLookup(peer => peer.IsVoter, peer => new Member(peer.Id, new Incarnation(1)));
@@ -33,7 +39,14 @@ internal sealed class RolePeers : ITransport
 
     public void Start(NodeId self, IActorRef endpoint) => own = endpoint;
 
-    public void Send(NodeEnvelope envelope) => all.Find(peer => peer.Id == envelope.To.Id)?.Receiver.Tell(envelope.Message, own);
+    public void Send(NodeEnvelope envelope)
+    {
+        var receiver = all.Find(peer => peer.Id == envelope.To.Id);
+        if (receiver?.Waiting is { } waiting)
+            waiting.Add(envelope.Message);
+        else
+            receiver?.Receiver.Tell(envelope.Message, own);
+    }
 
     public void Reach(NodeId node, string address, bool isItsWord)
     {

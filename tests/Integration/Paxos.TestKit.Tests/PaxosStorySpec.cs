@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.TestKit;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
@@ -9,30 +8,29 @@ using Paxos.TestKit.Roles;
 namespace Paxos.TestKit.Tests;
 
 /// <summary>
-/// The classic cases of Paxos, with the real actors and their journals: two proposers, the acceptors a, b and c, and a learner. A probe
-/// sits between each proposer and each acceptor, so a message arrives only if the spec delivers it.
+/// The classic cases of Paxos, with the real actors and their journals: two proposers, the acceptors a, b and c, and a learner. A message
+/// between a proposer and an acceptor arrives only if the spec delivers it.
 /// </summary>
 public sealed class PaxosStorySpec() : Akka.TestKit.Xunit2.TestKit("akka.test.single-expect-default = 30s"), IAsyncLifetime
 {
     private readonly List<RoleHarness> started = [];
-    private readonly Dictionary<(RoleHarness From, RoleHarness To), TestProbe> links = [];
     private RoleHarness a = null!, b = null!, c = null!, learner = null!;
 
     [Fact]
     public async Task The_majority_decides_although_a_Promise_is_lost()
     {
         var proposer = await ProposeAsync("p", "blue");
-        Exchange<Prepare, Promise>(proposer, a);
-        Deliver<Prepare>(proposer, b);
-        Lose<Promise>(b, proposer);
+        await ExchangeAsync<Prepare, Promise>(proposer, a);
+        await proposer.DeliverAsync<Prepare>(b);
+        await b.LoseAsync<Promise>(proposer);
 
         // One promise of three is no majority, so the proposer is still in phase 1.
         await proposer.RetryAsync();
-        Lose<Prepare>(proposer, b);
-        Lose<Prepare>(proposer, c);
-        Exchange<Prepare, Promise>(proposer, c);
+        await proposer.LoseAsync<Prepare>(b);
+        await proposer.LoseAsync<Prepare>(c);
+        await ExchangeAsync<Prepare, Promise>(proposer, c);
 
-        Exchange<Accept, Accepted>(proposer, a, c);
+        await ExchangeAsync<Accept, Accepted>(proposer, a, c);
         await ExpectDecisionAsync("blue");
     }
 
@@ -40,16 +38,16 @@ public sealed class PaxosStorySpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
     public async Task The_majority_decides_although_an_Accepted_is_lost()
     {
         var proposer = await ProposeAsync("p", "blue");
-        Exchange<Prepare, Promise>(proposer, a, b);
-        Lose<Prepare>(proposer, c);
-        Exchange<Accept, Accepted>(proposer, a);
-        Deliver<Accept>(proposer, b);
-        Lose<Accepted>(b, proposer);
+        await ExchangeAsync<Prepare, Promise>(proposer, a, b);
+        await proposer.LoseAsync<Prepare>(c);
+        await ExchangeAsync<Accept, Accepted>(proposer, a);
+        await proposer.DeliverAsync<Accept>(b);
+        await b.LoseAsync<Accepted>(proposer);
 
         // The proposer has counted one vote of three, so it is still in phase 2.
         await proposer.RetryAsync();
-        Lose<Accept>(proposer, c);
-        Exchange<Accept, Accepted>(proposer, c);
+        await proposer.LoseAsync<Accept>(c);
+        await ExchangeAsync<Accept, Accepted>(proposer, c);
 
         await ExpectDecisionAsync("blue");
     }
@@ -59,13 +57,13 @@ public sealed class PaxosStorySpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
     {
         // The id breaks a tie between ballots, so the first ballot of q beats the first ballot of p.
         var (first, second) = (await ProposeAsync("q", "blue"), await ProposeAsync("p", "red"));
-        Exchange<Prepare, Promise>(first, a, b);
-        await first.DisposeAsync();
+        await ExchangeAsync<Prepare, Promise>(first, a, b);
+        await first.StopAsync();
 
-        Exchange<Prepare, Nack>(second, a, b);
+        await ExchangeAsync<Prepare, Nack>(second, a, b);
         await second.RetryAsync();
-        Exchange<Prepare, Promise>(second, a, b);
-        Exchange<Accept, Accepted>(second, a, b);
+        await ExchangeAsync<Prepare, Promise>(second, a, b);
+        await ExchangeAsync<Accept, Accepted>(second, a, b);
 
         await ExpectDecisionAsync("red");
     }
@@ -74,13 +72,13 @@ public sealed class PaxosStorySpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
     public async Task A_second_proposer_adopts_the_value_of_a_first_that_dies_during_Accept()
     {
         var (first, second) = (await ProposeAsync("p", "blue"), await ProposeAsync("q", "red"));
-        Exchange<Prepare, Promise>(first, a, b);
-        Exchange<Accept, Accepted>(first, b);
-        await first.DisposeAsync();
+        await ExchangeAsync<Prepare, Promise>(first, a, b);
+        await ExchangeAsync<Accept, Accepted>(first, b);
+        await first.StopAsync();
 
         // Acceptor b reports blue. The second proposer cannot know whether a has accepted blue too, so blue may be chosen.
-        Exchange<Prepare, Promise>(second, b, c);
-        Exchange<Accept, Accepted>(second, b, c);
+        await ExchangeAsync<Prepare, Promise>(second, b, c);
+        await ExchangeAsync<Accept, Accepted>(second, b, c);
 
         await ExpectDecisionAsync("blue");
     }
@@ -89,19 +87,19 @@ public sealed class PaxosStorySpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
     public async Task An_acceptor_keeps_its_promise_and_its_vote_through_restarts()
     {
         var (high, low) = (await ProposeAsync("q", "blue"), await ProposeAsync("p", "red"));
-        Exchange<Prepare, Promise>(high, a, b);
-        Exchange<Accept, Accepted>(high, a);
+        await ExchangeAsync<Prepare, Promise>(high, a, b);
+        await ExchangeAsync<Accept, Accepted>(high, a);
         await a.RestartAsync();
         await b.RestartAsync();
 
         // Acceptor b has only promised, and still refuses a lower ballot.
-        Lose<Prepare>(low, a);
-        Exchange<Prepare, Nack>(low, b);
+        await low.LoseAsync<Prepare>(a);
+        await ExchangeAsync<Prepare, Nack>(low, b);
 
         // Only acceptor a has voted, so the proposer can learn of blue only from the journal of a.
         await low.RetryAsync();
-        Exchange<Prepare, Promise>(low, a, b);
-        Exchange<Accept, Accepted>(low, a, b);
+        await ExchangeAsync<Prepare, Promise>(low, a, b);
+        await ExchangeAsync<Accept, Accepted>(low, a, b);
         await ExpectDecisionAsync("blue");
     }
 
@@ -125,23 +123,20 @@ public sealed class PaxosStorySpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
     {
         var proposer = await StartAsync(NodeRoles.Proposer, node);
         foreach (var acceptor in (RoleHarness[])[a, b, c])
-            await proposer.ConnectAsync(acceptor, via: links[(proposer, acceptor)] = links[(acceptor, proposer)] = CreateTestProbe());
+            await proposer.ConnectManuallyAsync(acceptor);
         await proposer.ConnectAsync(learner);
         proposer.Ref.Tell(new Decision.Decide(RoleHarness.Name, value), TestActor);
         return proposer;
     }
 
-    private void Lose<TMessage>(RoleHarness from, RoleHarness to) => links[(from, to)].ExpectMsgFrom<TMessage>(from.Ref);
-
-    private void Deliver<TMessage>(RoleHarness from, RoleHarness to) =>
-        to.Ref.Tell(links[(from, to)].ExpectMsgFrom<TMessage>(from.Ref), from.Ref);
-
-    private void Exchange<TRequest, TReply>(RoleHarness proposer, params RoleHarness[] acceptors)
+    private static async Task ExchangeAsync<TRequest, TReply>(RoleHarness proposer, params RoleHarness[] acceptors)
+        where TRequest : InstanceMessage
+        where TReply : InstanceMessage
     {
         foreach (var acceptor in acceptors)
         {
-            Deliver<TRequest>(proposer, acceptor);
-            Deliver<TReply>(acceptor, proposer);
+            await proposer.DeliverAsync<TRequest>(acceptor);
+            await acceptor.DeliverAsync<TReply>(proposer);
         }
     }
 

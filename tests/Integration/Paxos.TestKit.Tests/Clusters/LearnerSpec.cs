@@ -13,16 +13,15 @@ public sealed class LearnerSpec(ITestOutputHelper output) : PaxosSpec(output)
     [Fact]
     public async Task A_learner_knows_the_value_once_its_Chosen_arrives()
     {
-        var (link, observer) = (CreateTestProbe(), CreateTestProbe());
+        var observer = CreateTestProbe();
         await using var proposer = await RoleHarness.StartAsync(NodeRoles.Proposer, "p");
         await using var acceptor = await RoleHarness.StartAsync(NodeRoles.Acceptor, "a");
         await using var learner = await RoleHarness.StartAsync(NodeRoles.Learner, "l", observer.Ref);
         await proposer.ConnectAsync(acceptor);
-        await proposer.ConnectAsync(learner, via: link);
+        await proposer.ConnectManuallyAsync(learner);
 
         proposer.Ref.Tell(new Decision.Decide(RoleHarness.Name, "blue"), TestActor);
-        await link.ExpectMsgAsync<Chosen>();
-        link.Forward(learner.Ref);
+        await proposer.DeliverAsync<Chosen>(learner);
 
         observer.Send(learner.Ref, new Learn());
         await observer.ExpectMsgAsync(new Chosen(Value.FromUtf8("blue")));
