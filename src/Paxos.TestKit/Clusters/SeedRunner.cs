@@ -11,6 +11,7 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
 {
     private const string SeedVariable = "PAXOS_SEED";
     private const string FaultsVariable = "PAXOS_FAULTS";
+    private const int MaxNotesAtOneTime = 10_000;
 
     private static int hasWarned;
 
@@ -21,6 +22,8 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
     // The test is on the stack only until the first await.
     private readonly MethodBase? test = new StackTrace().GetFrames().Select(frame => frame.GetMethod()).FirstOrDefault(IsTest);
 
+    private (TimeSpan At, int Count) lastNotes;
+
     public async Task RunAsync()
     {
         var seeds = chosenSeed is { } chosen ? [chosen] : Enumerable.Range(options.FirstSeed, options.Seeds);
@@ -28,6 +31,7 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
         foreach (var seed in seeds)
         {
             var notes = new ConcurrentQueue<RunEvent>();
+            lastNotes = default;
             var first = new RunOptions(seed, options.TimeLimit)
             {
                 Observer = options.Output is null ? tracer : tracer + (next => KeepNote(notes, next)),
@@ -61,7 +65,8 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
             coverage.Lines.ToList().ForEach(options.Output ?? Console.Error.WriteLine);
     }
 
-    private async Task<SpecRun> RunAsync(RunOptions how, IReadOnlyList<RandomFault>? faults, Action<RunEvent>? onCall = null)
+    private async Task<SpecRun> RunAsync(
+        RunOptions how, IReadOnlyList<RandomFault>? faults, Action<RunEvent>? onCall = null)
     {
         var run = new SpecRun { Given = faults, Tracer = onCall };
         await run.RunAsync(how, spec).ConfigureAwait(false);
@@ -73,12 +78,13 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
         var result = run.Result;
         if (result.Failure is SimulationException { Escape: { } escape } escaped)
             return $"{SuspectCalls.Describe(escape, escaped.Actor ?? spec.Method.DeclaringType)}\n{HowToRepeat(result)}\n\n{result.Report}";
-        if (first.Log is null || result.WhyNotRepeatable is not null || result.WasBlocked)
+        if (first.Log is null || result.WhyNotRepeatable is not null || result.WasBlocked || result.HasStalled)
             return $"\n{HowToRepeat(result)}\n\n{result.Report}";
         var quiet = first with { Observer = null, Log = null };
         var difference = await FindDifferenceAsync(result, first.Log, quiet).ConfigureAwait(false);
         var shorter = difference is null && chosenSeed is null && chosenFaults is null
-            ? await new Shrinker(run, options.MaxShrinkRuns, faults => RunAsync(quiet, faults)).RunAsync().ConfigureAwait(false)
+            ? await new Shrinker(run, options.MaxShrinkRuns, faults => RunAsync(quiet, faults))
+                .RunAsync().ConfigureAwait(false)
             : null;
         var command = shorter is null && difference is null && chosenSeed is null && chosenFaults is null
             ? $"\n  dotnet test -e {SeedVariable}={result.Seed}{Filter()}"
@@ -128,10 +134,16 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
     private static bool IsTest(MethodBase? method) => method?.DeclaringType is not null && method.CustomAttributes.Any(attribute =>
         attribute.AttributeType.Name is "FactAttribute" or "TheoryAttribute" or "TestAttribute" or "TestMethodAttribute");
 
-    private static void KeepNote(ConcurrentQueue<RunEvent> notes, RunEvent next)
+    // An endless loop that logs must not fill the memory.
+    private void KeepNote(ConcurrentQueue<RunEvent> notes, RunEvent next)
     {
-        if (next.To is null)
+        if (next.To is not null)
+            return;
+        lastNotes = (next.At, lastNotes.At == next.At ? lastNotes.Count + 1 : 1);
+        if (lastNotes.Count <= MaxNotesAtOneTime)
             notes.Enqueue(next);
+        else if (lastNotes.Count == MaxNotesAtOneTime + 1)
+            notes.Enqueue(new RunEvent(next.At, next.From, null, "the other lines of this instant are left out"));
     }
 
     private static void Print(RunEvent next) => Console.WriteLine(EventChart.Describe(next));

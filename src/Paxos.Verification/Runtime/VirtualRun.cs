@@ -10,6 +10,9 @@ internal sealed record RunResult(int Seed, ulong Trace, long Steps, TimeSpan Ela
 {
     /// <summary>The run was given up in real time, and its thread may still be working.</summary>
     public bool WasBlocked { get; init; }
+
+    /// <summary>The run or its cleanup has met an endless loop, so another run would take as long.</summary>
+    public bool HasStalled { get; init; }
 }
 
 /// <param name="TimeLimit">The run fails after this virtual time.</param>
@@ -141,15 +144,19 @@ internal sealed class VirtualRun
         var failure = Loop.Failure ?? FailureOf(task);
         var result = Result(failure, failure is null ? "" : Report(failure));
         var cleanup = Loop.Outside.RunAsync(() => Task.WhenAll(parts.Select(part => part.EndAsync())));
-        // Code that never rests keeps the time from advancing during the cleanup too.
-        var lastStep = Loop.Steps + VirtualLoop.MaxStepsAtOneTime;
-        Loop.RunToEnd(() => cleanup.IsCompleted || Loop.Steps > lastStep, Loop.Now + CleanupLimit, options.MaxBlocked / 2);
+        // More than the limit for one instant, so that a loop that begins in the cleanup is found and named.
+        var lastStep = Loop.Steps + (2 * VirtualLoop.MaxStepsAtOneTime);
+        Loop.RunToEnd(() => cleanup.IsCompleted || IsOver(), Loop.Now + CleanupLimit, options.MaxBlocked / 2);
         // Akka.NET runs most callbacks of a system after it has reported its end. Until they have run, its meters keep it in memory.
-        Loop.RunUntil(() => Loop.Steps > lastStep, Loop.Now);
+        Loop.RunUntil(IsOver, Loop.Now);
         Loop.Abandon();
+        if (Loop.Stall is { } stall)
+            return result with { Failure = failure ?? stall.Reason, HasStalled = true };
         if (failure is not null || cleanup.IsCompletedSuccessfully)
             return result;
         return result with { Failure = cleanup.IsCompleted ? FailureOf(cleanup) : new SimulationException("The spec has passed, but its actors do not stop.") };
+
+        bool IsOver() => Loop.Steps > lastStep || Loop.IsPastStall;
     }
 
     private RunResult Result(Exception? failure, string report) =>

@@ -69,7 +69,7 @@ internal sealed class Shrinker(SpecRun failed, int maxRuns, Func<IReadOnlyList<R
         if (tried.Count >= maxRuns || steps >= MaxSteps || !tried.Add(RandomFault.Format(candidate)))
             return false;
         var run = await runAsync(candidate).ConfigureAwait(false);
-        steps += run.Result.WasBlocked ? MaxSteps : run.Result.Steps;
+        steps += run.Result.WasBlocked || run.Result.HasStalled ? MaxSteps : run.Result.Steps;
         if (run.Result.Failure is not { } failure || !AreSame(failed.Result.Failure!, failure))
             return false;
         (best, faults) = (run, run.Faults);

@@ -1,4 +1,5 @@
 using Akka.Actor.Internal;
+using Akka.Dispatch;
 
 namespace Paxos.TestKit.Runtime;
 
@@ -10,6 +11,8 @@ internal sealed class VirtualLoop
 {
     // Far more than a cluster needs to start thousands of groups.
     public const int MaxStepsAtOneTime = 5_000_000;
+
+    private const int MaxStepsAfterStall = 200_000;
 
     // A spec may end while a process is paused.
     private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(10);
@@ -25,6 +28,7 @@ internal sealed class VirtualLoop
     private readonly List<(Step Step, (long Due, long Number) At)> delayed = [];
     private long steps;
     private long stepsBeforeNow;
+    private StallWatch? watch;
     private Exception? failure;
 
     /// <param name="pool">Null: the thread pool runs the tasks, so the seed does not repeat a run.</param>
@@ -71,6 +75,12 @@ internal sealed class VirtualLoop
 
     /// <summary>The first reason to end the run early, or null.</summary>
     public Exception? Failure => Volatile.Read(ref failure);
+
+    /// <summary>The step in which the run was given up because the time could not advance, and the reason. Null: it was not.</summary>
+    public (long Step, Exception Reason)? Stall { get; private set; }
+
+    /// <summary>True if the cleanup after a <see cref="Stall"/> has used up its steps.</summary>
+    public bool IsPastStall => steps - Stall?.Step > MaxStepsAfterStall;
 
     /// <summary>Ends the run after the current step. Any thread may call it.</summary>
     public void Fail(Exception reason) => Interlocked.CompareExchange(ref failure, reason, null);
@@ -132,6 +142,7 @@ internal sealed class VirtualLoop
     {
         var (blocked, waiter, wasInside) = (Running, Step.Current?.Process ?? Outside, IsInsideWait);
         var (context, actor) = (SynchronizationContext.Current, InternalCurrentActorCellKeeper.Current);
+        var stepsBeforeWait = steps;
         SystemTimers?.Adopt();
         AdmitTasks(waiter);
         // The task hides the waiter's scheduler and execution context from the other steps.
@@ -154,7 +165,7 @@ internal sealed class VirtualLoop
             RunUntil(() => !waiter.IsPaused || Failure is not null, Now + MaxPause);
         }
 
-        bool IsOver() => awaited.IsCompleted || steps - stepsBeforeNow >= MaxStepsAtOneTime;
+        bool IsOver() => awaited.IsCompleted || Stall?.Step > stepsBeforeWait || IsPastStall;
     }
 
     /// <summary>Drops all work, so that the thread pool does not inherit it from this thread.</summary>
@@ -183,8 +194,8 @@ internal sealed class VirtualLoop
 
     private void Run(Step step)
     {
-        if (++steps - stepsBeforeNow == MaxStepsAtOneTime)
-            Fail(new SimulationException($"The time cannot advance, because some code never rests. The last step ran {step}."));
+        var isWatched = ++steps - stepsBeforeNow > StallWatch.UnwatchedSteps;
+        var handledBefore = isWatched ? ActorCounters.HandledMessages(step.Work) : 0;
         Trace.Add(now, step);
         Step.Current = Running = step;
         try
@@ -206,6 +217,25 @@ internal sealed class VirtualLoop
         ExecutionContext.Restore(outside);
         SynchronizationContext.SetSynchronizationContext(null);
         AdmitTasks(step.Process);
+        if (isWatched && Stall is null
+            && (watch ??= new StallWatch()).Add(step, Math.Max(0, ActorCounters.HandledMessages(step.Work) - handledBefore)) is { } reason)
+        {
+            GiveUp(reason);
+        }
+    }
+
+    // The work that is ready belongs to the endless loop, and would keep the cleanup from ending. Actors must still run in order to stop.
+    private void GiveUp(SimulationException reason)
+    {
+        (Stall, watch) = ((steps, reason), null);
+        Fail(reason);
+        AdmitPosted();
+        ready.RemoveAll(step => step.Work is not Mailbox);
+        foreach (var queue in ready.Select(step => ((Mailbox)step.Work).MessageQueue))
+        {
+            while (queue.HasMessages)
+                queue.TryDequeue(out _);
+        }
     }
 
     // A task may belong to the spec although a node's step has started it, so a pause does not hold tasks back.
@@ -258,7 +288,7 @@ internal sealed class VirtualLoop
             if (!timers.TryPeek(out _, out var next) || next.Due > deadline.Ticks)
                 return false;
             if (next.Due > now)
-                (now, stepsBeforeNow) = (next.Due, steps);
+                (now, stepsBeforeNow, watch) = (next.Due, steps, null);
             while (timers.TryPeek(out _, out next) && next.Due <= now)
                 ready.Add(timers.Dequeue());
             return true;
