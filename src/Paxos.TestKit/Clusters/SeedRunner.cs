@@ -24,6 +24,8 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
 
     private (TimeSpan At, int Count) lastNotes;
 
+    private ProgressLines Progress => field ??= new(options, test is null ? null : $"{test.DeclaringType!.Name}.{test.Name}");
+
     public async Task RunAsync()
     {
         var seeds = chosenSeed is { } chosen ? [chosen] : Enumerable.Range(options.FirstSeed, options.Seeds);
@@ -38,7 +40,7 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
                 TakesPoolQueue = options.TakesPoolQueue,
                 Log = options.RepeatsFailedSeed && !Debugger.IsAttached ? new StepLog() : null,
             };
-            var run = await RunAsync(first, chosenFaults, tracer).ConfigureAwait(false);
+            var run = await RunAsync(first, "runs", chosenFaults, tracer).ConfigureAwait(false);
             if (run.Result.WhyNotRepeatable is not null && Interlocked.Exchange(ref hasWarned, 1) == 0)
                 await Console.Error.WriteLineAsync(HowToRepeat(run.Result)).ConfigureAwait(false);
             if (run.Result.Failure is not null || seed == seeds.Last())
@@ -66,10 +68,10 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
     }
 
     private async Task<SpecRun> RunAsync(
-        RunOptions how, IReadOnlyList<RandomFault>? faults, Action<RunEvent>? onCall = null)
+        RunOptions how, string activity, IReadOnlyList<RandomFault>? faults, Action<RunEvent>? onCall = null)
     {
         var run = new SpecRun { Given = faults, Tracer = onCall };
-        await run.RunAsync(how, spec).ConfigureAwait(false);
+        await Progress.FollowAsync(run.RunAsync(how, spec), how.Seed, activity).ConfigureAwait(false);
         return run;
     }
 
@@ -83,7 +85,7 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
         var quiet = first with { Observer = null, Log = null };
         var difference = await FindDifferenceAsync(result, first.Log, quiet).ConfigureAwait(false);
         var shorter = difference is null && chosenSeed is null && chosenFaults is null
-            ? await new Shrinker(run, options.MaxShrinkRuns, faults => RunAsync(quiet, faults))
+            ? await new Shrinker(run, options.MaxShrinkRuns, faults => RunAsync(quiet, "is shrunk", faults))
                 .RunAsync().ConfigureAwait(false)
             : null;
         var command = shorter is null && difference is null && chosenSeed is null && chosenFaults is null
@@ -96,7 +98,7 @@ internal sealed class SeedRunner(VirtualTimeOptions options, Func<Task> spec)
     private async Task<string?> FindDifferenceAsync(RunResult first, StepLog steps, RunOptions quiet)
     {
         var again = new StepLog();
-        var second = (await RunAsync(quiet with { Log = again }, chosenFaults).ConfigureAwait(false)).Result;
+        var second = (await RunAsync(quiet with { Log = again }, "is repeated", chosenFaults).ConfigureAwait(false)).Result;
         if (second.WasBlocked || (second.Trace == first.Trace && second.Failure is not null))
             return null;
         return $"This seed does not repeat its run. A second run {(second.Failure is null ? "passed" : "failed too")}. "

@@ -13,7 +13,8 @@ public sealed record VirtualTimeOptions
 
     /// <summary>
     /// Gets the log of the run that has failed, or else of the last one, line by line. If all seeds pass, it then gets what they have
-    /// covered, and any warnings. Null: after random faults, those last lines go to the standard error.
+    /// covered, and any warnings. Null: after random faults, those last lines go to the standard error. A long spec also writes
+    /// a line about its progress every 20 real seconds, both here and to the standard error.
     /// </summary>
     public Action<string>? Output { get; init; }
 
@@ -28,4 +29,10 @@ public sealed record VirtualTimeOptions
 
     /// <inheritdoc cref="Runtime.RunOptions.TakesPoolQueue"/>
     internal bool TakesPoolQueue { get; init; } = true;
+
+    /// <summary>The real time between two lines about the progress.</summary>
+    internal TimeSpan ProgressInterval { get; init; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>False: only <see cref="Output"/> gets those lines.</summary>
+    internal bool PrintsProgress { get; init; } = true;
 }
