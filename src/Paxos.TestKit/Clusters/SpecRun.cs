@@ -15,6 +15,7 @@ internal sealed class SpecRun
     private readonly Dictionary<CoveredEvent, int> counts = [];
     private string? lastProposed;
     private bool hasEnded;
+    private bool hasCalledPaxos;
 
     /// <summary>A run that <see cref="VirtualTime"/> has not started gets an instance that nobody reads.</summary>
     public static SpecRun Current => Ambient.Value ?? new SpecRun();
@@ -58,6 +59,7 @@ internal sealed class SpecRun
             Observer = options.Observer + OnEvent,
             OnAppTimer = OnTimer,
             Chart = failure => Story.Render(failure.Message),
+            ReportsPaxos = () => hasCalledPaxos || ApiEvents.Count > 0,
         };
         Result = await VirtualRun.RunAsync(observed, RunToEndAsync).ConfigureAwait(false);
 
@@ -82,6 +84,7 @@ internal sealed class SpecRun
 
     public StoryLine OnCall(RunEvent call, bool isNotable)
     {
+        hasCalledPaxos = true;
         Tracer?.Invoke(call);
         return Story.Add(call, isNotable ? LineKind.Notable : LineKind.Routine);
     }

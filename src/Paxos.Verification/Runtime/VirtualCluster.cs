@@ -19,6 +19,7 @@ internal sealed class VirtualCluster : IRunPart
     private readonly List<VirtualDisk> disks = [];
     private readonly List<VirtualSystem> commands = [];
     private string? lastState;
+    private string? lastReport;
     private Task? ending;
 
     public VirtualCluster(VirtualRun run)
@@ -115,13 +116,18 @@ internal sealed class VirtualCluster : IRunPart
         return machine.Ended = StopAsync(stopping);
     }
 
-    public string Describe() => lastState ?? string.Join('\n', machines.Values.Select(machine => $"{machine.Name}: {StateOf(machine)}"));
+    public string Describe() => lastState ?? Describe(withPaxos: true);
+
+    string IRunPart.Describe() => run.ReportsPaxos ? Describe() : lastReport ?? Describe(withPaxos: false);
 
     /// <summary>Ends all processes, and deletes their files.</summary>
     public Task EndAsync() => ending ??= EndAllAsync();
 
-    private string StateOf(Machine machine) => (machine.Running?.Process.IsPaused == true ? "paused; " : "")
-        + (machine.Node is { } node ? StatusLine.Of(node.Status) : machine.Running is null ? "down" : "up")
+    private string Describe(bool withPaxos) =>
+        string.Join('\n', machines.Values.Select(machine => $"{machine.Name}: {StateOf(machine, withPaxos)}"));
+
+    private string StateOf(Machine machine, bool withPaxos) => (machine.Running?.Process.IsPaused == true ? "paused; " : "")
+        + (withPaxos && machine.Node is { } node ? StatusLine.Of(node.Status) : machine.Running is null ? "down" : "up")
         + (machine.Running?.System is { } system ? Network.Remoting?.Describe(system) : "");
 
     private VirtualSystem NewSystem(Machine machine, Func<VirtualProcess, IAppObserver>? newObserver)
@@ -213,7 +219,7 @@ internal sealed class VirtualCluster : IRunPart
 
     private async Task EndAllAsync()
     {
-        lastState = Describe();
+        (lastState, lastReport) = (Describe(), Describe(withPaxos: false));
         try
         {
             await Task.WhenAll(machines.Values

@@ -24,6 +24,9 @@ internal sealed record RunOptions(int Seed, TimeSpan TimeLimit)
     /// <summary>Returns the chart for a failure. Null: the report shows the last messages.</summary>
     public Func<Exception, string>? Chart { get; init; }
 
+    /// <summary>Returns whether the report of a failure has the status of Paxos.</summary>
+    public Func<bool> ReportsPaxos { get; init; } = () => true;
+
     /// <inheritdoc cref="VirtualLoop.OnAppTimer"/>
     public Action<VirtualProcess, TimeSpan>? OnAppTimer { get; init; }
 
@@ -78,6 +81,9 @@ internal sealed class VirtualRun
 
     /// <summary>Null: the seed repeats the run.</summary>
     public string? WhyNotRepeatable { get; set; }
+
+    /// <inheritdoc cref="RunOptions.ReportsPaxos"/>
+    public bool ReportsPaxos => options.ReportsPaxos();
 
     public VirtualLoop Loop { get; }
 
