@@ -34,7 +34,7 @@ public sealed class EndlessLoopTests
     [InlineData("constructor", "/user/culprit/child of a has failed", Stack)]
     [InlineData("fresh names", "/user/culprit of a has replaced", Stack)]
     [InlineData("ping-pong", "/user/culprit", "Its last message (String): ball")]
-    [InlineData("itself", "/user/culprit of a was busiest", "Its last message (String): again")]
+    [InlineData("itself", "/user/culprit of a was busiest in 10,000,000 messages", "Its last message (String): again")]
     [InlineData("growth", "/user/culprit of a has got more than", "Its last message (String): twice")]
     [InlineData("tasks", "code of a was busiest")]
     [InlineData("cleanup", "code of a was busiest")]
