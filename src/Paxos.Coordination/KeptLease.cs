@@ -12,6 +12,7 @@ internal sealed class KeptLease
     private readonly LeaseClock clock;
     private readonly LeaseHold hold;
     private readonly Alarm expiry;
+    private readonly ulong createdMs;
     private readonly TaskCompletionSource won = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<LossReason?> ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource lost = new();
@@ -20,7 +21,7 @@ internal sealed class KeptLease
     public KeptLease(ulong ticket, LeaseTimes times, LeaseClock clock)
     {
         (Ticket, Times) = (ticket, times);
-        this.clock = clock;
+        (this.clock, createdMs) = (clock, clock.NowMs);
         hold = new LeaseHold((ulong)times.Timeout.TotalMilliseconds, (ulong)times.Interval.TotalMilliseconds);
         Lost = lost.Token;
         expiry = Alarm.Create(clock.Time, CheckExpiry);
@@ -91,7 +92,16 @@ internal sealed class KeptLease
         return isValid;
     }
 
-    public void Report(LockEvent what) => clock.Platform.Observer?.OnLock(what, Name, Token, Times.Timeout);
+    public void Report(LockEvent what)
+    {
+        if (clock.Platform.Observer is not { } observer)
+            return;
+        observer.OnLock(what, Name, Token, Times.Timeout);
+        if (what != LockEvent.Granted)
+            return;
+        var age = TimeSpan.FromMilliseconds(clock.NowMs - createdMs);
+        observer.OnExpirable(Name, Times.Timeout - Times.Interval - age, () => End(LossReason.Expired));
+    }
 
     /// <param name="sentMs">When the renewal was first sent.</param>
     public void OnRenewed(ulong sentMs, ulong token)

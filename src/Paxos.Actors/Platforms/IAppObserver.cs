@@ -20,6 +20,10 @@ internal interface IAppObserver
     /// <param name="name">With its kind, such as "lock/reports".</param>
     void OnLock(LockEvent what, string name, ulong token, TimeSpan timeout);
 
+    /// <summary>Follows <see cref="LockEvent.Granted"/>, and lets a fault end the grant as if no renewal had been answered.</summary>
+    /// <param name="certainFor">The lease lasts this much longer even without any renewal.</param>
+    void OnExpirable(string name, TimeSpan certainFor, Action expire);
+
     /// <summary>Returns the events for the app. A fault may end them, or replace some of them with a reset.</summary>
     /// <param name="mayEnd">True if a reader that is too slow can end this watch. Other watches get a reset instead.</param>
     /// <param name="reopen">Begins the same watch again, with a reset.</param>

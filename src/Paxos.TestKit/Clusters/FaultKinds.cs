@@ -28,8 +28,8 @@ public enum FaultKinds
     SlowDisk = 64,
 
     /// <summary>
-    /// All of the above. It also resets watches and fails single writes, as these faults do in production. By default, it turns on
-    /// <see cref="SimulatedCluster.AppFaults"/>.
+    /// All of the above. It also resets watches, fails single writes and lets locks expire, as these faults do in production. By default,
+    /// it turns on <see cref="SimulatedCluster.AppFaults"/>.
     /// </summary>
     All = Crash | PowerLoss | Stop | Pause | Partition | MessageLoss | SlowDisk,
 

@@ -72,6 +72,8 @@ internal sealed class DrawnFaults : IFaultSource
     /// <summary>True: pauses also aim at sessions, and at the writes of a lock's holder.</summary>
     public bool HasAllKinds { get; init; }
 
+    public DrawnTerms? Terms { get; init; }
+
     private static TimeSpan Now => VirtualTime.Elapsed;
 
     private TimeSpan Remaining => end - Now;
@@ -100,6 +102,11 @@ internal sealed class DrawnFaults : IFaultSource
             var length = each == main || aim.Kind == RandomKind.Partition ? DrawLength(aim, target, atLocks: each == main) : ShortLength();
             var fault = new RandomFault(aim.Kind, target, Now, length, cut);
             (each.Aim, each.NextAt) = (null, Now + length + random.Between(each.MaxGap / 10, each.MaxGap));
+            if (Terms?.WouldBeDisturbedBy(fault) == true)
+            {
+                each.NextAt = Now + each.MaxGap;
+                continue;
+            }
             // An app in Akka.Cluster hardly works between quick restarts, so faults would find no write to hit.
             if (facts.Takeover() > TimeSpan.Zero && aim.Kind.IsRestart())
                 each.NextAt += random.Between(TimeSpan.Zero, each.MaxGap * GapsAfterRestart);

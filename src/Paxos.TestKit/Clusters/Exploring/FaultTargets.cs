@@ -58,6 +58,10 @@ internal sealed class FaultTargets(SimulatedCluster cluster, SeededRandom random
                 return cluster.Store.BeginRandom(machine, latency: null) + Note(name, "reaches the store again");
             case RandomKind.BrokenConnection:
                 return ((IAppRemoting)cluster.Remoting!).BreakConnection(name);
+            case RandomKind.LostRenewals:
+                cluster.Facts.Terms.FindAll(term => term.Lease.Holder == machine.Running.Process && term.ExpirableAt <= VirtualTime.Elapsed)
+                    .ForEach(term => term.Expire());
+                return () => { };
             case var kind when kind.IsApiFault():
                 return cluster.Facts.ApiFaults.Begin(kind, machine.Running.Process);
             default:

@@ -111,8 +111,11 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
             yield return new GivenFaults(given.Where(it => it.At >= loop.Now && all.Contains(it.Kind)), targets);
             yield break;
         }
+        var terms = allowed.HasFlag(FaultKinds.All) ? new DrawnTerms(end, targets, cluster.Facts) : null;
         if (kinds.Length > 0)
-            yield return new DrawnFaults(kinds, end, targets, cluster.Facts, random) { HasAllKinds = allowed.HasFlag(FaultKinds.All) };
+            yield return new DrawnFaults(kinds, end, targets, cluster.Facts, random) { HasAllKinds = terms is not null, Terms = terms };
+        if (terms is not null)
+            yield return terms;
         if (appKinds.Length > 0)
             yield return new DrawnAppFaults(appKinds, targets, random);
         if (apiKinds.Length > 0)

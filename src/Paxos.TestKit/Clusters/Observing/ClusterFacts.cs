@@ -7,15 +7,23 @@ namespace Paxos.TestKit.Clusters;
 
 internal sealed record HeldLease(VirtualProcess Holder, string Name, TimeSpan Timeout);
 
+/// <summary>A grant of a lock or a leadership that has not ended.</summary>
+/// <param name="ExpirableAt">The earliest time at which unanswered renewals could end it.</param>
+internal sealed record Term(HeldLease Lease, TimeSpan GrantedAt, TimeSpan ExpirableAt, Action Expire);
+
 /// <summary>What the observers of a cluster's processes have learned together.</summary>
 internal sealed class ClusterFacts(SpecRun run)
 {
     private readonly HashSet<string> started = [];
     private readonly Dictionary<string, string> leaders = [];
     private readonly Dictionary<string, int> lossesAtGrant = [];
-    private bool hasEnded;
 
     public List<HeldLease> Locks { get; } = [];
+
+    public List<Term> Terms { get; } = [];
+
+    /// <summary>The locks that a process has lost, and has not got again.</summary>
+    public HashSet<(VirtualProcess Holder, string Name)> LostLocks { get; } = [];
 
     public List<HeldLease> Sessions { get; } = [];
 
@@ -48,13 +56,15 @@ internal sealed class ClusterFacts(SpecRun run)
     /// <summary>The highest version that a write has returned for each key.</summary>
     public Dictionary<string, ulong> Versions { get; } = [];
 
+    public bool HasEnded { get; private set; }
+
     /// <summary>The locks and calls that end with the cluster have covered nothing.</summary>
-    public void End() => hasEnded = true;
+    public void End() => HasEnded = true;
 
     public void Count(CoveredEvent what)
     {
         HasCountedUnknown.Value?.Value |= what == CoveredEvent.UnknownOutcome;
-        if (!hasEnded)
+        if (!HasEnded)
             run.Count(what);
     }
 

@@ -72,6 +72,7 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
             facts.Locks.Remove(new HeldLease(process, name, timeout));
         if (what == LockEvent.Lost)
             facts.Count(CoveredEvent.ExpiredLock);
+        FollowTerms(what, name);
         var (text, moment) = what switch
         {
             LockEvent.Granted => ($"gets '{name}' with the token {token}", Moment.LockGranted),
@@ -83,6 +84,14 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
         Tell(text, isNotable: what == LockEvent.Lost || (what == LockEvent.Granted && facts.FollowsLostHolder(name)));
         if (moment is not null)
             Offer(moment.Value, text);
+    }
+
+    // Akka.Cluster decides who asks for a lease next, so its expiry would not pass it on.
+    public void OnExpirable(string name, TimeSpan certainFor, Action expire)
+    {
+        var now = process.Loop.Now;
+        if (!name.StartsWith(AkkaLease, StringComparison.Ordinal) && facts.Locks.FindLast(held => IsOwn(held, name)) is { } lease)
+            facts.Terms.Add(new Term(lease, now, now + certainFor, () => process.Loop.Post(new Step(process, expire))));
     }
 
     public void OnLeading(string group)
@@ -124,6 +133,19 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
         var resumed = new TaskCompletionSource();
         process.Loop.Post(new Step(process, () => resumed.SetResult()));
         return resumed.Task;
+    }
+
+    private bool IsOwn(HeldLease held, string name) => held.Holder == process && held.Name == name;
+
+    private void FollowTerms(LockEvent what, string name)
+    {
+        run.ApiEvents.TryAdd(ApiEvent.RegainedLock, 0);
+        if (what is LockEvent.Released or LockEvent.Lost)
+            facts.Terms.RemoveAll(term => IsOwn(term.Lease, name));
+        if (what == LockEvent.Lost)
+            facts.LostLocks.Add((process, name));
+        else if (what == LockEvent.Granted && facts.LostLocks.Remove((process, name)) && !facts.HasEnded)
+            Count(ApiEvent.RegainedLock);
     }
 
     private async Task<T> FollowAsync<T>(AppCall call, Task<T> outcome)

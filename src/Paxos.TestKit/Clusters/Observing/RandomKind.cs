@@ -22,6 +22,7 @@ internal enum RandomKind
     LostAnswer,
     LostWrite,
     RefusedWrite,
+    LostRenewals,
 }
 
 internal static class RandomKinds
@@ -31,7 +32,7 @@ internal static class RandomKinds
         Array.FindAll(Enum.GetValues<RandomKind>(), kind => Enum.TryParse<TFlags>($"{kind}", out var flag) && flags.HasFlag(flag));
 
     public static RandomKind[] ApiFaultsIn(FaultKinds flags) => flags.HasFlag(FaultKinds.All)
-        ? [.. In(flags & ~FaultKinds.All), RandomKind.WatchReset, RandomKind.LostAnswer, RandomKind.LostWrite, RandomKind.RefusedWrite]
+        ? [.. In(flags & ~FaultKinds.All), .. Enum.GetValues<RandomKind>().Where(kind => kind >= RandomKind.WatchReset)]
         : In(flags & ~FaultKinds.All);
 
     public static bool IsRestart(this RandomKind kind) => kind is RandomKind.Crash or RandomKind.PowerLoss or RandomKind.Stop;

@@ -18,6 +18,7 @@ internal enum ApiEvent
     NoQuorum,
     Overloaded,
     QuotaExceeded,
+    RegainedLock,
 }
 
 /// <summary>Adds up what the passed runs of a spec have covered.</summary>
@@ -43,6 +44,7 @@ internal sealed class Coverage
         [ApiEvent.NoQuorum] = "calls without a quorum",
         [ApiEvent.Overloaded] = "overloaded calls",
         [ApiEvent.QuotaExceeded] = "calls over the quota",
+        [ApiEvent.RegainedLock] = "regained locks",
     };
 
     private readonly SortedDictionary<ApiEvent, int> apiCounts = [];

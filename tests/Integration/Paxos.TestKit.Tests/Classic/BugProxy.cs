@@ -22,6 +22,9 @@ public enum AssignerBug
 
     /// <summary>No bug, but the control: the assigner skips such writes too, except after an unknown outcome.</summary>
     NoneButSkipsWrites,
+
+    /// <summary>The assigner fences the writes of all its terms with the token of the first one.</summary>
+    TokenOfEarlierTerm,
 }
 
 /// <summary>A write that an assigner believes to have succeeded.</summary>
@@ -38,6 +41,11 @@ internal sealed class PlanHistory
 
     /// <summary>The writes that an instance of the assigner began during its previous write, or right after that one failed.</summary>
     public int HastyWrites { get; set; }
+
+    /// <summary>The writes that were refused as stale, although no later assigner had been elected.</summary>
+    public int FencedOffLeaders { get; set; }
+
+    public ulong NewestToken { get; set; }
 }
 
 /// <summary>Sits between an assigner and its gateway. It records the writes, and alters messages as if the assigner had a bug.</summary>
@@ -53,6 +61,7 @@ internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory h
     private IActorRef assigner = ActorRefs.Nobody;
     private Granted? grant;
     private (string[] Plan, ulong? Token, PutSuccess Reply)? stored;
+    private ulong? firstToken;
     private ulong newestBefore;
     private bool hasPassedReset;
 
@@ -85,7 +94,8 @@ internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory h
             case Changed<string[]> or RequestFailed { Original: Subscribe<string[]> }:
                 break;
             case Granted granted:
-                grant = granted;
+                (grant, firstToken) = (granted, firstToken ?? granted.Token);
+                history.NewestToken = Math.Max(history.NewestToken, granted.Token);
                 assigner.Tell(bug == AssignerBug.IgnoredLoss ? new Granted(granted.Name, granted.Token) : granted);
                 break;
             case Put<string[]> put:
@@ -110,6 +120,8 @@ internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory h
         newestBefore = history.Newest;
         if (SkipsWrites && stored is var (plan, token, reply) && token == put.Options.FencingToken && plan.SequenceEqual(put.Value))
             Self.Tell(reply with { Request = put.Request });
+        else if (bug == AssignerBug.TokenOfEarlierTerm)
+            gateway.Tell(put with { Options = new() { FencingToken = firstToken } });
         else
             gateway.Tell(bug == AssignerBug.IgnoredLoss ? put with { Options = default } : put);
     }
@@ -126,6 +138,8 @@ internal sealed class BugProxy(IActorRef gateway, AssignerBug bug, PlanHistory h
             stored = null;
         if (answer is RequestFailed { Cause: NotAppliedException refusal })
             history.Refusals.Add(refusal.Reason);
+        if (answer is RequestFailed { Cause: StaleFencingTokenException } && put.Options.FencingToken == history.NewestToken)
+            history.FencedOffLeaders++;
         if (ReferenceEquals(put, last.Put))
             last.NextAt = VirtualTime.Elapsed + (answer is RequestFailed ? MinPause : TimeSpan.Zero);
         assigner.Tell(answer);

@@ -91,7 +91,10 @@ public sealed class PartitionsSpec(ITestOutputHelper output)
     public async Task The_correct_app_passes_all_seeds_and_gets_each_event_in_a_quarter(AssignerBug variant)
     {
         string[] events =
-            ["watch resets", "expired locks", "expired sessions", "stale tokens", "unknown outcomes", "calls without a quorum", "restarts"];
+        [
+            "watch resets", "expired locks", "regained locks", "expired sessions", "stale tokens", "unknown outcomes",
+            "calls without a quorum", "restarts",
+        ];
         List<string> lines = [];
         for (var seed = 1; seed <= Seeds; seed++)
             lines.Add((await RunAsync(seed, variant)).Coverage);
@@ -106,6 +109,7 @@ public sealed class PartitionsSpec(ITestOutputHelper output)
     [InlineData(AssignerBug.IgnoredReset, "does not share")]
     [InlineData(AssignerBug.IgnoredLoss, "has overwritten")]
     [InlineData(AssignerBug.UnknownTakenForFailure, "believes")]
+    [InlineData(AssignerBug.TokenOfEarlierTerm, "refused as stale")]
     public async Task A_quarter_of_the_seeds_find_the_bug(AssignerBug bug, string symptom)
     {
         var found = 0;
@@ -180,6 +184,7 @@ public sealed class PartitionsSpec(ITestOutputHelper output)
 
     private static void AssertPlans(PlanHistory history)
     {
+        Assert.True(history.FencedOffLeaders == 0, "A write of the newest assigner was refused as stale.");
         var tokens = history.Confirmed.OrderBy(plan => plan.Version).Select(plan => plan.Token).ToList();
         Assert.True(tokens.SequenceEqual(tokens.Order()), "A former assigner has overwritten the plan of a later one.");
         Assert.False(

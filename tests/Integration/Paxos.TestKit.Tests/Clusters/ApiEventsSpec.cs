@@ -24,7 +24,7 @@ public sealed class ApiEventsSpec(ITestOutputHelper output)
     [InlineData("watch", FaultKinds.All, "watch resets,ended watches,unknown outcomes,calls without a quorum,leader changes,restarts")]
     [InlineData("watch", WithLimits, "ended watches,overloaded calls,calls over the quota")]
     [InlineData("session", FaultKinds.All, "expired sessions")]
-    [InlineData("lock", FaultKinds.All, "expired locks,stale tokens")]
+    [InlineData("lock", FaultKinds.All, "expired locks,stale tokens,regained locks")]
     public async Task Each_event_of_a_feature_occurs_in_a_quarter_of_the_seeds(string feature, FaultKinds kinds, string events)
     {
         List<string> lines = [];
@@ -79,6 +79,29 @@ public sealed class ApiEventsSpec(ITestOutputHelper output)
         });
 
         Assert.Null(run.Result.Failure);
+    }
+
+    [Theory]
+    [InlineData(2, 0)]
+    [InlineData(5, 1)]
+    public async Task Lost_renewals_end_a_lock_only_if_it_is_old_enough_to_expire(int atSeconds, int losses)
+    {
+        var run = new SpecRun { Given = RandomFault.Parse($"LostRenewals:a:{atSeconds}:0.001:Both:AnyTime:a:0") };
+        await run.RunAsync(new RunOptions(Seed: 1, 600 * Second), async () =>
+        {
+            await using var cluster = await SimulatedCluster.StartAsync(nodes: 1);
+            var report = cluster["a"].Lock("report", new LockOptions { Timeout = 4 * Second });
+            var held = await report.AcquireAsync();
+
+            Assert.Single(await cluster.ExploreAsync(FaultKinds.All, 6 * Second));
+
+            Assert.Equal(losses == 0, held.IsHeld);
+            await held.DisposeAsync();
+            await report.AcquireAsync();
+        });
+
+        Assert.Null(run.Result.Failure);
+        Assert.Equal((losses, losses), (run.CountOf(CoveredEvent.ExpiredLock), run.ApiEvents[ApiEvent.RegainedLock]));
     }
 
     private static async Task<string> CoverageAsync(int seed, Func<Task> spec)
