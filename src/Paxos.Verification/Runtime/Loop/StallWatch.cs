@@ -13,7 +13,8 @@ internal sealed class StallWatch
     // One step handles many messages, and a failure costs as much as hundreds of steps. So the limit of steps alone would take minutes.
     private const int MaxMessages = 10_000_000;
     private const int MaxWaitingMessages = 5_000_000;
-    private const int MaxFailuresOfOneActor = 2_000;
+    private const int MaxEqualFailures = 2_000;
+    private const int MaxFailuresOfOneActor = 20_000;
     private const int MaxReplacedChildren = 10_000;
     private const int MaxFailures = 100_000;
     private const long MaxHeapGrowth = 2L << 30;
@@ -58,11 +59,16 @@ internal sealed class StallWatch
         }
         var parent = TallyOf(actor.Process, parentCell);
         parent.Failure = actor.Failure = failed;
+        // An actor that fails at different messages may be working through rows, some of which are bad.
+        var isRepeat = cell.CurrentMessage is null or Status.Failure || Equals(cell.CurrentMessage, actor.Message);
         actor.Message = cell.CurrentMessage ?? actor.Message;
         // An actor that works off a backlog of bad messages makes progress.
         var waiting = cell.NumberOfMessages;
-        if (waiting >= actor.WaitingAtFailure && ++actor.Failures == MaxFailuresOfOneActor)
-            return (actor, Invariant($"has failed {MaxFailuresOfOneActor:N0} times"));
+        if (waiting >= actor.WaitingAtFailure
+            && (++actor.Failures == MaxFailuresOfOneActor || (isRepeat && ++actor.EqualFailures == MaxEqualFailures)))
+        {
+            return (actor, Invariant($"has failed {actor.Failures:N0} times"));
+        }
         actor.WaitingAtFailure = waiting;
         // Children that fail side by side count as one.
         if (parent.FailedChild is not { IsTerminated: false })
@@ -120,6 +126,8 @@ internal sealed class StallWatch
         public Failed? Failure { get; set; }
 
         public int Failures { get; set; }
+
+        public int EqualFailures { get; set; }
 
         public int WaitingAtFailure { get; set; }
 

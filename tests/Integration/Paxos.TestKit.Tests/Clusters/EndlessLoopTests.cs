@@ -64,6 +64,28 @@ public sealed class EndlessLoopTests
     public Task Heavy_finite_work_passes(int actors, int messages, string message, int pauseMs) =>
         Finite_work_passes(actors, messages, message, pauseMs);
 
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task An_actor_that_pulls_many_bad_rows_one_by_one_passes() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await SimulatedCluster.StartAsync(nodes: 1);
+        Assert.Equal("done", await cluster.System("a").ActorOf(Props.Create<Importer>()).Ask<string>(2_500));
+    });
+
+    private sealed class Importer : UntypedActor
+    {
+        protected override void OnReceive(object message)
+        {
+            if (message is 0)
+            {
+                Sender.Tell("done");
+                return;
+            }
+            Self.Forward((int)message - 1);
+            throw new InvalidOperationException("The row is bad.");
+        }
+    }
+
     private sealed class Looper : UntypedActor
     {
         private readonly string loop;
