@@ -18,6 +18,8 @@ internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirect
 {
     private const long MaxBytes = 16 * 1024 * 1024;
 
+    private static readonly TimeSpan MaxWrite = TimeSpan.FromSeconds(30);
+
     private readonly List<IActorRef> callers = [];
     private ChosenStore? store;
     private GroupContext group = null!;
@@ -28,6 +30,7 @@ internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirect
     private IActorRef? waiter;
     private bool staysDown;
     private bool isStopping;
+    private bool hasCall;
 
     public IStash Stash { get; set; } = null!;
 
@@ -65,6 +68,7 @@ internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirect
                 break;
             case Decision.Request { Name: RoleHarness.Name } request when role == NodeRoles.Proposer:
                 callers.Add(Sender);
+                hasCall = true;
                 child.Tell(new Call((ulong)callers.Count - 1, Timeout.InfiniteTimeSpan, request, IsForProposer: true));
                 break;
             case CallEnded ended:
@@ -98,8 +102,13 @@ internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirect
         isStopping = true;
         if (child.IsNobody())
             OnStopped();
+        else if (role == NodeRoles.Acceptor)
+            child.Tell(NewEcho());
+        else if (hasCall)
+            // The first Prepare waits for the reservation of its round.
+            peers.FirstSent.Task.WaitAsync(MaxWrite).PipeTo(child, success: () => PoisonPill.Instance, failure: _ => PoisonPill.Instance);
         else
-            child.Tell(role == NodeRoles.Acceptor ? NewEcho() : PoisonPill.Instance);
+            child.Tell(PoisonPill.Instance);
     }
 
     private void OnStopped()
@@ -119,6 +128,7 @@ internal sealed class LoneRoleActor(NodeRoles role, NodeContext node, DataDirect
     private void Start()
     {
         group = new GroupContext(node, GroupId.Default, peers.ConfigurationOf(node.Self, isAcceptor: role == NodeRoles.Acceptor));
+        (hasCall, peers.FirstSent) = (false, new());
         child = Spawn();
         // The role returns this message when it has recovered. The learner reports its first mark instead.
         if (role != NodeRoles.Learner)

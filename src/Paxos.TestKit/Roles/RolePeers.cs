@@ -20,6 +20,9 @@ internal sealed class RolePeers : ITransport
     private ImmutableList<RolePeer> all = [];
     private IActorRef own = ActorRefs.Nobody;
 
+    /// <summary>Completes when the role sends a message. The role's host replaces it at each start.</summary>
+    public TaskCompletionSource FirstSent { get; set; } = new();
+
     public void Add(RolePeer peer) => ImmutableInterlocked.Update(ref all, peers => peers.Add(peer));
 
     public bool Contains(NodeId id) => all.Exists(peer => peer.Id == id);
@@ -46,6 +49,7 @@ internal sealed class RolePeers : ITransport
             waiting.Add(envelope.Message);
         else
             receiver?.Receiver.Tell(envelope.Message, own);
+        FirstSent.TrySetResult();
     }
 
     public void Reach(NodeId node, string address, bool isItsWord)

@@ -69,6 +69,7 @@ public sealed class ManualLinkSpec() : Akka.TestKit.Xunit2.TestKit("akka.test.si
         await using var other = await RoleHarness.StartAsync(NodeRoles.Acceptor, "b");
         await Assert.ThrowsAsync<InvalidOperationException>(() => proposer.DeliverAsync<Prepare>(other));
         await proposer.StopAsync();
+        await proposer.LoseAsync<Prepare>(acceptor, within: TimeSpan.Zero);
         await Assert.ThrowsAsync<InvalidOperationException>(proposer.RetryAsync);
 
         await proposer.DisposeAsync();
