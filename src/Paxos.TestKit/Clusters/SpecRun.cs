@@ -15,13 +15,14 @@ internal sealed class SpecRun
     private readonly Dictionary<CoveredEvent, int> counts = [];
     private string? lastProposed;
     private bool hasEnded;
-    private bool hasCalledPaxos;
 
     /// <summary>A run that <see cref="VirtualTime"/> has not started gets an instance that nobody reads.</summary>
     public static SpecRun Current => Ambient.Value ?? new SpecRun();
 
     /// <summary>The faults to repeat. Null: the seed draws them.</summary>
     public IReadOnlyList<RandomFault>? Given { get; init; }
+
+    public bool HasCalledPaxos { get; set; }
 
     /// <summary>Gets the calls of the app, which are not events of the simulation.</summary>
     public Action<RunEvent>? Tracer { get; init; }
@@ -59,7 +60,7 @@ internal sealed class SpecRun
             Observer = options.Observer + OnEvent,
             OnAppTimer = OnTimer,
             Chart = failure => Story.Render(failure.Message),
-            ReportsPaxos = () => hasCalledPaxos || ApiEvents.Count > 0,
+            ReportsPaxos = () => HasCalledPaxos || ApiEvents.Count > 0,
         };
         Result = await VirtualRun.RunAsync(observed, RunToEndAsync).ConfigureAwait(false);
 
@@ -84,7 +85,6 @@ internal sealed class SpecRun
 
     public StoryLine OnCall(RunEvent call, bool isNotable)
     {
-        hasCalledPaxos = true;
         Tracer?.Invoke(call);
         return Story.Add(call, isNotable ? LineKind.Notable : LineKind.Routine);
     }

@@ -22,6 +22,8 @@ internal sealed class DrawnTerms(TimeSpan end, FaultTargets targets, ClusterFact
     // Its own numbers, so that it does not change which other faults a seed draws.
     private readonly SeededRandom random = new((ulong)VirtualTime.Seed);
 
+    private readonly TimeSpan duration = end - Now;
+
     // Zero until a lock has been held for some time.
     private TimeSpan outlasting;
     private TimeSpan nextAt;
@@ -44,6 +46,9 @@ internal sealed class DrawnTerms(TimeSpan end, FaultTargets targets, ClusterFact
         foreach (var (lease, grantedAt, expirableAt, _) in facts.Terms)
         {
             if (lease.Holder.IsDead || Now - grantedAt < Length.Min || expirableAt >= end)
+                continue;
+            // A spec that is shorter than its lock's timeout expects no loss.
+            if (DrawnFaults.Outlasting(lease.Timeout) > duration)
                 continue;
             outlasting = DrawnFaults.Outlasting(lease.Timeout);
             if (Now < expirableAt || Remaining >= outlasting || !targets.CanGet(lease.Holder.Name, RandomKind.LostRenewals))

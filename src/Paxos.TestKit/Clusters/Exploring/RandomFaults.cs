@@ -74,6 +74,7 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
         // A reset needs a quorum, and the spec's final check must not find a watch that the kit still keeps behind.
         if (cluster.Facts.ApiFaults.HasPendingResets)
             await cluster.UntilAsync(() => !cluster.Facts.ApiFaults.HasPendingResets, "all watches have got their resets");
+        await AwaitSuccessorsAsync();
         return happened.ConvertAll(fault => fault.Line);
 
         void Offer(AppEvent? seen)
@@ -171,6 +172,19 @@ internal sealed class RandomFaults(SimulatedCluster cluster, FaultKinds allowed)
         await Task.WhenAll(strays.Select(cluster.CrashAsync));
         strays.ForEach(name => cluster.StartAgain(name));
         await cluster.ReadyAsync();
+    }
+
+    // A holder may lose its lock in the last moment. The spec's final check must find the next one at work.
+    private async Task AwaitSuccessorsAsync()
+    {
+        if (happened.FindLast(fault => fault.Kind == RandomKind.LostRenewals) is not { } last)
+            return;
+        var (facts, latest) = (cluster.Facts, last.At + DrawnFaults.Outlasting(cluster.Facts.LockTimeouts.Max));
+        while (loop.Now < latest && !facts.LostLocks.All(lost => HasSuccessor(lost.Name)))
+            await VirtualTime.DelayAsync(Tick);
+
+        bool HasSuccessor(string name) => facts.Terms.Exists(term =>
+            term.Lease.Name == name && !term.Lease.Holder.IsDead && loop.Now - term.GrantedAt >= TimeSpan.FromSeconds(1));
     }
 
     // A fault begins some time after the exploration.

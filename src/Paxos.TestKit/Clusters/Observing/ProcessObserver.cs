@@ -260,8 +260,11 @@ internal sealed class ProcessObserver(VirtualProcess process, ClusterFacts facts
             : null;
     }
 
-    public StoryLine? Tell(string text, bool isNotable) =>
-        process.IsDead ? null : run.OnCall(new RunEvent(process.Loop.Now, process.Name, null, text), isNotable);
+    public StoryLine? Tell(string text, bool isNotable)
+    {
+        run.HasCalledPaxos = true;
+        return process.IsDead ? null : run.OnCall(new RunEvent(process.Loop.Now, process.Name, null, text), isNotable);
+    }
 
     /// <summary>Returns true if a fault has stopped the process.</summary>
     public bool Offer(Moment moment, string text)
