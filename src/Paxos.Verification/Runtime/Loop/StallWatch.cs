@@ -17,10 +17,13 @@ internal sealed class StallWatch
     private const int MaxFailuresOfOneActor = 20_000;
     private const int MaxReplacedChildren = 10_000;
     private const int MaxFailures = 100_000;
-    private const long MaxHeapGrowth = 2L << 30;
+    private const long MaxAllocatedBytes = 32L << 30;
     private const int StepsPerHeapCheck = 256;
     private const int MaxStepsToNextMessage = 1_000;
     private const int MaxMessageLength = 500;
+
+    // The run must fail before the process runs out of memory, also in a small container.
+    private static readonly long MaxHeapGrowth = Math.Min(2L << 30, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 3);
 
     private readonly Dictionary<object, Tally> tallies = [];
     private readonly long allocatedAtStart = GC.GetAllocatedBytesForCurrentThread();
@@ -29,6 +32,8 @@ internal sealed class StallWatch
     private long messages;
     private int failures;
     private (Tally Culprit, string Reason, long Step)? verdict;
+
+    private long AllocatedBytes => GC.GetAllocatedBytesForCurrentThread() - allocatedAtStart;
 
     /// <summary>Counts a step that has just run. Returns the failure of the run, or null if the run may go on.</summary>
     /// <param name="handled">The number of messages that the step has handled.</param>
@@ -84,13 +89,15 @@ internal sealed class StallWatch
             return (last, Invariant($"has got more than {MaxWaitingMessages:N0} messages that still wait"));
         var excess = steps >= VirtualLoop.MaxStepsAtOneTime ? Invariant($"{VirtualLoop.MaxStepsAtOneTime:N0} steps")
             : messages >= MaxMessages ? Invariant($"{MaxMessages:N0} messages")
-            : steps % StepsPerHeapCheck == 0 && HasFilledHeap() ? Invariant($"work that has filled {MaxHeapGrowth >> 30} GiB of memory")
+            : steps % StepsPerHeapCheck != 0 ? null
+            : AllocatedBytes > MaxAllocatedBytes ? Invariant($"work that has allocated {MaxAllocatedBytes >> 30} GiB")
+            : HasFilledHeap() ? Invariant($"work that has filled {MaxHeapGrowth >> 20:N0} MiB of memory")
             : null;
         return excess is null ? null : (tallies.Values.MaxBy(each => each.Work)!, $"was busiest in {excess}");
     }
 
     // Other specs share the heap, so this thread must have allocated that much itself.
-    private bool HasFilledHeap() => GC.GetAllocatedBytesForCurrentThread() - allocatedAtStart > MaxHeapGrowth
+    private bool HasFilledHeap() => AllocatedBytes > MaxHeapGrowth
         && GC.GetTotalMemory(forceFullCollection: false) - heapAtStart > MaxHeapGrowth
         && GC.GetTotalMemory(forceFullCollection: true) - heapAtStart > MaxHeapGrowth / 2;
 

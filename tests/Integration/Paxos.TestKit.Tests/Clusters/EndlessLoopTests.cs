@@ -36,6 +36,8 @@ public sealed class EndlessLoopTests
     [InlineData("ping-pong", "/user/culprit", "Its last message (String): ball")]
     [InlineData("itself", "/user/culprit of a was busiest in 10,000,000 messages", "Its last message (String): again")]
     [InlineData("growth", "/user/culprit of a has got more than", "Its last message (String): twice")]
+    [InlineData("longer", "/user/culprit of a was busiest in work that has allocated")]
+    [InlineData("large", "/user/culprit of a was busiest in work that has filled")]
     [InlineData("tasks", "code of a was busiest")]
     [InlineData("cleanup", "code of a was busiest")]
     public Task Each_kind_of_endless_loop_fails(string loop, string firstLine, params string[] details) =>
@@ -107,6 +109,8 @@ public sealed class EndlessLoopTests
                 Context.ActorOf(Props.Create<Looper>("none")).Tell("ball");
             else if (loop == "tasks")
                 Spin();
+            else if (loop is "longer" or "large")
+                Self.Tell(new byte[4096]);
             if (loop is "restart" or "stream" or "itself" or "growth")
                 Self.Tell(loop switch { "itself" => "again", "growth" => "twice", _ => "fail" });
         }
@@ -135,6 +139,10 @@ public sealed class EndlessLoopTests
                 Sender.Tell(message);
             if (message is "twice")
                 Self.Tell(message);
+            if (message is byte[] bytes)
+                Self.Tell(new byte[loop == "longer" ? bytes.Length + 200 : bytes.Length]);
+            if (message is byte[] && loop == "large")
+                Self.Tell(new byte[4096]);
         }
 
         private static void Spin() => _ = Task.Run(Spin);
