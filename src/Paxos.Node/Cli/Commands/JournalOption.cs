@@ -17,7 +17,9 @@ internal sealed class JournalOption(string description)
     {
         if (parsed.GetValue(Option) is not { } file)
             return null;
-        var variables = EnvironmentSettings.Read(Environment.GetEnvironmentVariables());
+        var environment = Environment.GetEnvironmentVariables();
+        ForeignVariables.In(environment, Terminal.Of(parsed).Warn).ForEach(environment.Remove);
+        var variables = EnvironmentSettings.Read(environment);
         var config = NodeFile.Parse(file, $"{NodeFile.Read(file)}\n{variables.ToHocon()}").WithFallback(PaxosExtension.DefaultConfig());
         var section = config.GetString("paxos.journal-plugin");
         try

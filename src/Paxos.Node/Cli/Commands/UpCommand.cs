@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Paxos.Node.Configuration;
 using Paxos.Node.Hosting;
 using Paxos.Node.Local;
 
@@ -27,6 +28,7 @@ internal static class UpCommand
                 parsed.GetResult(zooKeeper) is null ? null : parsed.GetValue(zooKeeper) ?? LocalPlan.DefaultZooKeeperPort) with
             {
                 Protocol = parsed.GetValue(protocol),
+                HiddenVariables = ForeignVariables.In(Environment.GetEnvironmentVariables(), Terminal.Of(parsed).Warn, isForUp: true),
             };
             plan.CheckPorts();
             await using var output = new BackgroundWriter(parsed.InvocationConfiguration.Output);

@@ -44,6 +44,9 @@ internal sealed record LocalPlan(IReadOnlyList<LocalNode> Nodes)
 
     public int Majority => (Nodes.Count / 2) + 1;
 
+    /// <summary>The environment variables that the nodes do not inherit.</summary>
+    public IReadOnlyList<string> HiddenVariables { get; init; } = [];
+
     public IReadOnlyList<string> Arguments(LocalNode node) =>
     [
         "node",
