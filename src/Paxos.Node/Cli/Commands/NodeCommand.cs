@@ -68,14 +68,17 @@ internal static class NodeCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(NodeOptions options, TextWriter console, CancellationToken ct)
+    private static async Task<int> RunAsync(NodeOptions options, TextWriter console, CancellationToken interrupted)
     {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
+        var ct = stop.Token;
         var configuration = NodeConfiguration.Compose(options);
         var settings = configuration.Settings;
         await using var output = new BackgroundWriter(console, line => NodeLog.Own(line, settings.LogFormat));
         ConsoleLogger.Output = output;
         Console.SetOut(output);
         var log = new NodeLog(output, settings.LogFormat);
+        using var hangup = Hangup.Handle(log, stop.Cancel);
         log.Write(
             $"node {settings.Node} of cluster {settings.Cluster} starts: nodes on {configuration.Remoting}, HTTP on {configuration.Http}, data in {settings.DataDirectory}");
         if (configuration.Warning is { } warning)
