@@ -19,6 +19,9 @@ internal static class ExitCode
     /// <summary>A comparison of the transaction did not hold, so its other branch was applied.</summary>
     public const int ElseBranch = 4;
 
+    /// <summary>With --detailed-exit-codes: the command was served, and its condition did not hold.</summary>
+    public const int ConditionFalse = ElseBranch;
+
     /// <summary>The lock was not acquired in time, so the command was not started. The program <c>timeout</c> has the same code.</summary>
     public const int NotAcquired = 124;
 

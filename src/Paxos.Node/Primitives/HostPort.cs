@@ -7,28 +7,35 @@ namespace Paxos.Node;
 
 internal readonly record struct HostPort(string Host, int Port)
 {
+    public const int UsualNodePort = 4053;
+    public const int UsualHttpPort = 8080;
+
     /// <summary>Splits a list at commas, semicolons and white space. Quotes and JSON's brackets around it do not count.</summary>
     public static string[] Split(string list) =>
         (list.Trim() is ['[', '"', .., ']'] ? list.Trim()[1..^1] : list).Split([',', ';', ' ', '\t', '\r', '\n', '"', '\''], StringSplitOptions.RemoveEmptyEntries);
 
     /// <param name="source">The option or setting that contains the text, for the error message.</param>
-    public static HostPort Parse(string text, string source)
+    /// <param name="usualPort">The port of the examples in the error message.</param>
+    public static HostPort Parse(string text, string source, int usualPort = UsualNodePort)
     {
         text = text.Trim().Trim('"', '\'');
         if (text.Contains("://", StringComparison.Ordinal))
-            throw new UsageException($"{source}: '{text}': leave out what is before the address, like 127.0.0.1:4053.");
+            throw new UsageException($"{source}: '{text}': leave out what is before the address, like 127.0.0.1:{usualPort}.");
         var colon = text.LastIndexOf(':');
         if (colon == 0)
             throw new UsageException($"{source}: '{text}' has no host. Write 127.0.0.1{text} for this machine only, or 0.0.0.0{text} for all its addresses.");
         if (text.IndexOfAny([',', ';']) >= 0)
             throw new UsageException($"{source}: '{text}' is a list, but only one HOST:PORT belongs here.");
         if (colon < 0)
-            throw new UsageException($"{source}: '{text}' is no HOST:PORT: write it like 127.0.0.1:4053.");
+        {
+            var example = Uri.CheckHostName(text) == UriHostNameType.Unknown || text.All(char.IsAsciiDigit) ? "127.0.0.1" : text;
+            throw new UsageException($"{source}: '{text}' is no HOST:PORT: write it like {example}:{usualPort}.");
+        }
         var host = text[..colon];
         if (host is ['[', .. var address, ']'])
             host = address;
         else if (host.Contains(':'))
-            throw new UsageException($"{source}: '{text}': put an IPv6 address in brackets, like [::1]:4053.");
+            throw new UsageException($"{source}: '{text}': put an IPv6 address in brackets, like [::1]:{usualPort}.");
         if (Uri.CheckHostName(host) == UriHostNameType.Unknown)
             throw new UsageException($"{source}: '{text}': '{host}' is neither a host name nor an address.");
         if (!int.TryParse(text[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port is < 1 or > 65535)

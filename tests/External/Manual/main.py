@@ -8,12 +8,17 @@ from pathlib import Path
 import first_steps
 import machines
 import other_apps
+import recipe_cron
+import recipe_logs
 import specs
 from account import Account
 from pages import Mismatch
 from terminal import Terminal
 
-PARTS = {'first-steps': first_steps.follow, 'specs': specs.follow, 'other-apps': other_apps.follow, 'machines': machines.follow}
+PARTS = {
+    'first-steps': first_steps.follow, 'specs': specs.follow, 'other-apps': other_apps.follow, 'machines': machines.follow,
+    'cron': recipe_cron.follow, 'logs': recipe_logs.follow,
+}
 
 
 def main() -> int:

@@ -22,6 +22,10 @@ public sealed class HostPortTests
         Assert.Equal("127.0.1.1:4053", Listen("127.0.1.1", "127.0.1.1"));
     }
 
+    [Fact]
+    public async Task The_hint_for_an_endpoint_names_the_port_of_HTTP() =>
+        Assert.Contains("like 10.0.0.1:8080", (await CommandLineRun.Of("status", "--endpoints", "10.0.0.1")).Error);
+
     private static string Listen(string host, params string[] addresses) =>
         new HostPort(host, 4053).ToListen(_ => [.. addresses.Select(IPAddress.Parse)]).ToString();
 }

@@ -53,7 +53,11 @@ internal abstract record Answer
     public sealed record Listed(UsersDocument Users) : Settled;
 
     /// <summary>The request is invalid for every node, or the user may not send it.</summary>
-    public sealed record Invalid(string Detail, int Code = ExitCode.Usage) : Unsettled(Detail);
+    public sealed record Invalid(string Detail, int Code = ExitCode.Usage) : Unsettled(Detail)
+    {
+        /// <summary>True if the request was valid, but a later holder's fencing token has overtaken it.</summary>
+        public bool IsConditionFalse { get; init; }
+    }
 
     /// <summary>This node certainly did nothing. Another node may accept the request.</summary>
     public sealed record Refused(string Detail) : Unsettled(Detail);

@@ -10,6 +10,8 @@ namespace Paxos.Node.Client;
 /// <summary>The settings of a command's HTTPS connections.</summary>
 internal static class ClientTls
 {
+    private const X509ChainStatusFlags Untrusted = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
+
     /// <exception cref="UsageException">A file cannot be used.</exception>
     public static SslClientAuthenticationOptions OptionsFor(TlsFiles tls)
     {
@@ -23,6 +25,12 @@ internal static class ClientTls
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
             RemoteCertificateValidationCallback = (stream, certificate, chain, errors) =>
             {
+                if (tls.Authority is null && chain?.ChainStatus.Any(each => (each.Status & Untrusted) != 0) == true)
+                {
+                    throw new AuthenticationException(
+                        "--authority is missing. Name the certificate of the cluster's authority, such as tls/authority.pem, because this machine "
+                        + $"does not trust the node's certificate ({UntrustedText.Printable(certificate?.Subject ?? "")})");
+                }
                 var problem = trust.Problem(chain, errors, isClient: false)
                     ?? (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? $"is not for the host {((SslStream)stream).TargetHostName}" : null);
                 // An exception, because false would lose the reason.

@@ -228,7 +228,8 @@ internal sealed class NodeClient : IDisposable
             >= 500 => new Answer.Unknown(problem.Detail),
             _ when problem.Type is Problem.NotDecided => new Answer.Absent(),
             _ when problem.Type is Problem.Retired or Problem.RetirementRefused => new Answer.Invalid(problem.Detail, ExitCode.Refused),
-            _ when problem.Type is Problem.StaleToken or Problem.SessionEnded => new Answer.Invalid(problem.Detail, ExitCode.Refused),
+            _ when problem.Type is Problem.StaleToken => new Answer.Invalid(problem.Detail, ExitCode.Refused) { IsConditionFalse = true },
+            _ when problem.Type is Problem.SessionEnded => new Answer.Invalid(problem.Detail, ExitCode.Refused),
             401 or 403 => new Answer.Invalid(problem.Detail, ExitCode.Refused),
             _ => new Answer.Invalid(problem.Detail),
         };
@@ -237,9 +238,12 @@ internal sealed class NodeClient : IDisposable
     private static string Reason(Exception e)
     {
         var reason = e.InnerException?.Message ?? e.Message;
-        return e is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError }
-            ? $"there is no secure connection. {reason.TrimEnd('.')}. Check that the node serves HTTPS, and that --authority names its authority."
-            : reason;
+        if (e is not HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError })
+            return reason;
+        var hint = reason.Contains("--authority", StringComparison.Ordinal)
+            ? ""
+            : " Check that the node serves HTTPS, and that --authority names its authority.";
+        return $"there is no secure connection. {reason.TrimEnd('.')}.{hint}";
     }
 
     private static string NotANode(HttpResponseMessage response) =>

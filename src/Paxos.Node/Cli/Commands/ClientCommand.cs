@@ -17,6 +17,8 @@ internal sealed record ClientRun(
     /// <inheritdoc cref="NodeClient.Cluster"/>
     public string? Cluster { get; init; }
 
+    public bool HasDetailedExitCodes { get; init; }
+
     public TextWriter Output => Terminal.Output;
 
     public TextWriter Error => Terminal.Error;
@@ -35,6 +37,10 @@ internal sealed record ClientRun(
             return hocon.ToString();
         }
     }
+
+    /// <summary>Returns the exit code for a command that was served, and whose condition did not hold.</summary>
+    /// <param name="usual">The code without --detailed-exit-codes.</param>
+    public int ConditionFalse(int usual) => HasDetailedExitCodes ? ExitCode.ConditionFalse : usual;
 
     public NodeClient Connect() => new(Tls, Token) { Cluster = Cluster };
 
@@ -99,7 +105,7 @@ internal sealed record ClientRun(
         });
         foreach (var line in outcome.Said)
             await Error.WriteLineAsync(Printable.Line(line));
-        return outcome.ExitCode;
+        return outcome.IsConditionFalse ? ConditionFalse(outcome.ExitCode) : outcome.ExitCode;
     }
 }
 

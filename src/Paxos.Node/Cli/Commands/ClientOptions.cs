@@ -31,7 +31,12 @@ internal sealed class ClientOptions
         HelpName = "FILE",
     };
 
-    public IReadOnlyList<Option> All => [endpoints, cluster, .. tls.All, tokenFile];
+    private readonly Option<bool> detailed = new("--detailed-exit-codes")
+    {
+        Description = "Exit with 4 if the command's condition does not hold, such as --if-absent. No failure has that code",
+    };
+
+    public IReadOnlyList<Option> All => [endpoints, cluster, .. tls.All, tokenFile, detailed];
 
     /// <param name="name">The name of the command, for messages.</param>
     /// <exception cref="UsageException">An option is wrong.</exception>
@@ -45,7 +50,11 @@ internal sealed class ClientOptions
         var addresses = Parse(source, list, files == TlsFiles.None && token is null ? Uri.UriSchemeHttp : Uri.UriSchemeHttps, terminal);
         if (token is not null && addresses.Find(address => address.Scheme == Uri.UriSchemeHttp && !address.IsLoopback) is { } open)
             throw new UsageException($"{source}: {open} would get the token without encryption. Use https://.");
-        return new ClientRun(name, addresses, json, files, token, terminal) { Cluster = Cluster(parsed, variables) };
+        return new ClientRun(name, addresses, json, files, token, terminal)
+        {
+            Cluster = Cluster(parsed, variables),
+            HasDetailedExitCodes = parsed.GetValue(detailed),
+        };
     }
 
     // An empty option must not turn the check off, because it is usually a variable of the shell that is not set.
@@ -106,7 +115,8 @@ internal sealed class ClientOptions
         foreach (var text in HostPort.Split(endpoints))
         {
             var (host, path) = SplitPath(text);
-            var url = host.Contains("://", StringComparison.Ordinal) ? host : $"{scheme}://{HostPort.Parse(host.TrimEnd('/'), source)}";
+            var url = host.Contains("://", StringComparison.Ordinal) ? host
+                : $"{scheme}://{HostPort.Parse(host.TrimEnd('/'), source, HostPort.UsualHttpPort)}";
             if (!Uri.TryCreate(url, UriKind.Absolute, out var uri) || (uri.Scheme != Uri.UriSchemeHttp && uri.Scheme != Uri.UriSchemeHttps))
                 throw new UsageException($"{source}: '{text}' is no http://HOST:PORT or https://HOST:PORT.");
             if (uri.PathAndQuery != "/")

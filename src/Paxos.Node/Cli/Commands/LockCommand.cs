@@ -97,9 +97,10 @@ internal static class LockCommand
         try
         {
             await using var system = new ClientSystem(await ContactsAsync(run, interrupted.Token), run.AppSettings);
-            await using var held = await AcquireAsync(run, system, name, options, wait, interrupted.Token);
+            var (acquired, isTaken) = await AcquireAsync(run, system, name, options, wait, interrupted.Token);
+            await using var held = acquired;
             if (held is null)
-                return ExitCode.NotAcquired;
+                return isTaken ? run.ConditionFalse(ExitCode.NotAcquired) : ExitCode.NotAcquired;
             using var command = LockedCommand.Start(job.Program, job.Arguments, name, held.Token, interrupted.Token);
             if (await command.RunAsync(held, options.Times.Interval, signals, job.AwaitsChildren) is { } exitCode)
             {
@@ -148,8 +149,8 @@ internal static class LockCommand
         throw new UsageException($"{run.NobodyThere} {string.Join("; ", problems)}");
     }
 
-    // Returns null if the lock was not acquired in time.
-    private static async Task<IHeldLock?> AcquireAsync(
+    // Returns no lock if it was not acquired in time. Then another process has it, or the cluster has not answered.
+    private static async Task<(IHeldLock? Held, bool IsTaken)> AcquireAsync(
         ClientRun run, ClientSystem system, string name, LockOptions options, TimeSpan? wait, CancellationToken ct)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -163,13 +164,13 @@ internal static class LockCommand
                 var free = await @lock.TryAcquireAsync(limit.Token);
                 if (free is null)
                     await run.Error.WriteLineAsync($"{run.Name}: the lock '{name}' is not free.");
-                return free;
+                return (free, IsTaken: free is null);
             }
             using var acquired = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
             var telling = TellWaitAsync(run, system, name, acquired.Token);
             try
             {
-                return await @lock.AcquireAsync(limit.Token);
+                return (await @lock.AcquireAsync(limit.Token), IsTaken: false);
             }
             finally
             {
@@ -182,7 +183,7 @@ internal static class LockCommand
             // An inner exception means that the cluster did not answer.
             var why = e.InnerException is null ? "" : $" {e.Message}";
             await run.Error.WriteLineAsync($"{run.Name}: the lock '{name}' was not acquired in time.{why}");
-            return null;
+            return (null, IsTaken: e.InnerException is null && wait != TimeSpan.Zero);
         }
         catch (ArgumentException)
         {

@@ -123,7 +123,7 @@ internal static class WriteCommands
         if (done)
             return ExitCode.Done;
         await run.Error.WriteLineAsync(version is null ? $"{run.Name}: nothing is at '{key}'." : $"{run.Name}: '{key}' has the version {version}.");
-        return ExitCode.Refused;
+        return run.ConditionFalse(ExitCode.Refused);
     }
 
     private static Condition ConditionOf(string? ifVersion, bool ifAbsent) => (ifVersion, ifAbsent) switch

@@ -153,7 +153,7 @@ internal sealed class NodeConfiguration
     {
         var members = options.Members is null ? null : MemberList.Parse(options.Members);
         var bind = options.Bind is null ? (HostPort?)null : HostPort.Parse(options.Bind, "--bind");
-        var http = options.Http is null ? (HostPort?)null : HostPort.Parse(WithoutScheme(options.Http), "--http");
+        var http = options.Http is null ? (HostPort?)null : HostPort.Parse(WithoutScheme(options.Http), "--http", HostPort.UsualHttpPort);
         CheckOptions(options, members, bind);
 
         var file = options.ConfigFile is null ? "" : NodeFile.Read(options.ConfigFile);
@@ -380,7 +380,7 @@ internal sealed class NodeConfiguration
         if (options.ZooKeeper is { } zooKeeper)
         {
             var isSecure = zooKeeper.StartsWith(WithTls, StringComparison.OrdinalIgnoreCase);
-            var address = HostPort.Parse(isSecure ? zooKeeper[WithTls.Length..] : zooKeeper, "--zookeeper");
+            var address = HostPort.Parse(isSecure ? zooKeeper[WithTls.Length..] : zooKeeper, "--zookeeper", usualPort: 2181);
             Set(hocon, isSecure ? "paxos.zookeeper.secure-address" : "paxos.zookeeper.address", address.ToString());
         }
         if (options.Protocol is { } protocol)

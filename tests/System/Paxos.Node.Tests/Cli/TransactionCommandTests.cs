@@ -58,6 +58,25 @@ public sealed class TransactionCommandTests(RealNode node) : IClassFixture<RealN
         await RunAsync(0, "delete --all --prefix ");
     }
 
+    [Theory]
+    [InlineData("set KEY v --if-absent", 1, 4)]
+    [InlineData("set KEY v --if-version 999999", 1, 4)]
+    [InlineData("cas KEY 999999 v", 1, 4)]
+    [InlineData("delete KEY --if-version 999999", 1, 4)]
+    [InlineData("delete KEY/missing", 1, 4)]
+    [InlineData("get KEY/missing", 1, 4)]
+    [InlineData("set KEY v --fence 4", 1, 4)]
+    [InlineData("set KEY v --fence 5", 0, 0)]
+    [InlineData("set KEY v --session 999999", 1, 1)]
+    [InlineData("cas KEY nonsense v", 2, 2)]
+    public async Task With_detailed_codes_only_a_false_condition_exits_with_4(string command, int usual, int detailed)
+    {
+        var key = $"codes/{Guid.NewGuid():N}";
+        await RunAsync(0, $"set {key} v --fence 5");
+        await RunAsync(usual, command.Replace("KEY", key, StringComparison.Ordinal));
+        await RunAsync(detailed, $"{command.Replace("KEY", key, StringComparison.Ordinal)} --detailed-exit-codes");
+    }
+
     [Fact]
     public async Task Lists_have_one_line_for_each_name()
     {

@@ -39,6 +39,7 @@ public sealed class HttpsTests : IAsyncLifetime, IDisposable
             var refused = await RunAsync(options);
             Assert.Equal(2, refused.ExitCode);
             Assert.Contains("there is no secure connection", refused.Error);
+            Assert.Contains(options is [] ? "connection. --authority is missing" : "from another authority", refused.Error);
         }
     }
 

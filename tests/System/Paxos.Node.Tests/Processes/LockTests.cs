@@ -20,6 +20,7 @@ public sealed class LockTests(CalmCluster cluster) : IClassFixture<CalmCluster>
         await second.WaitForLineAsync($"waiting for the lock 'turns'. Process {first.Id} on ");
         await using var impatient = Lock("turns", "echo \"$PAXOS_LOCK_NAME\"", wait: 0);
         Assert.Equal(124, await impatient.ExitAsync());
+        Assert.EndsWith("code 4\n", await ShellAsync("paxos lock turns --wait 0 --detailed-exit-codes -- true || echo code $?"));
         Assert.Empty(Numbers(second, "turns"));
 
         await first.WriteLineAsync("42");
