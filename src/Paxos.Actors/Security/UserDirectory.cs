@@ -103,22 +103,37 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
     /// <summary>True if the user was neither removed nor changed.</summary>
     public bool Holds(User user) => ReferenceEquals(user, User.BuiltIn) || users.GetValueOrDefault(user.Name) == user;
 
-    /// <summary>Runs a call that waits or streams. If its user is removed or changed, it is canceled, and has no result.</summary>
-    /// <param name="lost">Creates the exception for that case.</param>
-    public async Task<T> WhileHeldAsync<T>(User user, Func<CancellationToken, Task<T>> call, Func<Exception> lost, CancellationToken ct)
+    /// <summary>Returns an authenticated user with the current permissions. Null: the user was removed, or has another token.</summary>
+    public User? Current(User user)
+    {
+        if (Holds(user))
+            return user;
+        var known = users.GetValueOrDefault(user.Name);
+        // A replay of the log passes through permissions that were taken away later.
+        lock (gate)
+            return caughtUpAt is not null && known?.TokenHash == user.TokenHash ? known : null;
+    }
+
+    /// <summary>Runs a call that waits or streams. If its user loses access, it is canceled, and has no result.</summary>
+    /// <param name="loss">Is asked after each change of the users. Returns null while the call is permitted.</param>
+    public async Task<T> WhilePermittedAsync<T>(Func<CancellationToken, Task<T>> call, Func<Exception?> loss, CancellationToken ct)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var running = call(ending.Token);
-        // The signal is read before the users, so that no change is missed.
-        while (Volatile.Read(ref changed).Task is var next && await HoldsAfterReplayAsync(user).ConfigureAwait(false))
+        while (true)
         {
+            // The signal is read before the users, so that no change is missed.
+            var next = Volatile.Read(ref changed).Task;
+            if (await LossAfterReplayAsync(loss).ConfigureAwait(false) is { } lost)
+            {
+                ending.Cancel();
+                await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                throw lost;
+            }
             if (running.IsCompleted)
                 return await running.ConfigureAwait(false);
             await Task.WhenAny(running, next).ConfigureAwait(false);
         }
-        ending.Cancel();
-        await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        throw lost();
     }
 
     public Task<bool> ChangeAsync(UserChange change, CancellationToken ct, string? idempotencyKey = null, CallOptions options = default) =>
@@ -127,11 +142,11 @@ internal sealed class UserDirectory(TimeSpan knownFor, TimeProvider time)
             : machine!.ApplyAsync(change, idempotencyKey, ct);
 
     // A replay of the log passes through old states, which lack the newer users.
-    private async ValueTask<bool> HoldsAfterReplayAsync(User user)
+    private async ValueTask<Exception?> LossAfterReplayAsync(Func<Exception?> loss)
     {
-        if (!Holds(user) && !IsCurrent(mayBeRemoved: true))
+        if (loss() is not null && !IsCurrent(mayBeRemoved: true))
             await NextRead().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return Holds(user);
+        return loss();
     }
 
     private void OnChanged(ImmutableSortedDictionary<string, User> now)

@@ -7,8 +7,8 @@ namespace Paxos.AspNetCore.Http;
 internal static class RequestBody
 {
     /// <returns>Null: the body is longer than the limit.</returns>
-    /// <exception cref="BadHttpRequestException">The body is invalid, or its sender has lost a permission.</exception>
-    /// <exception cref="NotAppliedException">The requests in progress hold too many bytes.</exception>
+    /// <exception cref="BadHttpRequestException">The body is invalid, or its sender was removed.</exception>
+    /// <exception cref="NotAppliedException">The requests in progress hold too many bytes, or a permission was lost.</exception>
     public static async Task<byte[]?> ReadAsync(HttpContext context, int limit)
     {
         if (context.Request.ContentLength > limit)
@@ -17,9 +17,7 @@ internal static class RequestBody
         {
             var body = await ReadWithinAsync(context, limit);
             // A client may send a body for many minutes, and its permission was checked before.
-            return Caller.Of(context) is { HasLostAccess: true }
-                ? throw Caller.LostAccess()
-                : body;
+            return Caller.Of(context)?.Loss() is { } loss ? throw loss : body;
         }
         // Kestrel throws this exception if the size of a chunk is too large for a number.
         catch (IOException e) when (e is not BadHttpRequestException)

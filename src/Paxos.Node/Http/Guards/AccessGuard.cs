@@ -25,7 +25,6 @@ internal sealed class AccessGuard(UserDirectory users)
         var (user, refusal) = await UserOfAsync(context, mayBeRemoved: rule is Rule.User or Rule.LastKnownAdmin);
         if (user is null)
             return Problem.Unauthenticated(refusal);
-        context.Features.Set(new Caller(user, users));
         var isRead = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
         // The rules decide on the same decoded text that the routes use as the key.
         (Access Access, string Key)? needed = rule switch
@@ -37,6 +36,7 @@ internal sealed class AccessGuard(UserDirectory users)
             Rule.User or Rule.CurrentUser => null,
             _ => (Access.Admin, ""),
         };
+        context.Features.Set(new Caller(user, users, needed));
         return needed is var (access, key) && user.Refuse(access, key) is { } missing ? Problem.Forbidden(missing) : null;
     }
 

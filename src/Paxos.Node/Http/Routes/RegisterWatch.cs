@@ -42,9 +42,9 @@ internal sealed class RegisterWatch(IRegisterStore registers, Func<bool> hasLead
             var led = time.GetTimestamp();
             while (await next)
             {
-                if (Caller.Of(context)?.HasLostAccess == true)
+                if (Caller.Of(context)?.Loss() is { } loss)
                 {
-                    await writer.WriteCommentAsync("The user was removed.", ended.Token);
+                    await writer.WriteCommentAsync(loss.Message.ReplaceLineEndings(" "), ended.Token);
                     break;
                 }
                 if (hasLeader())
