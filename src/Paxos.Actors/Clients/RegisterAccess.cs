@@ -1,4 +1,5 @@
 using Paxos.Actors.Exceptions;
+using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
 using Paxos.Protocol.Registers;
 
@@ -7,6 +8,8 @@ namespace Paxos.Actors.Clients;
 /// <summary>Applies the permissions of a user to the commands for registers.</summary>
 internal static class RegisterAccess
 {
+    private const int ClosesAtOnce = 64;
+
     /// <summary>Returns the command to propose. It uses only the user's own sessions, unless the user administers all keys.</summary>
     /// <param name="user">Null: the cluster has no users.</param>
     /// <exception cref="NotAppliedException">The user may not do this.</exception>
@@ -33,7 +36,31 @@ internal static class RegisterAccess
                 CallerCheck.Demand(user, command is RegisterCommand.ForgetFences ? Access.Admin : Access.Write, command.Key);
                 break;
         }
-        return usesSession ? command with { User = user.May(Access.Admin, "") ? "" : user.Name } : command;
+        if (!usesSession)
+            return command;
+        // The session of an admin has an owner too, so that it goes on if the admin gets fewer permissions.
+        var isNamed = !user.May(Access.Admin, "") || (command is RegisterCommand.OpenSession && user.IsStored);
+        return command with { User = isNamed ? user.Name : "" };
+    }
+
+    /// <summary>Closes the user's sessions that have a key which the user may not write. Renewals would keep such a key alive.</summary>
+    public static async Task CloseForbiddenSessionsAsync(User user, ReplicatedRegisters registers, CancellationToken ct)
+    {
+        var forbidden = await registers.Calls.FindSessionsAsync(user.Name, key => !user.May(Access.Write, key), ct).ConfigureAwait(false);
+        foreach (var some in forbidden.Chunk(ClosesAtOnce))
+            await Task.WhenAll(some.Select(CloseAsync)).ConfigureAwait(false);
+
+        async Task CloseAsync(ulong session)
+        {
+            try
+            {
+                await registers.CloseSessionAsync(session, idempotencyKey: null, ct).ConfigureAwait(false);
+            }
+            catch (SessionExpiredException)
+            {
+                // The session has ended meanwhile.
+            }
+        }
     }
 
     /// <exception cref="NotAppliedException">The user may write no key.</exception>

@@ -44,6 +44,10 @@ internal sealed record User
         }
     }
 
+    /// <summary>False for the built-in user and for a node, whose permissions never change.</summary>
+    [JsonIgnore]
+    public bool IsStored => Name != BuiltIn.Name && NodeId.IsValid(Name);
+
     /// <summary>All prefixes of this user's permissions.</summary>
     [JsonIgnore]
     public IEnumerable<string> Prefixes => [.. Read, .. Write, .. Admin];
@@ -56,7 +60,7 @@ internal sealed record User
             return null;
         var permission = access.ToString().ToLowerInvariant();
         return $"User {Name} has no permission '{permission}' for {(key.Length == 0 ? "all keys" : $"'{key}'")}. "
-            + $"To change permissions, an admin removes the user and adds it again ('paxos users add {Name} --{permission} PREFIX').";
+            + $"An admin replaces all permissions of a user with 'paxos users set {Name} --{permission} PREFIX ...'.";
     }
 
     /// <param name="key">A decoded key or name, or the beginning of several. Empty: all.</param>

@@ -112,7 +112,7 @@ internal sealed class HttpServer(WebApplication app, ClientLimits clients, Metri
         if (setup.Members is { } members)
             new MemberRoutes(() => members, () => decisions.Status, audit).Map(app);
         if (setup.Users is { } users)
-            new UserRoutes(users, audit).Map(app);
+            new UserRoutes(users, setup.Registers, audit).Map(app);
         else
             UserRoutes.MapAbsent(app);
         if (setup.Backup is { } backup)

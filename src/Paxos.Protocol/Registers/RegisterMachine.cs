@@ -123,6 +123,10 @@ internal sealed class RegisterMachine : IStateMachine
     public IReadOnlyList<ListedSession> ListSessions(ulong after, int limit) =>
         [.. state.Sessions.All.Where(session => session.Id > after).OrderBy(session => session.Id).Take(limit).Select(WithKeys)];
 
+    /// <summary>Returns the ids of the user's sessions that have a key which matches.</summary>
+    public IReadOnlyList<ulong> FindSessions(string user, Func<string, bool> matches) =>
+        [.. state.Sessions.All.Where(session => session.User == user && KeysOf(session).Any(matches)).Select(session => session.Id)];
+
     public ISnapshotView Freeze() => new RegisterSnapshot(Revision, state);
 
     public void Restore(Stream snapshot)
@@ -142,11 +146,11 @@ internal sealed class RegisterMachine : IStateMachine
     private static ulong DueAt(ulong timeMs, ulong? ttlMs) =>
         ttlMs is { } ttl && ttl < ulong.MaxValue - timeMs ? timeMs + ttl : ulong.MaxValue;
 
-    private ListedSession WithKeys(KeySession session)
-    {
-        var current = state.Sessions.RegistersOf(session).Where(register => Registers.Locate(register.Key).Found == register);
-        return new(session, [.. current.Take(ListedSession.MaxKeys + 1).Select(register => Encoding.UTF8.GetString(register.Key))]);
-    }
+    private ListedSession WithKeys(KeySession session) => new(session, [.. KeysOf(session).Take(ListedSession.MaxKeys + 1)]);
+
+    private IEnumerable<string> KeysOf(KeySession session) => state.Sessions.RegistersOf(session)
+        .Where(register => Registers.Locate(register.Key).Found == register)
+        .Select(register => Encoding.UTF8.GetString(register.Key));
 
     private RegisterResult ApplyToOne(RegisterCommand command, ulong timeMs, IOutput output)
     {

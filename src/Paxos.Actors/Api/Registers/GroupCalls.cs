@@ -28,6 +28,9 @@ internal sealed class GroupCalls(LogGroup group, PaxosSettings settings) : IRegi
     public Task<IReadOnlyList<ListedSession>> ListSessionsAsync(ulong after, int limit, CancellationToken ct) =>
         calls.AskAsync(machine => ((RegisterMachine)machine).ListSessions(after, limit), isLocal: false, ct);
 
+    public Task<IReadOnlyList<ulong>> FindSessionsAsync(string user, Func<string, bool> matches, CancellationToken ct) =>
+        calls.AskAsync(machine => ((RegisterMachine)machine).FindSessions(user, matches), isLocal: false, ct);
+
     public IAsyncEnumerable<RegisterEvent> WatchAsync(
         string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct) =>
         calls.WatchAsync(

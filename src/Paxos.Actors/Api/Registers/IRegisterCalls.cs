@@ -15,6 +15,10 @@ internal interface IRegisterCalls : IRevocable
     /// <summary>Returns sessions in the order of their ids. Only a member can.</summary>
     Task<IReadOnlyList<ListedSession>> ListSessionsAsync(ulong after, int limit, CancellationToken ct) => throw new NotSupportedException();
 
+    /// <summary>Returns the ids of the user's sessions that have a key which matches. Only a member can.</summary>
+    Task<IReadOnlyList<ulong>> FindSessionsAsync(string user, Func<string, bool> matches, CancellationToken ct) =>
+        throw new NotSupportedException();
+
     /// <summary>The caller has already checked the key or prefix.</summary>
     IAsyncEnumerable<RegisterEvent> WatchAsync(string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct);
 }

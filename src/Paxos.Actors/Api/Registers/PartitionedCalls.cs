@@ -40,6 +40,12 @@ internal sealed class PartitionedCalls(IReadOnlyList<IRegisterCalls> groups, Key
             parts.First() with { Keys = [.. parts.SelectMany(part => part.Keys).Take(ListedSession.MaxKeys + 1)] };
     }
 
+    public async Task<IReadOnlyList<ulong>> FindSessionsAsync(string user, Func<string, bool> matches, CancellationToken ct)
+    {
+        var found = await Task.WhenAll(groups.Select(group => group.FindSessionsAsync(user, matches, ct))).ConfigureAwait(false);
+        return [.. found.SelectMany(ids => ids).Distinct()];
+    }
+
     public IAsyncEnumerable<RegisterEvent> WatchAsync(
         string keyOrPrefix, bool isPrefix, ulong? after, WatchMode mode, CancellationToken ct) =>
         (isPrefix ? layout.GroupOfPrefix(keyOrPrefix) : layout.GroupOf(keyOrPrefix)) is { } only

@@ -14,6 +14,17 @@ internal sealed class UserClient(NodeClient node)
         () => new HttpRequestMessage(HttpMethod.Put, PathOf(endpoint, user.Name)) { Content = JsonContent.Create(user, Json.Http.User) },
         ct);
 
+    public Task<Answer> SetAsync(Uri endpoint, User user, CancellationToken ct)
+    {
+        var permissions = new PermissionsDocument(user.Read, user.Write, user.Admin);
+        return ChangeAsync(
+            () => new HttpRequestMessage(HttpMethod.Put, endpoint.At(UserRoutes.Permissions + user.Name))
+            {
+                Content = JsonContent.Create(permissions, Json.Http.PermissionsDocument),
+            },
+            ct);
+    }
+
     public Task<Answer> RemoveAsync(Uri endpoint, string name, CancellationToken ct) =>
         ChangeAsync(() => new HttpRequestMessage(HttpMethod.Delete, PathOf(endpoint, name)), ct);
 
@@ -45,11 +56,19 @@ internal sealed class UserClient(NodeClient node)
         {
             HttpStatusCode.NoContent => new Answer.Written(null),
             HttpStatusCode.Conflict or HttpStatusCode.NotFound when await NodeClient.ProblemAsync(response, token) is { } problem =>
-                new Answer.NotChanged(problem.Detail),
+                RefusalOf(response, problem),
             _ => null,
         },
         isWrite: true,
         ct);
+
+    // During a rolling upgrade, the next node may have the route.
+    private static Answer RefusalOf(HttpResponseMessage response, Problem problem) =>
+        response is { StatusCode: HttpStatusCode.NotFound, RequestMessage.RequestUri.AbsolutePath: var path }
+        && problem.Type != Problem.Absent
+        && path.Contains(UserRoutes.Permissions, StringComparison.Ordinal)
+            ? new Answer.Refused($"{problem.Detail} To set permissions, a node needs --users and a release after 0.3.0.")
+            : new Answer.NotChanged(problem.Detail);
 
     private static Uri PathOf(Uri endpoint, string name) => new(endpoint, UserRoutes.Prefix + name);
 }

@@ -8,20 +8,19 @@ using Paxos.Protocol;
 
 namespace Paxos.Node.Commands;
 
-/// <summary><c>paxos users add|list|remove</c></summary>
+/// <summary><c>paxos users add|set|list|remove</c></summary>
 internal static class UsersCommand
 {
     private const string Unknown = "it is not known whether the users were changed. Look with 'paxos users list':";
     private const string Refused = "nothing was changed, for certain:";
 
-    public static Command Create() => new("users", "Manage the users of a cluster that runs with --users") { Add(), List(), Remove() };
+    public static Command Create() =>
+        new("users", "Manage the users of a cluster that runs with --users") { Add(), Set(), List(), Remove() };
 
     private static Command Add()
     {
         var name = Name();
-        var read = Prefixes("--read", "Let the user read all keys and names that begin with P. \"\" means all. Can be repeated");
-        var write = Prefixes("--write", "Let the user read and write all keys and names that begin with P");
-        var admin = Prefixes("--admin", "Like --write, and let the user manage the users for these keys. With \"\", also the members");
+        var permissions = new PermissionOptions();
         var save = new PathOption("--save")
         {
             Description = "Write the token to this new file, which only you can read, and do not print it",
@@ -30,7 +29,7 @@ internal static class UsersCommand
         return ClientCommand.Create(
             "add",
             "Add a user, and print the user's new token. The cluster stores only its hash, so it cannot be printed again",
-            [name, read, write, admin, save],
+            [name, .. permissions.All, save],
             async (parsed, run, ct) =>
             {
                 var file = parsed.GetValue(save);
@@ -38,18 +37,7 @@ internal static class UsersCommand
                 if (File.Exists(file))
                     throw new UsageException($"--save: {file} exists already. Its token may still be needed.");
                 var token = Token.Create(parsed.GetRequiredValue(name));
-                var user = new User
-                {
-                    Name = parsed.GetRequiredValue(name),
-                    TokenHash = Token.Hash(token),
-                    Read = parsed.GetValue(read)!,
-                    Write = parsed.GetValue(write)!,
-                    Admin = parsed.GetValue(admin)!,
-                };
-                if (user.Problem is { } wrong)
-                    throw new UsageException(wrong);
-                foreach (var prefix in user.Read.Concat(user.Write).Concat(user.Admin).Where(prefix => prefix.EndsWith('*')))
-                    run.Terminal.Warn($"the * in '{prefix}' is taken literally. A prefix needs no wildcard.");
+                var user = permissions.UserOf(parsed.GetRequiredValue(name), parsed, run) with { TokenHash = Token.Hash(token) };
                 if (await ChangeAsync(run, (client, endpoint, each) => client.AddAsync(endpoint, user, each), ct) is not ExitCode.Done and var failure)
                     return failure;
                 if (file is not null)
@@ -60,6 +48,22 @@ internal static class UsersCommand
                 var report = new TokenReport(user.Name, token);
                 await run.Output.WriteLineAsync(run.Json ? JsonSerializer.Serialize(report, TerminalJson.Indented.TokenReport) : token);
                 return ExitCode.Done;
+            },
+            "users");
+    }
+
+    private static Command Set()
+    {
+        var name = Name();
+        var permissions = new PermissionOptions();
+        return ClientCommand.Create(
+            "set",
+            "Replace all permissions of a user with the given ones. The token stays, and calls that are still permitted go on",
+            [name, .. permissions.All],
+            async (parsed, run, ct) =>
+            {
+                var user = permissions.UserOf(parsed.GetRequiredValue(name), parsed, run);
+                return await ChangeAsync(run, (client, endpoint, each) => client.SetAsync(endpoint, user, each), ct);
             },
             "users");
     }
@@ -145,6 +149,36 @@ internal static class UsersCommand
 
     private static Argument<string> Name() => new("NAME") { Description = "Name of the user" };
 
-    private static Option<string[]> Prefixes(string name, string description) =>
-        new(name) { Description = description, HelpName = "P", DefaultValueFactory = _ => [] };
+    private sealed class PermissionOptions
+    {
+        private readonly Option<string[]> read =
+            Prefixes("--read", "Let the user read all keys and names that begin with P. \"\" means all. Can be repeated");
+
+        private readonly Option<string[]> write = Prefixes("--write", "Let the user read and write all keys and names that begin with P");
+
+        private readonly Option<string[]> admin =
+            Prefixes("--admin", "Like --write, and let the user manage the users for these keys. With \"\", also the members");
+
+        public Option[] All => [read, write, admin];
+
+        /// <exception cref="UsageException">The name or a prefix is invalid, or there is no permission.</exception>
+        public User UserOf(string name, ParseResult parsed, ClientRun run)
+        {
+            var user = new User
+            {
+                Name = name,
+                Read = parsed.GetValue(read)!,
+                Write = parsed.GetValue(write)!,
+                Admin = parsed.GetValue(admin)!,
+            };
+            if (user.Problem is { } wrong)
+                throw new UsageException(wrong);
+            foreach (var prefix in user.Prefixes.Where(prefix => prefix.EndsWith('*')))
+                run.Terminal.Warn($"the * in '{prefix}' is taken literally. A prefix needs no wildcard.");
+            return user;
+        }
+
+        private static Option<string[]> Prefixes(string name, string description) =>
+            new(name) { Description = description, HelpName = "P", DefaultValueFactory = _ => [] };
+    }
 }

@@ -14,6 +14,7 @@ namespace Paxos.Node.Http;
 [JsonSerializable(typeof(RegisterDocument))]
 [JsonSerializable(typeof(RangeDocument))]
 [JsonSerializable(typeof(User))]
+[JsonSerializable(typeof(PermissionsDocument))]
 [JsonSerializable(typeof(UsersDocument))]
 [JsonSerializable(typeof(ZNodeDocument))]
 [JsonSerializable(typeof(ImportTarget))]

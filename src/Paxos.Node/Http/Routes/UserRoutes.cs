@@ -1,16 +1,21 @@
+using Paxos.Actors.Clients;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Registers;
 using Paxos.Actors.Users;
 
 namespace Paxos.Node.Http;
 
 /// <summary>
-/// Serves <c>/v1/users</c> and <c>/v1/users/{name}</c>. A user who may administer some keys also manages the users whose permissions are
-/// only for these keys.
+/// Serves <c>/v1/users</c>, <c>/v1/users/{name}</c> and <c>/v1/permissions/{name}</c>. A user who may administer some keys also manages
+/// the users whose permissions are only for these keys.
 /// </summary>
-internal sealed class UserRoutes(UserDirectory users, AuditLog audit)
+internal sealed class UserRoutes(UserDirectory users, IRegisterStore? registers, AuditLog audit)
 {
     public const string All = "/v1/users";
     public const string Prefix = All + "/";
+    public const string Permissions = "/v1/permissions/";
     private const int MaxBytes = 64 * 1024;
+    private const string JustChanged = "has just been changed. Look at it again.";
 
     private static readonly RequestInputs Keyed = new([], RepeatHeaders.WithKey);
 
@@ -18,12 +23,13 @@ internal sealed class UserRoutes(UserDirectory users, AuditLog audit)
     {
         Resource.Map(app, All, Rule.SomeAdmin).GetAndHead(ListAsync);
         Resource.Map(app, Prefix, Rule.SomeAdmin, hasName: true).Put(AddAsync, Keyed).Delete(RemoveAsync, Keyed);
+        Resource.Map(app, Permissions, Rule.SomeAdmin, hasName: true).Put(SetAsync, Keyed);
     }
 
     /// <summary>Maps the paths on a node that has no users, to say why they do not exist.</summary>
     public static void MapAbsent(IEndpointRouteBuilder app)
     {
-        foreach (var path in (string[])[All, Prefix])
+        foreach (var path in (string[])[All, Prefix, Permissions])
         {
             Resource.Map(app, path, Rule.SomeAdmin).Otherwise(_ => Task.FromResult<Problem?>(
                 Problem.NotFound("This node runs without --users, so it has no users. Start all nodes with --users.")));
@@ -48,7 +54,52 @@ internal sealed class UserRoutes(UserDirectory users, AuditLog audit)
         if (user.Problem is { } wrong)
             return Problem.BadRequest(wrong);
         return Refuse(context, user)
-            ?? await ChangeAsync(context, new UserChange(name, null, user), "added", "exists already. Remove it first.");
+            ?? await ChangeAsync(context, new UserChange(name, null, user), "added", "exists already. Set its permissions, or remove it.");
+    }
+
+    private async Task<Problem?> SetAsync(HttpContext context)
+    {
+        var name = RequestTarget.Name(context);
+        var given = await JsonBody.ReadAsync(context, Json.Http.PermissionsDocument, MaxBytes);
+        // A misspelled field would take permissions away.
+        MultiKeyRoutes.RefuseIgnoredInputs(context);
+        var wanted = new User { Name = name, Read = given.Read!, Write = given.Write!, Admin = given.Admin! };
+        if (wanted.Problem is { } wrong)
+            return Problem.BadRequest(wrong);
+        if ((await users.ReadAsync(context.RequestAborted)).GetValueOrDefault(name) is not { } before)
+            return Problem.NoUser(name);
+        if ((Refuse(context, wanted) ?? Refuse(context, before)) is { } forbidden)
+            return forbidden;
+        // The log compares the whole user, so the change never brings back the token of a user who was removed meanwhile.
+        var change = new UserChange(name, before, wanted with { TokenHash = before.TokenHash });
+        try
+        {
+            if (await ChangeAsync(context, change, "set the permissions of", JustChanged) is { } conflict)
+                return conflict;
+        }
+        catch (KeyConflictException) when (change.After == before)
+        {
+            // An earlier copy of this request was applied. Its command was another one, because it found the old permissions.
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+        }
+        await CloseForbiddenSessionsAsync(name);
+        return null;
+    }
+
+    // The permissions have changed, so this goes on if the client disconnects.
+    private async Task CloseForbiddenSessionsAsync(string name)
+    {
+        try
+        {
+            var all = await users.ReadAsync(CancellationToken.None);
+            if (registers is ReplicatedRegisters replicated && all.TryGetValue(name, out var user))
+                await RegisterAccess.CloseForbiddenSessionsAsync(user, replicated, CancellationToken.None);
+        }
+        catch (PaxosException e)
+        {
+            throw new OutcomeUnknownException(
+                $"The permissions are set, but sessions with keys that {name} may not write may still be open. Repeat it. {e.Message}");
+        }
     }
 
     private async Task<Problem?> RemoveAsync(HttpContext context)
@@ -57,7 +108,7 @@ internal sealed class UserRoutes(UserDirectory users, AuditLog audit)
         if ((await users.ReadAsync(context.RequestAborted)).GetValueOrDefault(name) is not { } user)
             return Problem.NoUser(name);
         return Refuse(context, user)
-            ?? await ChangeAsync(context, new UserChange(name, user, null), "removed", "has just been changed. Look at it again.");
+            ?? await ChangeAsync(context, new UserChange(name, user, null), "removed", JustChanged);
     }
 
     private async Task<Problem?> ChangeAsync(HttpContext context, UserChange change, string what, string conflict)
@@ -72,9 +123,14 @@ internal sealed class UserRoutes(UserDirectory users, AuditLog audit)
 
     private static Problem? Refuse(HttpContext context, User user)
     {
-        var caller = Caller.Of(context)!.User;
+        // With the permissions from the beginning of the request, an admin could undo its own demotion.
+        var caller = Caller.Of(context)!.Current();
         return user.Prefixes.Select(prefix => caller.Refuse(Access.Admin, prefix)).FirstOrDefault(refusal => refusal is not null) is { } missing
             ? Problem.Forbidden(missing)
             : null;
     }
 }
+
+/// <summary>All permissions of a user. A missing list is empty.</summary>
+internal sealed record PermissionsDocument(
+    IReadOnlyList<string>? Read = null, IReadOnlyList<string>? Write = null, IReadOnlyList<string>? Admin = null);

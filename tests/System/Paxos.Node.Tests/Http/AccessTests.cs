@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Akka.Event;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -65,6 +64,7 @@ public sealed class AccessTests : IAsyncLifetime, IDisposable
         (UserRoutes.Prefix, "PUT", "/v1/users/new", "lead root"),
         (UserRoutes.Prefix, "DELETE", "/v1/users/reader", "lead root"),
         (UserRoutes.Prefix, "DELETE", "/v1/users/root", "root"),
+        (UserRoutes.Permissions, "PUT", "/v1/permissions/reader", "lead root"),
         (BackupRoute.Path, "GET", "/v1/backup", "root"),
         (BackupRoute.LastCopyPath, "GET", "/v1/last-copy", "root"),
         (ZooKeeperRoutes.All, "GET", "/commands", "reader-of-all root"),
@@ -288,19 +288,4 @@ public sealed class AccessTests : IAsyncLifetime, IDisposable
     ]);
 
     private string PathOf(string name) => directory[$"{name}.pem"];
-
-    private sealed class LateContent(Func<Task> before, string text) : HttpContent
-    {
-        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
-        {
-            await before();
-            await stream.WriteAsync(Encoding.UTF8.GetBytes(text));
-        }
-
-        protected override bool TryComputeLength(out long length)
-        {
-            length = 0;
-            return false;
-        }
-    }
 }

@@ -160,7 +160,9 @@ public sealed partial class OpenApiTests(RealNode node) : IClassFixture<RealNode
         await ExpectAsync(200, "POST", "/v1/leader", body: """{"id":"a"}""");
         await ExpectAsync(204, "PUT", "/v1/users/{name}", "ann", """{"read":["a"]}""");
         await ExpectAsync(409, "PUT", "/v1/users/{name}", "ann", """{"read":["b"]}""");
+        await ExpectAsync(204, "PUT", "/v1/permissions/{name}", "ann", """{"read":["b"]}""");
         await ExpectAsync(204, "DELETE", "/v1/users/{name}", "ann");
+        await ExpectAsync(404, "PUT", "/v1/permissions/{name}", "ann", """{"read":["b"]}""");
         await ExpectAsync(200, "GET", "/commands/{name}", "ruok");
         await ExpectAsync(503, "GET", "/v1/zookeeper/nodes");
     }

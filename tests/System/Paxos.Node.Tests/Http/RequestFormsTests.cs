@@ -56,6 +56,9 @@ public sealed class RequestFormsTests(RealNode real) : IClassFixture<RealNode>
         new("POST /v1/leader", "id", "POST /v1/leader @", """{"id":"a"}""", "\uFEFF{\"Id\":\"a\"}", """{"di":"a"}"""),
         .. KeyForms("PUT /v1/users/{name}", "PUT /v1/users/ann @\n{\"read\":[\"a\"]}"),
         .. KeyForms("DELETE /v1/users/{name}", "DELETE /v1/users/ann @"),
+        .. KeyForms("PUT /v1/permissions/{name}", "PUT /v1/permissions/ann @\n{\"read\":[\"a\"]}"),
+        .. ((string[])["read", "write", "admin"]).Select(field => new Form(
+            "PUT /v1/permissions/{name}", field, """PUT /v1/permissions/ann {"@":["a"]}""", field, field.ToUpperInvariant(), field + "s")),
         new("PUT /v1/users/{name}", "name", """PUT /v1/users/ann {"read":["a"],@}""", "\"name\":\"ann\"", "\"Name\":\"ann\"", "\"nam\":\"ann\""),
         new("PUT /v1/users/{name}", "read", "PUT /v1/users/ann @", """{"read":["a"]}""", "\uFEFF{\"Read\":[\"a\"]}", """{"raed":["a"]}"""),
         new("PUT /v1/users/{name}", "write", "PUT /v1/users/ann @", """{"write":["a"]}""", """{"WRITE":["a"]}""", """{"writes":["a"]}"""),

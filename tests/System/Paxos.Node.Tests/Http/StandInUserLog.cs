@@ -11,8 +11,17 @@ internal sealed class StandInUserLog(StateMachine<UserChange, bool> machine, Act
 {
     public string Name => "users";
 
-    public Task<bool> ApplyAsync(UserChange command, string? idempotencyKey = null, CancellationToken ct = default) =>
-        machine.Refuse(command) is { } refusal ? throw new ArgumentException(refusal) : Task.FromResult(machine.Apply(command, default(Context)));
+    /// <summary>A concurrent change, which the log applies just before each command.</summary>
+    public UserChange? Overtaking { get; set; }
+
+    public Task<bool> ApplyAsync(UserChange command, string? idempotencyKey = null, CancellationToken ct = default)
+    {
+        if (machine.Refuse(command) is { } refusal)
+            throw new ArgumentException(refusal);
+        if (Overtaking is { } first)
+            machine.Apply(first, default(Context));
+        return Task.FromResult(machine.Apply(command, default(Context)));
+    }
 
     public Task<TAnswer> QueryAsync<TMachine, TAnswer>(
         Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
