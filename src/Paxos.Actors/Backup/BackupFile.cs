@@ -35,16 +35,17 @@ internal sealed class BackupFile : IDisposable
     /// <summary>The <see cref="Lineage.Id"/>. Null: the backup has none.</summary>
     public ulong? ClusterId { get; }
 
-    public static BackupFile Open(string path)
+    /// <param name="file">A stream that can seek. It stays open.</param>
+    public static BackupFile Open(Stream file)
     {
         ZipArchive archive;
         try
         {
-            archive = ZipFile.OpenRead(path);
+            archive = new ZipArchive(file, ZipArchiveMode.Read, leaveOpen: true);
         }
         catch (InvalidDataException e)
         {
-            throw new InvalidDataException("it is cut off, or no backup of paxos", e);
+            throw new InvalidDataException(file.Length == 0 ? "it is empty" : "it is cut off, or no backup of paxos", e);
         }
         try
         {

@@ -12,13 +12,18 @@ public static class PaxosBackup
     /// <summary>Reads the whole backup.</summary>
     /// <exception cref="InvalidDataException">The file is damaged, incomplete, or of a newer version.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
-    public static BackupSummary Check(string file) => Check(file, CancellationToken.None);
+    public static BackupSummary Check(string file)
+    {
+        using var stream = File.OpenRead(file);
+        return Check(stream, file, CancellationToken.None);
+    }
 
-    private static BackupSummary Check(string file, CancellationToken ct)
+    /// <param name="file">The name of the backup, for messages.</param>
+    internal static BackupSummary Check(Stream stream, string file, CancellationToken ct)
     {
         try
         {
-            using var backup = BackupFile.Open(file);
+            using var backup = BackupFile.Open(stream);
             backup.Check(ct);
             return Summary(backup);
         }
@@ -51,8 +56,18 @@ public static class PaxosBackup
         Platform platform, string file, string directory, RestoreOptions options, NodeId node, string? cluster, string? protocol, CancellationToken ct)
     {
         NewDirectory.Require(directory);
-        var summary = Check(file, ct);
-        using var backup = BackupFile.Open(file);
+        using var stream = File.OpenRead(file);
+        return await RestoreAsync(platform, stream, file, directory, options, node, cluster, protocol, ct).ConfigureAwait(false);
+    }
+
+    /// <param name="stream">A stream that can seek.</param>
+    /// <param name="file">The name of the backup, for messages.</param>
+    internal static async Task<BackupSummary> RestoreAsync(
+        Platform platform, Stream stream, string file, string directory, RestoreOptions options, NodeId node, string? cluster,
+        string? protocol, CancellationToken ct)
+    {
+        var summary = Check(stream, file, ct);
+        using var backup = BackupFile.Open(stream);
         var contents = backup.Contents;
         var name = cluster ?? contents.Cluster;
         var old = StateOf(backup, file);

@@ -1,6 +1,5 @@
 using Paxos.Actors;
 using Paxos.Actors.State;
-using Paxos.Actors.Storage;
 
 namespace Paxos.Node.Client;
 
@@ -13,14 +12,15 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
     /// <summary>The bytes that the current node has sent.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The file appears when it is complete and was checked.</summary>
-    public async Task<Outcome> FetchAsync(string path, CancellationToken ct)
+    /// <summary>If the answer is <see cref="Answer.Copied"/>, the file has exactly one backup, which is complete and was checked.</summary>
+    /// <exception cref="IOException">The file cannot be written. No other node could help with that.</exception>
+    public async Task<Outcome> FetchAsync(Stream file, CancellationToken ct)
     {
         var said = new List<string>();
         var refusing = new List<(Uri, string)>();
         await foreach (var (endpoint, silent) in SideBySide.AskAsync(endpoints, node.ProbeAsync, ct))
         {
-            var answer = silent ?? await FetchAsync(endpoint, BackupRoute.Path, path, ct);
+            var answer = silent ?? await FetchAsync(endpoint, BackupRoute.Path, file, ct);
             if (answer is Answer.Settled settled)
                 return new Outcome(ExitCode.Done, settled, endpoint, said);
             var failure = (Answer.Unsettled)answer;
@@ -32,7 +32,7 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         }
         foreach (var (endpoint, refusal) in refusing)
         {
-            var answer = await FetchAsync(endpoint, BackupRoute.LastCopyPath, path, ct);
+            var answer = await FetchAsync(endpoint, BackupRoute.LastCopyPath, file, ct);
             if (answer is Answer.Settled settled)
                 return new Outcome(ExitCode.Done, settled, endpoint, said);
             // That refusal advises this very command.
@@ -42,7 +42,7 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         return new Outcome(refusing.Count > 0 ? ExitCode.Refused : ExitCode.Usage, null, null, said);
     }
 
-    private async Task<Answer> FetchAsync(Uri endpoint, string route, string path, CancellationToken ct)
+    private async Task<Answer> FetchAsync(Uri endpoint, string route, Stream file, CancellationToken ct)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
         patience.CancelAfter(Patience);
@@ -50,41 +50,32 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         var (response, failure) = await node.OpenAsync(request, BackupRoute.ContentType, patience.Token);
         if (response is null)
             return failure!;
-        var part = path + ".part";
+        var isWriting = false;
         try
         {
             using (response)
             {
-                await using var file = Create(part);
-                await CopyAsync(await response.Content.ReadAsStreamAsync(patience.Token), file, patience);
-                file.Flush();
-                FileSync.Sync(file.SafeFileHandle, part);
+                var body = await response.Content.ReadAsStreamAsync(patience.Token);
+                var buffer = new byte[64 * 1024];
+                file.SetLength(Bytes = 0);
+                while (await body.ReadAsync(buffer, patience.Token) is > 0 and var count)
+                {
+                    patience.CancelAfter(Patience);
+                    isWriting = true;
+                    await file.WriteAsync(buffer.AsMemory(0, count), patience.Token);
+                    isWriting = false;
+                    Bytes += count;
+                }
             }
-            var summary = PaxosBackup.Check(part);
-            // Until the name is durable, a failure deletes the file again.
-            try
-            {
-                new DurableFile().Move(part, path, overwrite: false);
-            }
-            catch when (!File.Exists(part))
-            {
-                File.Delete(path);
-                throw;
-            }
-            return new Answer.Copied(summary);
+            return new Answer.Copied(PaxosBackup.Check(file, "from this node", ct));
         }
-        catch (Exception e) when (e is HttpRequestException or IOException or UnauthorizedAccessException or InvalidDataException)
+        catch (Exception e) when (!isWriting && e is HttpRequestException or IOException or InvalidDataException)
         {
             return await RefusalAsync(endpoint, route, patience.Token) ?? new Answer.Refused($"the copy broke off ({e.Message})");
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             return new Answer.Refused("the node has stopped sending data");
-        }
-        finally
-        {
-            if (File.Exists(part))
-                File.Delete(part);
         }
     }
 
@@ -97,33 +88,6 @@ internal sealed class BackupClient(NodeClient node, IReadOnlyList<Uri> endpoints
         var (response, failure) = await node.OpenAsync(request, BackupRoute.ContentType, ct);
         response?.Dispose();
         return failure as Answer.Refused;
-    }
-
-    // No other node could help with this failure.
-    private static FileStream Create(string part)
-    {
-        try
-        {
-            // A file that a crash has left may have another mode.
-            File.Delete(part);
-            return PrivateFiles.Open(part, FileMode.CreateNew);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new UsageException($"FILE cannot be created: {e.Message}");
-        }
-    }
-
-    private async Task CopyAsync(Stream from, Stream to, CancellationTokenSource patience)
-    {
-        var buffer = new byte[64 * 1024];
-        Bytes = 0;
-        while (await from.ReadAsync(buffer, patience.Token) is > 0 and var count)
-        {
-            patience.CancelAfter(Patience);
-            await to.WriteAsync(buffer.AsMemory(0, count), patience.Token);
-            Bytes += count;
-        }
     }
 
     private static string Line(Uri endpoint, Answer.Unsettled answer) => $"  {endpoint.ToText()}: {answer.Detail}";

@@ -5,7 +5,9 @@ using Paxos.Actors;
 using Paxos.Actors.Backups;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Offline;
+using Paxos.Actors.Platforms;
 using Paxos.Actors.Storage;
+using Paxos.Node.Backups;
 using Paxos.Node.Client;
 using Paxos.Protocol;
 
@@ -16,42 +18,26 @@ internal static class BackupCommands
 {
     public static Command Backup()
     {
-        var file = new PathArgument("FILE") { Description = "A new file for the copy" };
+        var file = new StreamArgument("FILE") { Description = "A new file for the copy, or - for the standard output" };
+        var overwrite = new Option<bool>("--overwrite") { Description = "Replace FILE if it exists, after the new backup is checked" };
         return ClientCommand.Create(
             "backup",
             "Copy all data of a running cluster to a file",
-            [file],
+            [file, overwrite],
             async (parsed, run, ct) =>
             {
-                var path = parsed.GetRequiredValue(file);
+                var path = file.ReadPath(parsed);
                 Paths.CheckNewFile(file.Name, path);
-                if (Path.Exists(path))
-                    throw new UsageException($"{path} exists already. Choose a new name.");
-                using var node = run.Connect();
-                var client = new BackupClient(node, run.Endpoints);
-                run.Terminal.Progress.Show(() => $"copying: {client.Bytes / 1e6:N1} MB so far");
-                var outcome = await client.FetchAsync(path, ct);
-                if (outcome.Answer is not Answer.Copied { Summary: var summary })
-                    return await run.FailAsync(outcome, "no complete backup was made:", "no backup was made:");
-                var report = new BackupReport(
-                    path,
-                    summary.Cluster,
-                    summary.Groups,
-                    summary.Decisions,
-                    new FileInfo(path).Length,
-                    [.. summary.OmittedGroups],
-                    summary.IsPossiblyIncomplete);
-                await WarnAsync(summary, run.Error);
-                await run.Output.WriteLineAsync(run.Json
-                    ? JsonSerializer.Serialize(report, TerminalJson.Indented.BackupReport)
-                    : string.Create(CultureInfo.InvariantCulture, $"{path}: {report.Bytes} bytes with {Describe(summary)}."));
-                return ExitCode.Done;
+                using IBackupTarget target = path is null
+                    ? new OutputTarget(run.Terminal.Process)
+                    : new FileTarget(path, parsed.GetValue(overwrite));
+                return await BackUpAsync(run, target, path, ct);
             });
     }
 
     public static Command Restore()
     {
-        var file = new PathArgument("FILE") { Description = "A file that 'paxos backup' has made" };
+        var file = new StreamArgument("FILE") { Description = "A file that 'paxos backup' has made, or - for the standard input" };
         var id = new Option<string>("--id") { Description = "Id of the new cluster's first node", HelpName = "ID", Required = true };
         var data = new PathOption("--data") { Description = "New directory for the node's data", HelpName = "DIR", Required = true };
         var cluster = new Option<string?>("--cluster") { Description = "Name of the new cluster [default: the old name]", HelpName = "NAME" };
@@ -63,7 +49,7 @@ internal static class BackupCommands
             file, id, data, cluster, protocol, config.Option, succession.Grace, succession.Floor,
         };
         command.SetAction((parsed, ct) => RestoreAsync(
-            parsed.GetRequiredValue(file),
+            file.ReadPath(parsed),
             parsed.GetRequiredValue(id),
             parsed.GetRequiredValue(data),
             parsed.GetValue(cluster),
@@ -75,16 +61,62 @@ internal static class BackupCommands
         return command;
     }
 
+    /// <param name="path">Null: the standard output.</param>
+    private static async Task<int> BackUpAsync(ClientRun run, IBackupTarget target, string? path, CancellationToken ct)
+    {
+        using var node = run.Connect();
+        var client = new BackupClient(node, run.Endpoints);
+        run.Terminal.Progress.Show(() => $"copying: {client.Bytes / 1e6:N1} MB so far");
+        Outcome outcome;
+        try
+        {
+            outcome = await client.FetchAsync(target.Draft, ct);
+            if (outcome.Answer is Answer.Copied)
+                await target.PublishAsync(ct);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            await run.Error.WriteLineAsync($"{run.Name}: the backup could not be saved: {target.Explain(e)}");
+            return e is ClosedPipeException ? ExitCode.BrokenPipe : ExitCode.Refused;
+        }
+        if (outcome.Answer is not Answer.Copied { Summary: var summary })
+            return await run.FailAsync(outcome, "no complete backup was made:", "no backup was made:");
+        var report = new BackupReport(
+            path ?? Paths.StandardStream,
+            summary.Cluster,
+            summary.Groups,
+            summary.Decisions,
+            client.Bytes,
+            [.. summary.OmittedGroups],
+            summary.IsPossiblyIncomplete);
+        // The JSON has the same facts, and must be alone in its stream.
+        if (path is not null || !run.Json)
+            await WarnAsync(summary, run.Error);
+        await (path is null ? run.Error : run.Output).WriteLineAsync(run.Json
+            ? JsonSerializer.Serialize(report, TerminalJson.Indented.BackupReport)
+            : string.Create(CultureInfo.InvariantCulture, $"{path ?? "standard output"}: {report.Bytes} bytes with {Describe(summary)}."));
+        return ExitCode.Done;
+    }
+
+    /// <param name="file">Null: the user has typed <c>-</c>.</param>
     private static async Task<int> RestoreAsync(
-        string file, string id, string data, string? cluster, string? protocol, RestoreOptions options, JournalDatabase? database,
+        string? file, string id, string data, string? cluster, string? protocol, RestoreOptions options, JournalDatabase? database,
         Terminal console, CancellationToken ct)
     {
         if (!NodeId.IsValid(id))
             throw new UsageException($"--id: '{id}' is no node id: 1 to {NodeId.MaxLength} characters of a-z A-Z 0-9 - _ .");
+        if (file is null && File.Exists(Paths.StandardStream))
+        {
+            file = Paths.StandardStream;
+            console.Warn("the file '-' is restored, and not the standard input. Rename that file if you mean the standard input.");
+        }
         try
         {
-            console.Progress.Show($"restoring {file}");
-            var summary = await PaxosBackup.RestoreAsync(file, data, options, new NodeId(id), cluster, protocol, ct);
+            NewDirectory.Require(data);
+            console.Progress.Show($"restoring {file ?? "the standard input"}");
+            await using var backup = await BackupSource.OpenAsync(file, console.Process, ct);
+            var summary = await PaxosBackup.RestoreAsync(
+                Platform.Real, backup, file ?? "on the standard input", data, options, new NodeId(id), cluster, protocol, ct);
             await console.Output.WriteLineAsync($"{data} has {Describe(summary)}.");
             await WarnAsync(summary, console.Error);
             await console.Output.WriteLineAsync(SuccessionOptions.Describe(options));
@@ -95,7 +127,8 @@ internal static class BackupCommands
         }
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException or PaxosConfigurationException)
         {
-            await console.Error.WriteLineAsync($"paxos restore: {e.Message}");
+            var hint = e is UnauthorizedAccessException ? $" {AccessHints.ToFill(data)}" : "";
+            await console.Error.WriteLineAsync($"paxos restore: {e.Message}{hint}");
             return ExitCode.Refused;
         }
     }

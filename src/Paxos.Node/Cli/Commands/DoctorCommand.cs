@@ -15,6 +15,7 @@ namespace Paxos.Node.Commands;
 internal static class DoctorCommand
 {
     private const string Elsewhere = "elsewhere";
+    private const string BackupHint = " To check a backup, restore it to a new directory with 'paxos restore'.";
 
     private static readonly string[] Heading = ["GROUP", "PROTOCOL", "SNAPSHOTS", "SLOT", "BALLOT/TERM", "LAST WRITE"];
 
@@ -32,7 +33,10 @@ internal static class DoctorCommand
             var console = parsed.InvocationConfiguration;
             var path = parsed.GetRequiredValue(directory);
             if (!Directory.Exists(path))
-                throw new UsageException($"there is no directory {path}.");
+            {
+                var hint = path == Paths.StandardStream || File.Exists(path) ? BackupHint : "";
+                throw new UsageException($"there is no directory {path}.{hint}");
+            }
             using var database = config.Read(parsed);
             try
             {

@@ -18,11 +18,25 @@ internal sealed class PathArgument : Argument<string>
         : base(name) => CustomParser = result => Paths.Parse(name, result);
 }
 
+/// <summary>An argument that is a path, or <c>-</c> for the standard input or output.</summary>
+internal sealed class StreamArgument : Argument<string>
+{
+    public StreamArgument(string name)
+        : base(name) => CustomParser = result => Paths.Parse(name, result);
+
+    /// <summary>Returns the path, or null for the standard stream.</summary>
+    public string? ReadPath(ParseResult parsed) => parsed.GetResult(this)!.Tokens[0].Value is not Paths.StandardStream and var typed
+        ? Paths.Resolve(typed, Terminal.Of(parsed).Warn)
+        : null;
+}
+
 internal static class Paths
 {
+    public const string StandardStream = "-";
+
     public static string Resolve(string typed, Action<string> warn)
     {
-        if (typed == "-")
+        if (typed == StandardStream)
             warn("'-' is taken as the name of a file, and not as the standard input or output.");
         return TypedPath.Resolve(typed, Path.Exists, warn);
     }

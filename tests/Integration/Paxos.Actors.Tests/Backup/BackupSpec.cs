@@ -28,7 +28,8 @@ public sealed class BackupSpec : IDisposable
             await BackUpAsync(old["b"]);
             Assert.Equal(limit.Contains("bytes", StringComparison.Ordinal), reads.Fired > 10);
         }
-        using var backup = Backups.BackupFile.Open(file);
+        using var archive = File.OpenRead(file);
+        using var backup = Backups.BackupFile.Open(archive);
         Assert.Equal(Enumerable.Range(0, 20).Select(i => ($"name/{i}", $"value {i}")).Order(), backup.ReadDecisions().Order());
     });
 

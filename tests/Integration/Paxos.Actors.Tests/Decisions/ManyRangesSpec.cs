@@ -50,7 +50,8 @@ public sealed class ManyRangesSpec
             await cluster["c"].BackupAsync(file);
 
         Assert.True(cluster["c"].DecisionBoard.Known!.State.Retired.IsEmpty);
-        using var backup = BackupFile.Open(folder["backup"]);
+        using var archive = File.OpenRead(folder["backup"]);
+        using var backup = BackupFile.Open(archive);
         Assert.Equal((Tenants.Length, Tenants.Length), (backup.Retired.Items.Count, backup.Contents.Decisions));
     });
 
