@@ -8,6 +8,7 @@ from pathlib import Path
 import first_steps
 import machines
 import other_apps
+import recipe_backup
 import recipe_cron
 import recipe_logs
 import specs
@@ -17,7 +18,7 @@ from terminal import Terminal
 
 PARTS = {
     'first-steps': first_steps.follow, 'specs': specs.follow, 'other-apps': other_apps.follow, 'machines': machines.follow,
-    'cron': recipe_cron.follow, 'logs': recipe_logs.follow,
+    'cron': recipe_cron.follow, 'logs': recipe_logs.follow, 'backup': recipe_backup.follow,
 }
 
 
