@@ -11,6 +11,7 @@ import other_apps
 import recipe_backup
 import recipe_cron
 import recipe_logs
+import recipe_token
 import specs
 from account import Account
 from pages import Mismatch
@@ -18,7 +19,7 @@ from terminal import Terminal
 
 PARTS = {
     'first-steps': first_steps.follow, 'specs': specs.follow, 'other-apps': other_apps.follow, 'machines': machines.follow,
-    'cron': recipe_cron.follow, 'logs': recipe_logs.follow, 'backup': recipe_backup.follow,
+    'cron': recipe_cron.follow, 'logs': recipe_logs.follow, 'backup': recipe_backup.follow, 'token': recipe_token.follow,
 }
 
 
