@@ -1,5 +1,4 @@
 using Paxos.Actors;
-using Paxos.Actors.Registers;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.TestKit.Clusters;

@@ -5,7 +5,6 @@ using Paxos.Actors.Log;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Storage;
 using Paxos.TestKit.Clusters;
-using Paxos.TestKit.Runtime;
 
 namespace Paxos.Actors.Tests;
 

@@ -100,7 +100,7 @@ public sealed class EndlessLoopTests
         protected override void PreStart()
         {
             if (loop == "stream")
-                Source.Maybe<int>().To(Sink.ActorRef<int>(Self, "end", error => new Status.Failure(error))).Run(Context.Materializer());
+                RunStream();
             else if (loop == "constructor")
                 Context.ActorOf(Props.Create<Looper>("broken"), "child");
             else if (loop == "fresh names")
@@ -118,7 +118,7 @@ public sealed class EndlessLoopTests
         protected override void PostRestart(Exception reason)
         {
             if (loop == "stream")
-                Source.Maybe<int>().To(Sink.ActorRef<int>(Self, "end", error => new Status.Failure(error))).Run(Context.Materializer());
+                RunStream();
             else
                 PreStart();
         }
@@ -144,6 +144,9 @@ public sealed class EndlessLoopTests
             if (message is byte[] && loop == "large")
                 Self.Tell(new byte[4096]);
         }
+
+        private void RunStream() =>
+            Source.Maybe<int>().To(Sink.ActorRef<int>(Self, "end", error => new Status.Failure(error))).Run(Context.Materializer());
 
         private static void Spin() => _ = Task.Run(Spin);
     }

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Paxos.Actors.Registers;
 using Paxos.Actors.Wire;
 using Paxos.Protocol.MultiPaxos;
 using Paxos.TestKit.Clusters;

@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Paxos.Actors.Decisions;
 using Paxos.Actors.Settings;
 using Paxos.Protocol;
