@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
@@ -97,10 +98,14 @@ internal static class LockCommand
         try
         {
             await using var system = new ClientSystem(await ContactsAsync(run, interrupted.Token), run.AppSettings);
-            var (acquired, isTaken) = await AcquireAsync(run, system, name, options, wait, interrupted.Token);
+            var (acquired, wasRefused) = await AcquireAsync(run, system, name, options, wait, interrupted.Token);
             await using var held = acquired;
             if (held is null)
-                return isTaken ? run.ConditionFalse(ExitCode.NotAcquired) : ExitCode.NotAcquired;
+            {
+                return run.HasDetailedExitCodes && (wasRefused || await IsHeldByOtherAsync(system, name, interrupted.Token))
+                    ? ExitCode.ConditionFalse
+                    : ExitCode.NotAcquired;
+            }
             using var command = LockedCommand.Start(job.Program, job.Arguments, name, held.Token, interrupted.Token);
             if (await command.RunAsync(held, options.Times.Interval, signals, job.AwaitsChildren) is { } exitCode)
             {
@@ -149,8 +154,8 @@ internal static class LockCommand
         throw new UsageException($"{run.NobodyThere} {string.Join("; ", problems)}");
     }
 
-    // Returns no lock if it was not acquired in time. Then another process has it, or the cluster has not answered.
-    private static async Task<(IHeldLock? Held, bool IsTaken)> AcquireAsync(
+    // Returns no lock if it was not acquired in time. WasRefused is true only if it is certain that another process had it.
+    private static async Task<(IHeldLock? Held, bool WasRefused)> AcquireAsync(
         ClientRun run, ClientSystem system, string name, LockOptions options, TimeSpan? wait, CancellationToken ct)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -161,16 +166,18 @@ internal static class LockCommand
         {
             if (wait == TimeSpan.Zero)
             {
+                var began = Stopwatch.GetTimestamp();
                 var free = await @lock.TryAcquireAsync(limit.Token);
                 if (free is null)
                     await run.Error.WriteLineAsync($"{run.Name}: the lock '{name}' is not free.");
-                return (free, IsTaken: free is null);
+                // After a late answer, null can also mean that this process has won, but could not confirm it.
+                return (free, WasRefused: free is null && Stopwatch.GetElapsedTime(began) < options.Timeout / 2);
             }
             using var acquired = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
             var telling = TellWaitAsync(run, system, name, acquired.Token);
             try
             {
-                return (await @lock.AcquireAsync(limit.Token), IsTaken: false);
+                return (await @lock.AcquireAsync(limit.Token), WasRefused: false);
             }
             finally
             {
@@ -183,11 +190,27 @@ internal static class LockCommand
             // An inner exception means that the cluster did not answer.
             var why = e.InnerException is null ? "" : $" {e.Message}";
             await run.Error.WriteLineAsync($"{run.Name}: the lock '{name}' was not acquired in time.{why}");
-            return (null, IsTaken: e.InnerException is null && wait != TimeSpan.Zero);
+            return (null, WasRefused: false);
         }
         catch (ArgumentException)
         {
             throw NoLocks();
+        }
+    }
+
+    private static async Task<bool> IsHeldByOtherAsync(ClientSystem system, string name, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(AnswerTimeout);
+        try
+        {
+            var keeper = LeaseKeeper.Of(system.Paxos);
+            var state = await keeper.GetAsync(LeaseNames.Of(LeaseNames.Lock, name), limit.Token);
+            return state.Ticket > 0 && !state.Owner.StartsWith($"{keeper.Platform.ProcessName}/", StringComparison.Ordinal);
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            return false;
         }
     }
 
