@@ -26,6 +26,8 @@ internal sealed class FileTarget : IBackupTarget
         try
         {
             path = RealPath.Of(file);
+            if (new FileInfo(file).LinkTarget is not null)
+                CheckLinkMayBeFollowed(file);
             if (new FileInfo(path) is not { Exists: true, Length: > 0 } && IsSpecial(file))
                 throw new UsageException($"{file} is no regular file. To write to a pipe or a device, use 'paxos backup - > FILE'.");
             CleanUp.Try(DeleteAbandonedDrafts);
@@ -70,6 +72,19 @@ internal sealed class FileTarget : IBackupTarget
     {
         draft.Dispose();
         CleanUp.Try(() => File.Delete(draft.Name));
+    }
+
+    // The operating system may refuse to follow a link that another user has put into a shared directory.
+    private static void CheckLinkMayBeFollowed(string link)
+    {
+        try
+        {
+            File.OpenHandle(link, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete).Dispose();
+        }
+        catch (FileNotFoundException)
+        {
+            // The backup creates the target.
+        }
     }
 
     // .NET does not tell the type of a file. A pipe cannot seek, and a device has no length that could be set.

@@ -71,6 +71,12 @@ internal static class BackupCommands
         try
         {
             outcome = await client.FetchAsync(target.Draft, ct);
+            if (outcome.Answer is Answer.Copied { Summary.IsPossiblyIncomplete: true } && File.Exists(path))
+            {
+                await run.Error.WriteLineAsync(
+                    $"{run.Name}: {path} was kept, because this backup may lack the last writes. Save it under another name.");
+                return ExitCode.Refused;
+            }
             if (outcome.Answer is Answer.Copied)
                 await target.PublishAsync(ct);
         }
