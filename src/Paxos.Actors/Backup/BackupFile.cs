@@ -45,7 +45,8 @@ internal sealed class BackupFile : IDisposable
         }
         catch (InvalidDataException e)
         {
-            throw new InvalidDataException(file.Length == 0 ? "it is empty" : "it is cut off, or no backup of paxos", e);
+            throw new InvalidDataException(
+                file.Length == 0 ? "it is empty" : "it is cut off, or no backup of paxos. If it is compressed, unpack it first", e);
         }
         try
         {
