@@ -13,7 +13,7 @@ using Polly.CircuitBreaker;
 
 namespace Paxos.TestKit.AkkaCluster.Tests;
 
-/// <summary>One test for each row in the table of docs/guide/test-akka-cluster.md. The build step has rewritten this assembly.</summary>
+/// <summary>One test for each construct of this package in docs/reference/testkit.md. The build step has rewritten this assembly.</summary>
 public sealed class ConstructTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -51,7 +51,7 @@ public sealed class ConstructTests
         }
 
         Assert.Equal(runs[0], runs[1]);
-        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "guide", "test-akka-cluster.md"));
+        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "reference", "testkit.md"));
         Assert.Contains($"\n| {row}", page, StringComparison.Ordinal);
     }
 

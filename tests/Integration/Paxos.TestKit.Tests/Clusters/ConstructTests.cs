@@ -13,7 +13,7 @@ using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Tests.Clusters;
 
-/// <summary>One test for each row in the table of docs/guide/testkit.md. They fail if .NET or Akka.NET changes a private member.</summary>
+/// <summary>One test for each construct in docs/reference/testkit.md. They fail if .NET or Akka.NET changes a private member.</summary>
 public sealed class ConstructTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -44,7 +44,7 @@ public sealed class ConstructTests
         Assert.True(first.Run.Failure is null, $"{first.Run.Failure}\n{first.Run.Report}");
         Assert.True(first.Run == second.Run, first.Log.FirstDifferenceTo(second.Log));
         Assert.Equal(first.Result, second.Result);
-        Assert.Contains($"\n| {row}", await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "guide", "testkit.md")));
+        Assert.Contains($"\n| {row}", await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "reference", "testkit.md")));
     }
 
     [Fact]
