@@ -71,7 +71,7 @@ public sealed class RegisterHardCasesSpec
 
     [Theory]
     [MemberData(nameof(Simulated.Protocols), MemberType = typeof(Simulated))]
-    public Task A_new_cluster_has_the_newest_rules_although_its_leader_never_hears_one_founder(string protocol) => VirtualTime.RunAsync(async () =>
+    public Task A_new_cluster_has_at_least_rules_5_although_its_leader_never_hears_one_founder(string protocol) => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create(protocol);
         cluster.Network.Lose<Ping>(from: "c");
