@@ -28,8 +28,8 @@ internal static class ClientTls
                 if (tls.Authority is null && chain?.ChainStatus.Any(each => (each.Status & Untrusted) != 0) == true)
                 {
                     throw new AuthenticationException(
-                        "--authority is missing. Name the certificate of the cluster's authority, such as tls/authority.pem, because this machine "
-                        + $"does not trust the node's certificate ({UntrustedText.Printable(certificate?.Subject ?? "")})");
+                        "--authority is missing. Name the certificate of the cluster's authority, such as tls/authority.pem, because "
+                        + $"this machine does not trust the node's certificate ({UntrustedText.Printable(certificate?.Subject ?? "")})");
                 }
                 var problem = trust.Problem(chain, errors, isClient: false)
                     ?? (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? $"is not for the host {((SslStream)stream).TargetHostName}" : null);

@@ -10,7 +10,8 @@ namespace Paxos.Node.Configuration;
 internal static class ForeignVariables
 {
     // 'paxos up' chooses the members itself.
-    private static readonly string[] OfMembership = ["join", "auto-join", "founders", "discovery", "cluster-role", "address", "single-node"];
+    private static readonly string[] OfMembership =
+        ["join", "auto-join", "founders", "discovery", "cluster-role", "address", "single-node"];
 
     /// <summary>Returns their names, and warns of them, because a misspelled setting looks the same.</summary>
     /// <param name="isForUp">True: the settings with which a node finds other members count too.</param>

@@ -75,7 +75,9 @@ public sealed class NoticesTests
     {
         var folder = Path.Combine(Repository.Root, "docs", "operations");
         var rules = File.ReadAllText(Path.Combine(folder, "monitoring", "alerts.yaml"));
-        var watched = Regex.Matches(rules, "paxos_topic=~?\"([^\"]+)\"").SelectMany(match => match.Groups[1].Value.Split('|'));
+        // An earlier rule names a topic only to end its own alert.
+        var ofNotices = rules[rules.IndexOf("- alert: PaxosNotice", StringComparison.Ordinal)..];
+        var watched = Regex.Matches(ofNotices, "paxos_topic=~?\"([^\"]+)\"").SelectMany(match => match.Groups[1].Value.Split('|'));
         var manual = File.ReadAllText(Path.Combine(folder, "troubleshooting.md"));
         var labels = Notices.Labels.Select(each => each.Label).ToList();
 
