@@ -15,6 +15,10 @@ internal sealed record RetirementDocument(string Prefix, string? Below, bool Ret
 
 internal sealed record UsersDocument(IReadOnlyList<User> Users);
 
+/// <summary>All permissions of a user. A missing list is empty.</summary>
+internal sealed record PermissionsDocument(
+    IReadOnlyList<string>? Read = null, IReadOnlyList<string>? Write = null, IReadOnlyList<string>? Admin = null);
+
 /// <param name="Data">In base64. Null: it was created without data.</param>
 /// <param name="Children">The names of the first children after the one in the request.</param>
 /// <param name="Next">The value of <c>after</c> for the next children. Null: these are the last ones.</param>

@@ -130,7 +130,3 @@ internal sealed class UserRoutes(UserDirectory users, IRegisterStore? registers,
             : null;
     }
 }
-
-/// <summary>All permissions of a user. A missing list is empty.</summary>
-internal sealed record PermissionsDocument(
-    IReadOnlyList<string>? Read = null, IReadOnlyList<string>? Write = null, IReadOnlyList<string>? Admin = null);
