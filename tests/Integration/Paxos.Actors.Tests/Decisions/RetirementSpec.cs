@@ -211,6 +211,26 @@ public sealed class RetirementSpec
     });
 
     [Fact]
+    [Trait("Tier", "ci")]
+    public Task The_end_of_a_sweep_is_logged_although_a_rewrite_cuts_it_off_after_its_last_row() => VirtualTime.RunAsync(async () =>
+    {
+        const string Ended = "The sweep of retired decisions has ended";
+        await using var cluster = await Simulated.StartAsync(nodes: 1);
+        await DecideAsync(cluster);
+        await cluster["a"].RetireDecisionsAsync(Prefix, Bound);
+        while (cluster["a"].DecisionBoard.Known!.State.Count > 20)
+            await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(1));
+
+        cluster.AlterStore("a", "DELETE FROM chosen WHERE position = 30");
+        var backup = cluster["a"].BackupAsync(Stream.Null);
+        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(10));
+
+        Assert.Equal((1, 0), (cluster.CountLines("a", "is rewriting"), cluster.CountLines("a", Ended)));
+        await cluster.UntilAsync(() => cluster.CountLines("a", Ended) == 1, "the end is logged");
+        await Assert.ThrowsAnyAsync<PaxosException>(() => backup);
+    });
+
+    [Fact]
     public Task The_advice_for_a_lost_value_warns_of_the_names_below_it() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(nodes: 1);

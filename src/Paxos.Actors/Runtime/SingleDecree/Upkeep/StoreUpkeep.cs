@@ -27,6 +27,9 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     private bool hasScrubbed;
     private bool hasPacked;
 
+    // Outlives a sweep that a rewrite cuts off, because the next one may find nothing left to erase.
+    private bool hasErased;
+
     // By how many bytes the sweeps have grown the file.
     private long grown;
 
@@ -63,16 +66,22 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
     /// <summary>Takes one step towards a store without the rows of these ranges.</summary>
     public void Sweep(RetiredRanges marked)
     {
+        var (vacant, hasEnded) = (store.State.Vacant, false);
         try
         {
             sweep ??= SweepAll(marked).GetEnumerator();
-            if (!sweep.MoveNext())
-                sweep = null;
+            hasEnded = !sweep.MoveNext();
         }
         catch (Exception e) when (SqliteFiles.IsDamage(e) || e is RewriteNeededException)
         {
             store.NeedRewrite(e.Message);
         }
+        hasErased |= store.State.Vacant > vacant;
+        if (!hasEnded)
+            return;
+        if (hasErased)
+            log.Info("The sweep of retired decisions has ended. Decisions in this node's store: {0}.", store.State.Count);
+        (sweep, hasErased) = (null, false);
     }
 
     /// <summary>Takes one step of the rewrite, and returns the time until the next one.</summary>
@@ -141,7 +150,6 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
 
     private IEnumerable<bool> SweepAll(RetiredRanges marked)
     {
-        var vacant = store.State.Vacant;
         var added = RetiredRanges.Of(marked.Except(swept));
         using var steps = new StoreSweep(store, added) { IsDiskTight = IsDiskTight }.Steps().GetEnumerator();
         while (true)
@@ -166,8 +174,6 @@ internal sealed class StoreUpkeep(NodeContext node, ChosenStore store, ILoggingA
             hasPacked = true;
         }
         swept = marked;
-        if (store.State.Vacant > vacant)
-            log.Info("The sweep of retired decisions has ended. Decisions in this node's store: {0}.", store.State.Count);
 
         // In format 2, the gaps may need more room than their rows did.
         bool MustWait() => grown > MaxGrowthBytes && !store.MayUseFormat3 && !Disk.Fits(MaxGrowthBytes);
