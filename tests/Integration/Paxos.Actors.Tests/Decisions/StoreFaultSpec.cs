@@ -201,6 +201,7 @@ public sealed class StoreFaultSpec
         disk.Space = new(600 << 10, TotalBytes: 1L << 40);
         await cluster.StoresHaveAsync(100, late);
         await cluster.UntilAsync(() => cluster[late].Status.HasSettled, "the node has its vote");
+        Assert.Null(cluster[late].DecisionBoard.Store.CopyWait);
         Assert.DoesNotContain(cluster[late].Status.Notices, notice => notice.Contains("its disk has no room", StringComparison.Ordinal));
     });
 
