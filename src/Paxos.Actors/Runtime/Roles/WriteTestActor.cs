@@ -10,7 +10,7 @@ internal sealed record WriteTestWanted : INoSerializationVerificationNeeded, IDe
 
 /// <summary>
 /// Makes a test write if the journal may be unwritable, so that an idle node also learns whether it can vote. A healthy node writes none.
-/// Each record replaces the one before. It has no content, but a journal that loses it is an older copy all the same.
+/// Only the newest test record is kept. It has no content, but a journal that loses it still counts as an older copy.
 /// </summary>
 internal sealed class WriteTestActor : JournaledActor
 {

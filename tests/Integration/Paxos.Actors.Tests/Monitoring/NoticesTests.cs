@@ -75,7 +75,7 @@ public sealed class NoticesTests
     {
         var folder = Path.Combine(Repository.Root, "docs", "operations");
         var rules = File.ReadAllText(Path.Combine(folder, "monitoring", "alerts.yaml"));
-        // An earlier rule names a topic only to end its own alert.
+        // Skips the rules above PaxosNotice. If they name a topic, they do not alert on it.
         var ofNotices = rules[rules.IndexOf("- alert: PaxosNotice", StringComparison.Ordinal)..];
         var watched = Regex.Matches(ofNotices, "paxos_topic=~?\"([^\"]+)\"").SelectMany(match => match.Groups[1].Value.Split('|'));
         var manual = File.ReadAllText(Path.Combine(folder, "troubleshooting.md"));
