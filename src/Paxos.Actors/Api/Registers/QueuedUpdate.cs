@@ -56,8 +56,7 @@ internal sealed class QueuedUpdate<T>(
         var (expected, sentAt) = (old?.Version ?? 0, pace.Time.GetTimestamp());
         // The store refuses a larger value before it sends anything.
         hasSent = bytes.Length <= IRegisterStore.MaxValueBytes;
-        var written = await register.Store.PutAsync(register.Key, bytes, options with { Condition = new Condition(expected) }, ct)
-            .ConfigureAwait(false);
+        var written = await PutAsync(bytes, expected).ConfigureAwait(false);
         turn.OnAnswer();
         pace.OnAnswer(expected, written, sentAt);
         seenVersion = written.Version;
@@ -66,6 +65,20 @@ internal sealed class QueuedUpdate<T>(
         turn.Queue.LossesAtLastWrite = turn.Queue.Losses;
         turn.Queue.LastWritten = new RegisterItem(register.Key, written.Version, bytes);
         return new Versioned<T>(value, written.Version);
+    }
+
+    private async Task<Written> PutAsync(byte[] bytes, ulong expected)
+    {
+        try
+        {
+            return await register.Store.PutAsync(register.Key, bytes, options with { Condition = new Condition(expected) }, ct)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is OperationCanceledException or OutcomeUnknownException)
+        {
+            pace.OnNoAnswer();
+            throw;
+        }
     }
 
     // An attempt is futile while another process writes without a break. So a loser reads until the version stays the same.

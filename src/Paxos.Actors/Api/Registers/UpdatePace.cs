@@ -35,6 +35,9 @@ internal sealed class UpdatePace(Platform platform)
     private int unusedPauses;
     private bool hasRival;
 
+    // The last write has had no answer, for example because its caller gave up. It may be applied all the same.
+    private bool isUnanswered;
+
     public TimeProvider Time => platform.Time;
 
     private TimeSpan Pause => TimeSpan.FromMilliseconds(Math.Clamp(writeMs * WritesInPause, MinPauseMs, MaxPauseMs));
@@ -67,13 +70,17 @@ internal sealed class UpdatePace(Platform platform)
             writesInRun = 0;
     }
 
+    /// <summary>Keeps the effect of the process's own write from counting as that of a rival.</summary>
+    public void OnNoAnswer() => (isUnanswered, lastVersion) = (true, 0);
+
     /// <param name="expected">The version in the write's condition.</param>
     public void OnAnswer(ulong expected, Written written, long sentAt)
     {
         var tookMs = Time.GetElapsedTime(sentAt).TotalMilliseconds;
         // The limits keep one slow write, for example in a failover, from prolonging the pauses.
         writeMs = writeMs == 0 ? tookMs : Math.Min(4 * tookMs, ((3 * writeMs) + Math.Min(tookMs, 2 * writeMs)) / 4);
-        hasRival |= !written.Happened || (lastVersion != 0 && expected != lastVersion);
+        hasRival |= (!written.Happened && !isUnanswered) || (lastVersion != 0 && expected != lastVersion);
+        isUnanswered = false;
         if (!written.Happened)
             return;
         if (writesInRun++ == 0)

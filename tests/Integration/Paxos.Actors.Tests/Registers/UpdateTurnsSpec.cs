@@ -160,6 +160,39 @@ public sealed class UpdateTurnsSpec
         Assert.Equal(111, (await last).Value);
     });
 
+    [Theory]
+    [InlineData("a", 0, false)]
+    [InlineData("app", 0, false)]
+    [InlineData("app", 1000, false)]
+    [InlineData("app", 1000, true)]
+    public Task A_process_pauses_for_a_rival_but_not_for_its_own_abandoned_write(string caller, int restMs, bool hasRival) =>
+        RunAsync(caller, async (cluster, paxos) =>
+        {
+            var number = paxos.Register<int>("n");
+            using var source = new CancellationTokenSource();
+            foreach (var node in cluster.Names)
+                cluster.DiskOf(node).Slow(TimeSpan.FromMilliseconds(50));
+            await number.UpdateAsync(old => old + 1);
+            var abandoned = number.UpdateAsync(old => old + 100, ct: source.Token);
+            await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(10));
+            source.Cancel();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
+            await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(restMs));
+            Assert.Equal(102, (await number.UpdateAsync(old => old + 1)).Value);
+            if (hasRival)
+                await cluster["b"].Register<int>("n").WriteAsync(0);
+
+            List<TimeSpan> latencies = [];
+            while (latencies.Count < 12)
+            {
+                var began = VirtualTime.Elapsed;
+                await number.UpdateAsync(old => old + 1);
+                latencies.Add(VirtualTime.Elapsed - began);
+            }
+
+            Assert.Equal(hasRival, latencies.Max() > 8 * latencies.Order().ElementAt(latencies.Count / 2));
+        });
+
     [Fact]
     public Task A_function_that_changes_its_argument_and_throws_leaves_no_trace() => RunAsync("a", async (_, paxos) =>
     {
