@@ -67,12 +67,21 @@ internal sealed class StorageHealth(Notices notices)
         {
             var next = change(failures.GetValueOrDefault(writer));
             failures = next is null ? failures.Remove(writer) : failures.SetItem(writer, next);
-            notices.Replace(NoticeTopic.Storage, Trouble is { } trouble ? [NoticeOf(trouble)] : [], log);
+            notices.Replace(NoticeTopic.Storage, CurrentNotices(), log);
         }
     }
 
-    private static Notice NoticeOf(string trouble) =>
-        new("Unwritable", trouble) { WhenCleared = "The storage of this node no longer keeps it from voting." };
+    // One notice for all writers of the journal, and one for the store, because the two may be on different disks.
+    private List<Notice> CurrentNotices()
+    {
+        List<Notice> all =
+        [
+            .. failures
+                .Select(each => new Notice(each.Key == Store ? Store : "journal", each.Value.Reason))
+                .DistinctBy(notice => notice.Key),
+        ];
+        return all is [var only] ? [only with { WhenCleared = "The storage of this node no longer keeps it from voting." }] : all;
+    }
 
     /// <param name="Writes">The number of failed writes in a row. It is 0 if only the recovery has failed.</param>
     private sealed record Failure(string Reason, int Writes, GroupId? Group = null);

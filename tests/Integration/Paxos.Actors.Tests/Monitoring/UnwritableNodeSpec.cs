@@ -1,3 +1,4 @@
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Wire;
 using Paxos.TestKit.Clusters;
 using Paxos.TestKit.Runtime;
@@ -93,6 +94,42 @@ public sealed class UnwritableNodeSpec
 
         await failing.StopAsync();
         await cluster.ReadyAsync();
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    [Trait("Tier", "ci")]
+    public Task A_failing_journal_and_a_failing_store_each_have_their_notice(bool storeHealsFirst) => VirtualTime.RunAsync(async () =>
+    {
+        const string StoreFails = "decisions.db cannot be used", Cured = "no longer keeps it from voting";
+        await using var cluster = await Simulated.StartAsync(FailingWrites.OnTestJournal);
+        cluster.DiskOf("b").FailSyncs(file: "decisions.db");
+        await cluster.DecideManyAsync(1);
+        await cluster.NoticedAsync("b", StoreFails);
+        // The store counts as cured when the learner has written its mark, so the learner's journal must work.
+        var journal = await FailingWrites.BeginAsync(cluster, "b", of: "/acceptor");
+        await cluster["a"].DecideAsync("color", "blue");
+        await cluster.UntilAsync(() => Troubles().Count == 2, "b reports both");
+
+        await HealAsync(store: storeHealsFirst);
+        await cluster.UntilAsync(() => Troubles().Count == 1, "b reports the other one");
+        Assert.Equal(!storeHealsFirst, Troubles()[0].Contains(StoreFails, StringComparison.Ordinal));
+        Assert.Equal(0, cluster.CountLines("b", Cured));
+
+        await HealAsync(store: !storeHealsFirst);
+        await cluster.UntilAsync(() => cluster["b"].Status.IsReady, "b is ready");
+        Assert.Equal((0, 1), (Troubles().Count, cluster.CountLines("b", Cured)));
+
+        IReadOnlyList<string> Troubles() => Notices.Of(cluster.System("b")).InStatus(NoticeTopic.Storage);
+
+        async Task HealAsync(bool store)
+        {
+            if (store)
+                cluster.DiskOf("b").Heal();
+            else
+                await journal.StopAsync();
+        }
     });
 
     [Fact]
