@@ -2,7 +2,7 @@
 
 usage: differential.py OUR_URL ETCD_URL OPERATIONS SEED
 
-The revisions of the two stores differ, so each version is translated. docs/guide/registers.md lists the intended differences.
+The revisions of the two stores differ, so each version is translated. docs/reference/differences.md lists the intended differences.
 """
 import base64
 import collections

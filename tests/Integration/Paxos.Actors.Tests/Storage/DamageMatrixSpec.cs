@@ -7,7 +7,7 @@ namespace Paxos.Actors.Tests;
 
 /// <summary>
 /// Each kind of file of the running node a gets each kind of damage, and then each routine task follows. A majority must serve afterwards,
-/// and no acknowledged value may change. docs/operations/production.md has the outcomes.
+/// and no acknowledged value may change. docs/operations/troubleshooting.md has the outcomes.
 /// </summary>
 public sealed class DamageMatrixSpec
 {
