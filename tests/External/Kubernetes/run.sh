@@ -1,5 +1,7 @@
 #!/usr/bin/env bash
 # Validates docs/operations/deploy/kubernetes.yaml with a real kube-apiserver, runs its pods as processes, and tests rollout.sh.
+# The processes get exactly the manifest's arguments, variables, user and mounts, as IPv4-only, IPv6-only and dual-stack pods.
+# The rollouts use the real StatefulSet controller.
 # usage: [NO_BUILD=1] run.sh
 # Needs Linux with IPv6, root, iproute2, curl, openssl and python3. Installs Kubernetes and etcd with micromamba if they are missing.
 # The last line is "N passed, N failed".

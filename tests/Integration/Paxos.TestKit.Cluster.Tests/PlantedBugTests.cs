@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace Paxos.TestKit.AkkaCluster.Tests;
 
-/// <summary>docs/internals/testing.md has the rates that these tests print.</summary>
+/// <summary>The README of Paxos.TestKit.Tests has the rates that these tests print.</summary>
 public sealed class PlantedBugTests(ITestOutputHelper output)
 {
     private const int Seeds = 40;
