@@ -25,8 +25,15 @@ internal sealed class QueuedUpdate<T>(
         var old = await ReadAsync().ConfigureAwait(false);
         while (true)
         {
+            var followsAbandonedWrite = pace.HasAbandonedWrite;
             if (await TryWriteAsync(old).ConfigureAwait(false) is { } written)
                 return written;
+            // The winner may be an earlier update of this process, and those must not use up the attempts of later ones.
+            if (followsAbandonedWrite)
+            {
+                old = await ReadAsync().ConfigureAwait(false);
+                continue;
+            }
             // A loss counts for the waiting callers too. Otherwise each caller of a hopeless queue would repeat all attempts.
             turn.Queue.Losses++;
             if (turn.Losses >= maxAttempts)
@@ -76,7 +83,7 @@ internal sealed class QueuedUpdate<T>(
         }
         catch (Exception e) when (e is OperationCanceledException or OutcomeUnknownException)
         {
-            pace.OnNoAnswer();
+            pace.OnAbandoned(expected);
             throw;
         }
     }

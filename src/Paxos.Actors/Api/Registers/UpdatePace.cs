@@ -35,10 +35,10 @@ internal sealed class UpdatePace(Platform platform)
     private int unusedPauses;
     private bool hasRival;
 
-    // The last write has had no answer, for example because its caller gave up. It may be applied all the same.
-    private bool isUnanswered;
-
     public TimeProvider Time => platform.Time;
+
+    /// <summary>True if the last write has had no answer, for example because its caller gave up. The next write may lose to it.</summary>
+    public bool HasAbandonedWrite { get; private set; }
 
     private TimeSpan Pause => TimeSpan.FromMilliseconds(Math.Clamp(writeMs * WritesInPause, MinPauseMs, MaxPauseMs));
 
@@ -70,8 +70,13 @@ internal sealed class UpdatePace(Platform platform)
             writesInRun = 0;
     }
 
-    /// <summary>Keeps the effect of the process's own write from counting as that of a rival.</summary>
-    public void OnNoAnswer() => (isUnanswered, lastVersion) = (true, 0);
+    /// <summary>The write may still be applied, so the next change of the key is no sign of a rival.</summary>
+    /// <param name="expected">The version in the write's condition.</param>
+    public void OnAbandoned(ulong expected)
+    {
+        hasRival |= HasChangedSinceLastWrite(expected);
+        (HasAbandonedWrite, lastVersion) = (true, 0);
+    }
 
     /// <param name="expected">The version in the write's condition.</param>
     public void OnAnswer(ulong expected, Written written, long sentAt)
@@ -79,12 +84,14 @@ internal sealed class UpdatePace(Platform platform)
         var tookMs = Time.GetElapsedTime(sentAt).TotalMilliseconds;
         // The limits keep one slow write, for example in a failover, from prolonging the pauses.
         writeMs = writeMs == 0 ? tookMs : Math.Min(4 * tookMs, ((3 * writeMs) + Math.Min(tookMs, 2 * writeMs)) / 4);
-        hasRival |= (!written.Happened && !isUnanswered) || (lastVersion != 0 && expected != lastVersion);
-        isUnanswered = false;
+        hasRival |= (!written.Happened && !HasAbandonedWrite) || HasChangedSinceLastWrite(expected);
+        HasAbandonedWrite = false;
         if (!written.Happened)
             return;
         if (writesInRun++ == 0)
             runBeganAt = sentAt;
         (lastVersion, lastWrittenAt) = (written.Version, Time.GetTimestamp());
     }
+
+    private bool HasChangedSinceLastWrite(ulong version) => lastVersion != 0 && version != lastVersion;
 }

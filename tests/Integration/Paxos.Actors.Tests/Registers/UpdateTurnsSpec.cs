@@ -161,26 +161,30 @@ public sealed class UpdateTurnsSpec
     });
 
     [Theory]
-    [InlineData("a", 0, false)]
-    [InlineData("app", 0, false)]
-    [InlineData("app", 1000, false)]
-    [InlineData("app", 1000, true)]
-    public Task A_process_pauses_for_a_rival_but_not_for_its_own_abandoned_write(string caller, int restMs, bool hasRival) =>
+    [InlineData("a", "at once", "never")]
+    [InlineData("app", "at once", "never")]
+    [InlineData("app", "after a rest", "never")]
+    [InlineData("app", "at once", "before")]
+    [InlineData("app", "at once", "after")]
+    public Task A_process_pauses_for_a_rival_but_not_for_its_own_abandoned_write(string caller, string goesOn, string rivalWrites) =>
         RunAsync(caller, async (cluster, paxos) =>
         {
-            var number = paxos.Register<int>("n");
+            var (number, rival) = (paxos.Register<int>("n"), cluster["b"].Register<int>("n"));
             using var source = new CancellationTokenSource();
             foreach (var node in cluster.Names)
                 cluster.DiskOf(node).Slow(TimeSpan.FromMilliseconds(50));
-            await number.UpdateAsync(old => old + 1);
+            await number.UpdateAsync(_ => 1);
+            if (rivalWrites == "before")
+                await rival.WriteAsync(1);
             var abandoned = number.UpdateAsync(old => old + 100, ct: source.Token);
             await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(10));
             source.Cancel();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
-            await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(restMs));
-            Assert.Equal(102, (await number.UpdateAsync(old => old + 1)).Value);
-            if (hasRival)
-                await cluster["b"].Register<int>("n").WriteAsync(0);
+            if (goesOn == "after a rest")
+                await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+            Assert.Equal(102, (await number.UpdateAsync(old => old + 1, maxAttempts: 1)).Value);
+            if (rivalWrites == "after")
+                await rival.WriteAsync(1);
 
             List<TimeSpan> latencies = [];
             while (latencies.Count < 12)
@@ -190,7 +194,9 @@ public sealed class UpdateTurnsSpec
                 latencies.Add(VirtualTime.Elapsed - began);
             }
 
-            Assert.Equal(hasRival, latencies.Max() > 8 * latencies.Order().ElementAt(latencies.Count / 2));
+            // The pause for a rival comes after 8 writes, and lasts as long as 24 writes.
+            var hasPaused = latencies.Max() > 8 * latencies.Order().ElementAt(latencies.Count / 2);
+            Assert.Equal(rivalWrites != "never", hasPaused);
         });
 
     [Fact]
