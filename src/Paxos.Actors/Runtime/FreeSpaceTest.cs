@@ -1,5 +1,6 @@
 using Akka.Event;
 using Paxos.Actors.Roles;
+using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 
 namespace Paxos.Actors;
@@ -11,24 +12,25 @@ namespace Paxos.Actors;
 /// </remarks>
 internal sealed class FreeSpaceTest(NodeContext node, DataDirectory directory, ILoggingAdapter log)
 {
-    private const string Name = "write-test";
+    private const string Writer = StorageHealth.StoreDisk;
+    private const string FileName = "write-test";
     private const int TestBytes = 1024 * 1024;
 
     /// <summary>Call this regularly, on a thread that may wait for the disk.</summary>
     public void Run()
     {
-        var disk = node.Board.Disk;
+        var (disk, health) = (node.Board.Disk, node.Board.Storage);
         if (disk.RoomBytes + disk.Bytes < TestBytes && FindFullFolder() is { } folder)
-            node.Board.Storage.OnWriteFailed(Name, $"The disk of {folder} is full, so this node's votes may fail. Free some space.", log);
+            health.OnWriteFailed(Writer, $"The disk of {folder} is full, so this node's votes may fail. Free some space.", log);
         else
-            node.Board.Storage.OnWritten(Name, log);
+            health.OnWritten(Writer, log);
     }
 
     private string? FindFullFolder()
     {
         // The free space is measured at the store, which may be a link to another disk.
         var folder = Path.GetDirectoryName(RealPath.Of(directory.StoreFile))!;
-        var path = Path.Combine(folder, Name);
+        var path = Path.Combine(folder, FileName);
         try
         {
             using var file = PrivateFiles.Open(path, FileMode.Create);

@@ -18,6 +18,9 @@ internal sealed class StorageHealth(Notices notices)
     /// <summary>The writer of the store. Each writer of the journal has its persistence id as its name.</summary>
     public const string Store = "store";
 
+    /// <summary>The writer of the test for free space on the store's disk.</summary>
+    public const string StoreDisk = "store-disk";
+
     private readonly Lock gate = new();
     private volatile ImmutableSortedDictionary<string, Failure> failures =
         ImmutableSortedDictionary.Create<string, Failure>(StringComparer.Ordinal);
@@ -71,15 +74,16 @@ internal sealed class StorageHealth(Notices notices)
         }
     }
 
-    // One notice for all writers of the journal, and one for the store, because the two may be on different disks.
+    // One notice for all writers of the journal, and one for those of the store, because the two may be on different disks.
     private List<Notice> CurrentNotices()
     {
         List<Notice> all =
         [
             .. failures
-                .Select(each => new Notice(each.Key == Store ? Store : "journal", each.Value.Reason))
+                .Select(each => new Notice(each.Key is Store or StoreDisk ? Store : "journal", each.Value.Reason))
                 .DistinctBy(notice => notice.Key),
         ];
+        // Only the last notice that ends may announce the recovery.
         return all is [var only] ? [only with { WhenCleared = "The storage of this node no longer keeps it from voting." }] : all;
     }
 

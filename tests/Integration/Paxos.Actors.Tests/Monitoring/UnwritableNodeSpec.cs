@@ -8,6 +8,8 @@ namespace Paxos.Actors.Tests;
 /// <summary>Whenever all nodes are ready, and a node could have known of the fault of its storage, any one node can stop.</summary>
 public sealed class UnwritableNodeSpec
 {
+    private const string JournalFails = "until the journal can be written again";
+
     private static readonly Dictionary<string, string> Journals = new()
     {
         ["segments"] = SpecJournal.Segments,
@@ -107,14 +109,15 @@ public sealed class UnwritableNodeSpec
         cluster.DiskOf("b").FailSyncs(file: "decisions.db");
         await cluster.DecideManyAsync(1);
         await cluster.NoticedAsync("b", StoreFails);
-        // The store counts as cured when the learner has written its mark, so the learner's journal must work.
+        // The store counts as cured when the learner has written its mark, so only the acceptor's writes fail.
         var journal = await FailingWrites.BeginAsync(cluster, "b", of: "/acceptor");
         await cluster["a"].DecideAsync("color", "blue");
         await cluster.UntilAsync(() => Troubles().Count == 2, "b reports both");
+        Assert.All(Troubles(), trouble => Assert.Contains(cluster.LogOf("b"), line => $"{line.Message}" == trouble));
 
         await HealAsync(store: storeHealsFirst);
         await cluster.UntilAsync(() => Troubles().Count == 1, "b reports the other one");
-        Assert.Equal(!storeHealsFirst, Troubles()[0].Contains(StoreFails, StringComparison.Ordinal));
+        Assert.Contains(storeHealsFirst ? JournalFails : StoreFails, Troubles()[0], StringComparison.Ordinal);
         Assert.Equal(0, cluster.CountLines("b", Cured));
 
         await HealAsync(store: !storeHealsFirst);
@@ -130,6 +133,20 @@ public sealed class UnwritableNodeSpec
             else
                 await journal.StopAsync();
         }
+    });
+
+    [Fact]
+    [Trait("Tier", "ci")]
+    public Task A_failing_journal_does_not_hide_a_full_disk() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync(FailingWrites.OnTestJournal);
+        await FailingWrites.BeginAsync(cluster, "b");
+        await cluster["a"].Register<int>("size").WriteAsync(1);
+        await cluster.NoticedAsync("b", JournalFails);
+
+        Faults["no free space"](cluster);
+
+        await cluster.NoticedAsync("b", "is full, so this node's votes may fail");
     });
 
     [Fact]
