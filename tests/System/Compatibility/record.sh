@@ -2,7 +2,7 @@
 # Records the commands, flags, settings, routes and metrics of an earlier commit, and lets it write data directories and backups.
 # usage: tests/System/Compatibility/record.sh COMMIT [--data-only]
 # --data-only is for a commit that was not a release, but whose data must open.
-# Replaces the folder tests/System/Compatibility/releases/COMMIT. See README.md.
+# Replaces the folder tests/System/Compatibility/releases/COMMIT. See tests/System/Compatibility/README.md.
 set -euo pipefail
 trap 'echo "record.sh: line $LINENO failed: $BASH_COMMAND" >&2' ERR
 [[ $# -eq 1 || ${*:2} = --data-only ]] || { echo "usage: tests/System/Compatibility/record.sh COMMIT [--data-only]" >&2; exit 2; }

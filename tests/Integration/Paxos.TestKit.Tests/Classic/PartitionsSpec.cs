@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace Paxos.TestKit.Tests.Classic;
 
-/// <summary>Explores the app of docs/guide/actors.md. The project's README has the rates that the nightly tests print.</summary>
+/// <summary>Explores the app of docs/guide/actors.md. Paxos.TestKit.Tests/README.md has the rates that the nightly tests print.</summary>
 public sealed class PartitionsSpec(ITestOutputHelper output)
 {
     private const int Seeds = 40;

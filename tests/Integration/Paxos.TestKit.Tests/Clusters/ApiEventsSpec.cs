@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 
 namespace Paxos.TestKit.Tests.Clusters;
 
-/// <summary>Each app uses one feature correctly. The project's README has the rates that the nightly test prints.</summary>
+/// <summary>Each app uses one feature correctly. Paxos.TestKit.Tests/README.md has the rates that the nightly test prints.</summary>
 public sealed class ApiEventsSpec(ITestOutputHelper output)
 {
     private const int Seeds = 40;

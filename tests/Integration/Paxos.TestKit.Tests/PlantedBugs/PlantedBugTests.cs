@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace Paxos.TestKit.Tests.PlantedBugs;
 
-/// <summary>The project's README has the rates that these tests print.</summary>
+/// <summary>Paxos.TestKit.Tests/README.md has the rates that these tests print.</summary>
 public sealed class PlantedBugTests(ITestOutputHelper output)
 {
     private const int Seeds = 40;
