@@ -79,7 +79,11 @@ internal sealed class HeartbeatReceiver(
         peers.Search.Inform(formation);
         files.OfferSettings(heartbeat.AssumedSettings);
         var wasRefused = formation.State == FormationState.Refused;
-        if (formation.On(from, heartbeat.Hello, Events, heartbeat.OpenEpoch) is not { } ignored)
+        var ignored = formation.On(from, heartbeat.Hello, Events, heartbeat.OpenEpoch);
+        // The first verdict stays. So this one comes before the comparison of the stores, whose verdict another thread gives.
+        if (!wasRefused && formation.Shortfall is { } shortfall)
+            OnOlderCopy(shortfall, heartbeat);
+        if (ignored is null)
         {
             facts.CompareStores(from, heartbeat);
             facts.Publish(from, heartbeat);
@@ -105,8 +109,6 @@ internal sealed class HeartbeatReceiver(
             peers.Addresses.Hear(from.Id, heartbeat);
         if (formation.Shortfall is null)
             files.Save(peers.Addresses.Save, AddressesUnsaved);
-        else if (!wasRefused)
-            OnOlderCopy(formation.Shortfall, heartbeat);
         onChange();
         return isPeer;
     }
