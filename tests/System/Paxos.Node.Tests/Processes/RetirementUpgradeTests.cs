@@ -31,9 +31,12 @@ public sealed class RetirementUpgradeTests
                 await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync("a", $"{kind}/{number}", Large));
         }
         await Eventually.HoldsAsync(() => Task.FromResult(Rows() == 2 * Orders), () => "a has not stored all decisions");
+        // The node takes the trigger's error for damage. It would rewrite the file without the trigger, and then finish the sweep.
+        var blockedRewrite = Directory.CreateDirectory(Path.Combine(cluster.DataOf("a"), "decisions.db.new"));
         await ProcessCluster.RunAsync(cluster.Endpoint("b"), "retire", "orders/", "--force");
         await cluster["a"].WaitForLineAsync("sweep halted");
         await cluster.KillAsync("a", "b");
+        blockedRewrite.Delete();
         Ask("DROP TRIGGER halt");
         Assert.InRange(Rows(), Orders + 1, (2 * Orders) - 1);
 
