@@ -82,10 +82,10 @@ def install(account: Account, terminal: Terminal) -> None:
     # The account's temporary directory is closed to other users.
     terminal.run(Command('export TMPDIR=/tmp'))
     terminal.run(Command('paxos certificates tls a=10.0.0.1 admin'))
+    terminal.run(Command('install -m 600 tls/{authority,a,admin}.pem /etc/paxos'))
     for command in account.page('docs/operations/production.md').section('As a systemd service').commands():
         if not re.match('cp -r out /opt/paxos$|systemctl ', command.line):
             terminal.run(command)
-    terminal.run(Command('install -o paxos -m 600 tls/{authority,a}.pem /etc/paxos && install -m 600 tls/admin.pem /etc/paxos'))
 
 
 def service(account: Account) -> str:
