@@ -35,7 +35,7 @@ public sealed class NoticeConditionsSpec
             cluster => cluster.RestartAsync("a", more: "paxos.election.preferred-leaders = [x]"),
             cluster => cluster.RestartAsync("a", more: "paxos.election.preferred-leaders = []")),
         ["failing role"] = new("roles", "fails again and again", StopLearnerRepeatedlyAsync, _ => Task.CompletedTask, Lines: 0),
-        ["failed deletion of a log"] = FailedDeletion("log-default/acceptor-*"),
+        ["failed deletion of a log"] = FailedDeletion("log-default/acceptor-*", "log-default/server-*"),
         ["failed deletion of the decisions"] = FailedDeletion("roles/learner*"),
         ["failed small file"] = new("upkeep", "Check the disk and its permissions", FailAddressesAsync, Heal),
         ["stranger"] = new(
@@ -124,8 +124,8 @@ public sealed class NoticeConditionsSpec
         await VirtualTime.DelayAsync(LongerThanQuietTime);
     }
 
-    // The role gets the answers of a journal that refuses two deletions, and then accepts one.
-    private static Condition FailedDeletion(string role)
+    // The role gets the answers of a journal that refuses two deletions, and then accepts one. Its path depends on the protocol.
+    private static Condition FailedDeletion(params string[] paths)
     {
         var failure = new DeleteMessagesFailure(new IOException("Permission denied."), toSequenceNr: 0);
         return new("upkeep", "cannot be deleted", cluster => AnswerAsync(cluster, failure, failure), AcceptAsync);
@@ -136,7 +136,8 @@ public sealed class NoticeConditionsSpec
         {
             foreach (var answer in answers)
             {
-                cluster.System("a").ActorSelection($"/user/paxos/{role}").Tell(answer);
+                foreach (var path in paths)
+                    cluster.System("a").ActorSelection($"/user/paxos/{path}").Tell(answer);
                 await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
             }
         }
