@@ -22,10 +22,11 @@ trap 'code=$?; umount -l "$work"/[abc] 2>/dev/null || true; end $code' EXIT
 fill() { cat /dev/zero >"$work/$1/ballast" 2>/dev/null || true; }
 free_again() { rm "$work/$1/ballast"; }
 
-# A node reports a full disk only when its write-ahead log needs more space. This can take longer than `held`.
+# A node reports a full disk at once, but its writes fail only when the journal has used the space that it had reserved. So this waits for
+# the report of the journal, which can take longer than `held`.
 until_it_says() { # ID
   local deadline=$((SECONDS + 2 * held))
-  until curl -s --max-time 2 "$(http "$1")/health/ready" | grep -q full; do
+  until curl -s --max-time 2 "$(http "$1")/health/ready" | grep -q 'disk of the journal .* is full'; do
     ((SECONDS < deadline)) || return 1
     sleep 0.1
   done
