@@ -36,6 +36,9 @@ internal sealed record ChangeNotMade(ulong CallId) : Effect.Told;
 /// <param name="MadeIn">The epoch of the change if it was made but the cluster cannot lose a node yet, or 0.</param>
 internal sealed record ChangeUnknown(ulong CallId, uint MadeIn) : Effect.Told;
 
+/// <summary>A change needs a node that this node has not heard yet. The message says what to do if the node stays unheard.</summary>
+internal sealed class NodeUnheardException(string message) : ArgumentException(message);
+
 /// <summary>
 /// Changes the members, and lets another node lead, for the callers of one node. The result comes from this node's own log. A configuration
 /// that is not newer has no effect, so a late request does no harm.
@@ -49,13 +52,16 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
     // Another change is usually over soon, and a node that was late with one heartbeat is heard again.
     private const ulong PatienceMs = 1000;
 
+    // A node that has just started asks to be added before its first heartbeat has reached every member.
+    private const ulong FirstHeartbeatMs = 3000;
+
     private readonly List<Request> requests = [];
     private ulong lastId = firstId;
 
     /// <param name="changed">The node that is to be added, removed, promoted or replaced.</param>
     /// <param name="next">
     /// Returns the next configuration, or throws an <see cref="ArgumentException"/> with the reason why not. Called again if another change
-    /// came first.
+    /// came first, and for a while after a <see cref="NodeUnheardException"/>.
     /// </param>
     public void Change(ulong callId, NodeId changed, Func<Configuration, Configuration> next, Now now, Effects effects) =>
         Begin(new Request(callId, changed, next), now, effects);
@@ -138,6 +144,7 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
 
     private void Begin(Request request, Now now, Effects effects)
     {
+        request.BeganMs = now.MonotonicMs;
         requests.Add(request);
         Continue(request, now, effects);
     }
@@ -207,8 +214,13 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
                 Wait(request, harm, now, effects);
                 return false;
             }
-            request.Next = next;
+            (request.Next, request.WaitsBecause) = (next, null);
             return true;
+        }
+        catch (NodeUnheardException e) when (now.MonotonicMs - request.BeganMs < FirstHeartbeatMs)
+        {
+            request.WaitsBecause = e.Message;
+            return false;
         }
         catch (ArgumentException e)
         {
@@ -277,6 +289,8 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
         public HashSet<ulong> Open { get; } = [];
 
         public NodeId AskedOf { get; set; }
+
+        public ulong BeganMs { get; set; }
 
         public ulong SentMs { get; set; }
 

@@ -39,6 +39,35 @@ public class MemberChangesTests
         Assert.Contains("hears no quorum", rejected.Why, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_change_is_rejected_if_its_node_is_still_unheard_after_three_seconds()
+    {
+        changes.Change(1, C, _ => throw new NodeUnheardException("Start c."), At(500), effects);
+        changes.OnTick(At(3499), effects);
+        Assert.Empty(effects);
+
+        changes.OnTick(At(3500), effects);
+
+        Assert.Equal(new ChangeRejected(1, "Start c."), Assert.Single(effects));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_call_that_ends_early_blames_its_node_only_if_that_is_still_unheard(bool isHeardLater)
+    {
+        var isHeard = false;
+        changes.Change(1, C, members => isHeard ? members.Remove(C) : throw new NodeUnheardException("Start c."), At(0), effects);
+        isHeard = isHeardLater;
+        changes.OnTick(At(100), effects);
+        if (isHeard)
+            changes.OnRefused(new Refused(Asked().Id, Refusal.NotLeader, default), At(110), effects);
+
+        changes.GiveUp(1, effects);
+
+        Assert.Equal<Effect>(isHeard ? new ChangeNotMade(1) : new ChangeRejected(1, "Start c."), Assert.Single(effects));
+    }
+
     private static Now At(ulong ms) => new(ms, ms);
 
     private Reconfigure Asked()

@@ -15,6 +15,7 @@ namespace Paxos.Actors.Members;
 public interface IMembers
 {
     /// <summary>Adds a node that was started with <c>paxos.join</c>. The node becomes a voter when it has caught up.</summary>
+    /// <remarks>If this node has not heard the new node yet, the call waits for it for up to 3 s.</remarks>
     /// <param name="address">The remoting address that the node gives itself, as HOST:PORT. Null: the address is not checked.</param>
     /// <exception cref="ArgumentException">The address is malformed.</exception>
     Task<ConfigurationStatus> AddAsync(NodeId node, string? address = null, CancellationToken ct = default);

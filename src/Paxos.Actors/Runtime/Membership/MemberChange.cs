@@ -1,6 +1,7 @@
 using Paxos.Actors.State;
 using Paxos.Protocol;
 using Paxos.Protocol.Healing;
+using Paxos.Protocol.Members;
 
 namespace Paxos.Actors.Members;
 
@@ -33,7 +34,7 @@ internal abstract record MemberChange(NodeId Node)
                 return current.Add(board.Peers.Stranger(Node)?.Member ?? known, "");
             if (board.Peers.Stranger(Node) is not var (member, address))
             {
-                throw new ArgumentException(
+                throw new NodeUnheardException(
                     $"This node has not heard from node {Node}. Start it with an empty data directory, --join, and nodes of this cluster "
                     + "as its --members. Then add it. If it has an old data directory, keep that.");
             }
@@ -80,7 +81,7 @@ internal abstract record MemberChange(NodeId Node)
                 return current.Remove(Node);
             if (board.Peers.Stranger(Node) is not var (member, address))
             {
-                throw new ArgumentException(
+                throw new NodeUnheardException(
                     $"No other node of the name {Node} is heard here. Keep the old data directory, and start the new node with an empty "
                     + "one and --join. When it says that it waits to be made a member, replace the old node.");
             }

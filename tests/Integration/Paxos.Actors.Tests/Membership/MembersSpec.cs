@@ -26,7 +26,7 @@ public sealed class MembersSpec
         await Eventually.HoldsAsync(
             () => cluster["d"].Status is { State: NodeState.Forming, Reason: { } reason } && reason.Contains("members add d", StringComparison.Ordinal),
             () => cluster["d"].Status.ToString());
-        await AddAsync(cluster, "b", "d:1");
+        await cluster["b"].Members.AddAsync(D, "d:1");
         await VotersAsync(cluster, "a, b, c, d");
         await cluster.ReadyAsync();
         Assert.Equal(19, (await cluster["d"].Register<int>("key/19").ReadAsync())!.Value);
@@ -37,6 +37,37 @@ public sealed class MembersSpec
         await LeadsAsync(cluster, "d");
         Assert.Equal("blue", (await cluster["d"].Register<string>("color").ReadAsync())!.Value);
         Assert.Equal(0, RefusingSerializer.Refused);
+    });
+
+    [Theory]
+    [InlineData("d", "a")]
+    [InlineData("d", "b")]
+    [InlineData("c", "a")]
+    [InlineData("c", "b")]
+    public Task A_change_waits_for_the_first_heartbeat_of_a_node_that_asks_for_it(string name, string at) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        await LeadsAsync(cluster, "a");
+        var (members, id) = (cluster[at].Members, new NodeId(name));
+        if (id == C)
+        {
+            await cluster.CrashAsync("c");
+            cluster.Wipe("c");
+            cluster.Start("c", Simulated.Joins);
+        }
+        else
+        {
+            cluster.Join("d");
+        }
+        var lost = cluster.Network.Lose<Heartbeat>(from: name, to: at, times: 3);
+        await cluster.UntilAsync(
+            () => cluster[name].Status.Reason?.Contains("Waiting to be made a member", StringComparison.Ordinal) == true, "the node asks");
+        Assert.InRange(lost.Fired, 0, 2);
+
+        await (id == C ? members.ReplaceAsync(id) : members.AddAsync(id));
+
+        Assert.Equal(3, lost.Fired);
+        await VotersAsync(cluster, id == C ? "a, b, c" : "a, b, c, d");
     });
 
     [Fact]
@@ -59,7 +90,7 @@ public sealed class MembersSpec
     {
         await using var cluster = await Simulated.StartAsync();
         cluster.Join("d");
-        await AddAsync(cluster, "a");
+        await cluster["a"].Members.AddAsync(D);
         await VotersAsync(cluster, "a, b, c, d");
         await cluster.CrashAsync("d");
         await cluster["a"].Register<string>("color").WriteAsync("blue");
@@ -136,7 +167,7 @@ public sealed class MembersSpec
         await cluster["a"].Register<string>("size").WriteAsync("large");
         Assert.Equal(0, votes.Fired);
 
-        await Eventually.HoldsAsync(() => TriedAsync(() => cluster["b"].Members.ReplaceAsync(C)), () => "c was not replaced");
+        await cluster["b"].Members.ReplaceAsync(C);
         await VotersAsync(cluster, "a, b, c");
         await cluster.ReadyAsync();
         Assert.Equal("large", (await cluster["c"].Register<string>("size").ReadAsync())!.Value);
@@ -249,10 +280,7 @@ public sealed class MembersSpec
         await RefusedAsync(() => members.TransferLeadershipAsync(D), "has no vote");
         await Assert.ThrowsAsync<ArgumentException>(() => members.AddAsync(D, "nowhere"));
         cluster.Join("d");
-        await Eventually.HoldsAsync(
-            async () => (await Assert.ThrowsAsync<MembershipRefusedException>(() => members.AddAsync(D, "e:5")))
-                .Message.Contains("its address is d:1", StringComparison.Ordinal),
-            () => "d was not heard");
+        await RefusedAsync(() => members.AddAsync(D, "e:5"), "its address is d:1");
         await LeadsAsync(cluster, "a");
         await cluster.CrashAsync("c");
         await Eventually.HoldsAsync(
@@ -331,24 +359,6 @@ public sealed class MembersSpec
                     || (status.Groups[0].Leader?.ToString() == node && (status.Node.ToString() == node || lags.ContainsKey(status.Node))));
         },
         () => $"{node} does not lead");
-
-    // The members may not have heard d yet.
-    private static Task AddAsync(SimulatedCluster cluster, string at, string? address = null) =>
-        Eventually.HoldsAsync(() => TriedAsync(() => cluster[at].Members.AddAsync(D, address)), () => $"d was not added: {cluster["d"].Status}");
-
-    private static async Task<bool> TriedAsync(Func<Task<ConfigurationStatus>> change)
-    {
-        try
-        {
-            await change();
-            return true;
-        }
-        catch (MembershipRefusedException e) when (e.Message.Contains("has not heard from", StringComparison.Ordinal)
-            || e.Message.Contains("is heard here", StringComparison.Ordinal))
-        {
-            return false;
-        }
-    }
 
     private static async Task RefusedAsync(Func<Task> change, string why) =>
         Assert.Contains(why, (await Assert.ThrowsAsync<MembershipRefusedException>(change)).Message, StringComparison.Ordinal);
