@@ -169,6 +169,11 @@ public sealed record Due(ulong TimeMs) : Message
 /// <param name="At">The node that reported this.</param>
 public sealed record Missing(ulong From, ulong Through, NodeId At) : Message
 {
+    /// <summary>
+    /// True if the proposer sends this in phase 1. It saw the log when it began, so the log may have grown beyond <see cref="From"/>.
+    /// </summary>
+    internal bool IsOfCandidate { get; init; }
+
     public override string ToString() => $"Missing({From}-{Through}, at {At})";
 }
 

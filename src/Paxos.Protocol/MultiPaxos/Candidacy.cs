@@ -82,7 +82,7 @@ internal sealed class Candidacy(OwnBallot own, LeaderContext context, AnswerTime
         {
             // One of these slots may hold a configuration, so this node must apply them before it proposes anything.
             IsCatchingUp = true;
-            effects.SendNow(self, new Missing(From, through, knows));
+            effects.SendNow(self, new Missing(From, through, knows) { IsOfCandidate = true });
             effects.SendNow(self, new WhenApplied(through));
         }
         return false;

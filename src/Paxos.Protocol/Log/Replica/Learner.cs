@@ -89,7 +89,8 @@ internal class Learner(
         switch (message)
         {
             case Missing m when from == self:
-                logThrough = m.From - 1;
+                // Only the acceptor can say that its log has become shorter.
+                logThrough = m.IsOfCandidate ? Math.Max(logThrough, m.From - 1) : m.From - 1;
                 if (logThrough < AppliedThrough)
                     BringLogUp(effects);
                 OnChosen(m.Through, m.At, effects);

@@ -406,6 +406,30 @@ public sealed class LearnerTests
         Assert.Equal(["no retry"], On(learner, D, new Kept()));
     }
 
+    [Theory]
+    [InlineData(1, 3, null)]
+    [InlineData(5, 5, null)]
+    [InlineData(3, 7, "at once Fetch(6) to a")]
+    [InlineData(6, 7, "at once Fetch(6) to a")]
+    public void An_outdated_report_of_a_candidate_costs_no_snapshot_and_no_second_fetch(ulong from, ulong through, string? fetch)
+    {
+        var learner = New();
+        On(learner, D, Told(1, 5));
+
+        string[] expected = fetch is null ? [] : [fetch, "retry in 100 to 150 ms"];
+        Assert.Equal(expected, On(learner, D, new Missing(from, through, Three.A) { IsOfCandidate = true }));
+    }
+
+    [Fact]
+    public void After_a_start_from_a_snapshot_a_candidate_fetches_only_the_later_slots()
+    {
+        var learner = New();
+        Three.Effects(effects => learner.Start(5, null, effects));
+
+        Assert.Equal(
+            ["at once Fetch(6) to a", "retry in 100 to 150 ms"], On(learner, D, new Missing(6, 7, Three.A) { IsOfCandidate = true }));
+    }
+
     [Fact]
     public void Where_the_own_log_was_quicker_a_snapshot_is_not_gone_back_to()
     {

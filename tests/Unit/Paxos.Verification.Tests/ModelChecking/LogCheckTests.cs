@@ -12,9 +12,9 @@ public sealed class LogCheckTests(ITestOutputHelper output)
 {
     public static TheoryData<LogCheckOptions, int, int> Approved => new()
     {
-        { new LogCheckOptions { Crashes = 0 }, 84_894, 21 },
-        { new LogCheckOptions { Slots = 1, Commands = 0 }, 35_560, 20 },
-        { new LogCheckOptions { Proposers = 1, Ballots = 2 }, 76_633, 24 },
+        { new LogCheckOptions { Crashes = 0 }, 92_428, 21 },
+        { new LogCheckOptions { Slots = 1, Commands = 0 }, 36_740, 20 },
+        { new LogCheckOptions { Proposers = 1, Ballots = 2 }, 76_805, 24 },
         { new LogCheckOptions { Proposers = 1, Slots = 1, Commands = 0, Snapshots = 1 }, 11_742, 15 },
         { new LogCheckOptions { Proposers = 1, Snapshots = 1, Crashes = 0 }, 70_295, 17 },
         { new LogCheckOptions { Proposers = 1, Slots = 3, Commands = 0, Crashes = 0, Reconfigurations = 1 }, 15_839, 22 },
@@ -36,7 +36,7 @@ public sealed class LogCheckTests(ITestOutputHelper output)
     [Trait("Tier", "nightly")]
     [Trait("Size", "large")]
     public void Every_invariant_holds_with_two_proposers_and_a_crash() =>
-        Every_invariant_holds_in_every_state_of_the_log(new() { Commands = 0 }, 586_314, 25);
+        Every_invariant_holds_in_every_state_of_the_log(new() { Commands = 0 }, 604_590, 25);
 
     [Theory]
     [InlineData(2, 1, 78_090, 25)]
@@ -47,7 +47,7 @@ public sealed class LogCheckTests(ITestOutputHelper output)
             LogCheckOptions.For("raft") with { Proposers = candidates, Ballots = elections }, states, depth);
 
     [Theory]
-    [InlineData("paxos", 2_036_879, 27)]
+    [InlineData("paxos", 2_370_349, 27)]
     [InlineData("raft", 2_000_110, 27)]
     [Trait("Tier", "nightly")]
     public void No_command_is_chosen_before_the_rules_of_the_genesis(string protocol, int states, int depth) =>
@@ -55,7 +55,7 @@ public sealed class LogCheckTests(ITestOutputHelper output)
             new LogCheckOptions { Protocol = protocol, Slots = 3, Crashes = 0, HasFirstRules = true }, states, depth);
 
     [Theory]
-    [InlineData("paxos", 2, 0, 0, 94_281, 23)]
+    [InlineData("paxos", 2, 0, 0, 99_336, 23)]
     [InlineData("raft", 2, 1, 0, 257_770, 27)]
     [Trait("Tier", "ci")]
     public void A_read_for_which_a_follower_vouches_is_linearizable(
@@ -66,7 +66,7 @@ public sealed class LogCheckTests(ITestOutputHelper output)
             depth);
 
     [Theory]
-    [InlineData("paxos", 0, 94_281, 23)]
+    [InlineData("paxos", 0, 99_336, 23)]
     [InlineData("raft", 1, 232_130, 27)]
     [Trait("Tier", "ci")]
     public void A_read_with_two_messages_is_linearizable(string protocol, int crashes, int states, int depth) =>
@@ -74,7 +74,7 @@ public sealed class LogCheckTests(ITestOutputHelper output)
             LogCheckOptions.For(protocol) with { Reads = 2, Slots = 2, Crashes = crashes }, states, depth);
 
     [Theory]
-    [InlineData(2, 1, 0, 2_266_333, 27)]
+    [InlineData(2, 1, 0, 2_375_597, 27)]
     [InlineData(4, 0, 1, 3_461_762, 35)]
     [Trait("Tier", "nightly")]
     public void That_read_is_linearizable_after_a_crash_or_a_change_of_voters(int slots, int crashes, int changes, int states, int depth) =>
