@@ -12,6 +12,11 @@ public sealed class ChangedSettingsTests
     // A replay with this value ends the sessions during the pause, and refuses all their later writes.
     private const string After = NoSnapshots + "paxos.log.session-timeout = 3s";
 
+    // A candidate of the earlier release trims its log if a rival gets an entry chosen meanwhile. So among its nodes only a campaigns, and
+    // a leads until the others are upgraded.
+    private const string EarlierLeader = Before + "\npaxos.hearing.patience = 50\npaxos.election.spread-leaders = off";
+    private const string EarlierFollower = EarlierLeader + "\npaxos.election.stand-within = 1d";
+
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(4);
 
     [Fact]
@@ -19,8 +24,7 @@ public sealed class ChangedSettingsTests
     public async Task Every_acknowledged_write_is_there_after_an_upgrade_a_changed_setting_and_a_new_member()
     {
         await using var cluster = new ProcessCluster(Before) { Program = await EarlierVersion.WithLogRules9.BuildAsync() };
-        var changed = cluster.DataOf("changed.conf");
-        await File.WriteAllTextAsync(changed, After);
+        cluster.SettingsOf = id => FileWith($"earlier-{id}.conf", id == "a" ? EarlierLeader : EarlierFollower);
         await cluster.InitializeAsync();
         await ProcessCluster.RunAsync(cluster.Endpoint("a"), "set", "before-the-pause", "1");
         await Task.Delay(Pause);
@@ -28,10 +32,11 @@ public sealed class ChangedSettingsTests
         await using var counters = new Counters(cluster, "changed");
         await counters.MoreAnswersAsync(30);
 
-        cluster.Program = NodeProcess.Built;
+        Assert.Equal("a", await cluster.LeaderAsync());
+        (cluster.Program, cluster.SettingsOf) = (NodeProcess.Built, null);
         await RollAsync();
         await PrintedAsync("Group default uses log rules 12 ");
-        cluster.SettingsOf = _ => changed;
+        cluster.SettingsOf = id => FileWith($"changed-{id}.conf", After);
         await RollAsync();
         await PrintedAsync("uses paxos.log.session-timeout = 3s instead of 60s");
         cluster.Join("d");
@@ -51,9 +56,15 @@ public sealed class ChangedSettingsTests
             Assert.Equal(0, (await cluster.StatusAsync(id)).GetProperty("groups")[0].GetProperty("trimmed").GetInt64());
         }
 
+        string FileWith(string name, string settings)
+        {
+            File.WriteAllText(cluster.DataOf(name), settings);
+            return cluster.DataOf(name);
+        }
+
         async Task RollAsync()
         {
-            foreach (var id in cluster.Ids)
+            foreach (var id in cluster.Ids.Reverse())
             {
                 await cluster.KillAsync(id);
                 cluster.Start(id);
