@@ -151,6 +151,7 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
 
     private void Continue(Request request, Now now, Effects effects)
     {
+        request.Unheard = null;
         if (request.IsMade)
         {
             // A removed node may not learn of the change in every group. The others tell it to stop when they no longer need it.
@@ -214,12 +215,12 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
                 Wait(request, harm, now, effects);
                 return false;
             }
-            (request.Next, request.WaitsBecause) = (next, null);
+            request.Next = next;
             return true;
         }
         catch (NodeUnheardException e) when (now.MonotonicMs - request.BeganMs < FirstHeartbeatMs)
         {
-            request.WaitsBecause = e.Message;
+            (request.Unheard, request.WaitsBecause, request.WaitsSinceMs) = (e.Message, null, null);
             return false;
         }
         catch (ArgumentException e)
@@ -257,7 +258,7 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
         request,
         request.IsMade ? new ChangeUnknown(request.CallId, request.Next!.Epoch)
         : request.Open.Count > 0 ? new ChangeUnknown(request.CallId, MadeIn: 0)
-        : request.WaitsBecause is { } why ? new ChangeRejected(request.CallId, why)
+        : (request.Unheard ?? request.WaitsBecause) is { } why ? new ChangeRejected(request.CallId, why)
         : new ChangeNotMade(request.CallId),
         effects);
 
@@ -293,6 +294,9 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
         public ulong BeganMs { get; set; }
 
         public ulong SentMs { get; set; }
+
+        /// <summary>The advice for the caller if the latest attempt has found the node unheard.</summary>
+        public string? Unheard { get; set; }
 
         public string? WaitsBecause { get; set; }
 

@@ -12,7 +12,10 @@ public class MemberChangesTests
     private static readonly NodeId C = new("c");
 
     private readonly Effects effects = [];
-    private readonly MemberChanges changes = new(A, new View(), firstId: 0);
+    private readonly View view = new();
+    private readonly MemberChanges changes;
+
+    public MemberChangesTests() => changes = new(A, view, firstId: 0);
 
     [Fact]
     public void A_change_waits_for_a_member_that_is_late_with_a_heartbeat()
@@ -52,20 +55,37 @@ public class MemberChangesTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_call_that_ends_early_blames_its_node_only_if_that_is_still_unheard(bool isHeardLater)
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    public void A_call_that_ends_early_blames_its_node_only_if_that_is_still_unheard(bool isHeardLater, bool keepsLeader)
     {
         var isHeard = false;
         changes.Change(1, C, members => isHeard ? members.Remove(C) : throw new NodeUnheardException("Start c."), At(0), effects);
-        isHeard = isHeardLater;
+        (isHeard, view.Leader) = (isHeardLater, keepsLeader ? B : default);
         changes.OnTick(At(100), effects);
-        if (isHeard)
+        if (isHeard && keepsLeader)
             changes.OnRefused(new Refused(Asked().Id, Refusal.NotLeader, default), At(110), effects);
 
         changes.GiveUp(1, effects);
 
         Assert.Equal<Effect>(isHeard ? new ChangeNotMade(1) : new ChangeRejected(1, "Start c."), Assert.Single(effects));
+    }
+
+    [Fact]
+    public void The_wait_for_an_unheard_node_does_not_use_up_the_patience_with_the_leader()
+    {
+        var isHeard = false;
+        view.HasDecisions = false;
+        changes.Change(1, C, members => isHeard ? members.Remove(C) : throw new NodeUnheardException("Start c."), At(0), effects);
+        view.HasDecisions = true;
+        changes.OnTick(At(100), effects);
+        isHeard = true;
+        changes.OnTick(At(1500), effects);
+
+        changes.OnRefused(new Refused(Asked().Id, Refusal.NoQuorum, B), At(1510), effects);
+
+        Assert.Empty(effects);
     }
 
     private static Now At(ulong ms) => new(ms, ms);
@@ -85,12 +105,14 @@ public class MemberChangesTests
 
         public IEnumerable<GroupState> Groups => [new(GroupId.Default) { InForce = new InForce(Three, 0), SettledEpoch = uint.MaxValue }];
 
-        public NodeId Leader => B;
+        public NodeId Leader { get; set; } = B;
+
+        public bool HasDecisions { get; set; } = true;
 
         public bool TakesPart => true;
 
         public bool WasRemoved => false;
 
-        public bool HaveDecisionsMoved(Configuration configuration) => true;
+        public bool HaveDecisionsMoved(Configuration configuration) => HasDecisions;
     }
 }
