@@ -7,15 +7,15 @@ namespace Paxos.Node.Tests.Processes;
 public sealed class ChangedSettingsTests
 {
     private const string NoSnapshots = "paxos.log { snapshot-every-slots = 10000000, snapshot-soonest-slots = 10000000 }\n";
-    private const string Before = NoSnapshots + "paxos.log.session-timeout = 60s";
+    private const string Calm = "paxos.hearing.patience = 50\npaxos.election.spread-leaders = off\n";
+    private const string Before = NoSnapshots + Calm + "paxos.log.session-timeout = 60s\n";
 
     // A replay with this value ends the sessions during the pause, and refuses all their later writes.
     private const string After = NoSnapshots + "paxos.log.session-timeout = 3s";
 
-    // A candidate of the earlier release trims its log if a rival gets an entry chosen meanwhile. So among its nodes only a campaigns, and
-    // a leads until the others are upgraded.
-    private const string EarlierLeader = Before + "\npaxos.hearing.patience = 50\npaxos.election.spread-leaders = off";
-    private const string EarlierFollower = EarlierLeader + "\npaxos.election.stand-within = 1d";
+    // A candidate of the earlier release trims its log if a rival gets an entry chosen meanwhile. So node a alone campaigns with that
+    // release, and it leads until the others are upgraded.
+    private const string NoCampaign = "paxos.election { stand-within = 1d, timeout = 1d }";
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(4);
 
@@ -24,7 +24,7 @@ public sealed class ChangedSettingsTests
     public async Task Every_acknowledged_write_is_there_after_an_upgrade_a_changed_setting_and_a_new_member()
     {
         await using var cluster = new ProcessCluster(Before) { Program = await EarlierVersion.WithLogRules9.BuildAsync() };
-        cluster.SettingsOf = id => FileWith($"earlier-{id}.conf", id == "a" ? EarlierLeader : EarlierFollower);
+        cluster.SettingsOf = id => FileWith($"earlier-{id}.conf", id == "a" ? Before : Before + NoCampaign);
         await cluster.InitializeAsync();
         await ProcessCluster.RunAsync(cluster.Endpoint("a"), "set", "before-the-pause", "1");
         await Task.Delay(Pause);
