@@ -170,7 +170,7 @@ public sealed record Due(ulong TimeMs) : Message
 public sealed record Missing(ulong From, ulong Through, NodeId At) : Message
 {
     /// <summary>
-    /// True if the proposer sends this in phase 1. It saw the log when it began, so the log may have grown beyond <see cref="From"/>.
+    /// True if the proposer sends this in phase 1. Then <see cref="From"/> is the slot of its Prepare, and the log may be longer by now.
     /// </summary>
     internal bool IsOfCandidate { get; init; }
 
