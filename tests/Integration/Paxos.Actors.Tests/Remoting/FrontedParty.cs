@@ -62,9 +62,22 @@ internal sealed class FrontedParty : IAsyncDisposable
     public Task ReachAsync(FrontedParty other, string message) => SendUntilAsync(other, message, () => other.heard.Contains(message));
 
     /// <summary>Makes Akka.Remote stop its writer. It refuses the other process from then on only if this is a quarantine.</summary>
-    public void GiveUp(FrontedParty other, bool quarantines) =>
+    /// <remarks>
+    /// Waits until Akka.Remote has forgotten the writer. A message before that starts a new writer, which Akka.Remote forgets in place of
+    /// the old one. The next message would then open a further connection.
+    /// </remarks>
+    public async Task GiveUpAsync(FrontedParty other, bool quarantines)
+    {
+        var manager = (ActorRefWithCell)((ActorRefWithCell)System.SystemGuardian).Children.Single(
+            child => child.Path.Name == "endpointManager");
+        var writers = manager.Children.Where(child => child.Path.Name.StartsWith("reliableEndpointWriter", StringComparison.Ordinal));
+        var writer = Assert.Single(writers);
         ((IRemoteActorRefProvider)System.Provider).Quarantine(
             other.party.Address, quarantines ? AddressUidExtension.Uid(other.System) : null);
+        await Eventually.HoldsAsync(() => !manager.Children.Contains(writer), () => "the writer does not stop");
+        // The manager gets Terminated while it removes the child, so later messages queue behind that.
+        await manager.Ask<ActorIdentity>(new Identify(null), Eventually.Bound);
+    }
 
     /// <summary>Leaves it to the spec to end the connections whose writer has stopped.</summary>
     public void KeepAbandonedConnections()

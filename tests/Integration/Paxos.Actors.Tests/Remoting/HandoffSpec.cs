@@ -163,7 +163,7 @@ public sealed class HandoffSpec : IDisposable
     {
         if (old is not null)
         {
-            caller.GiveUp(old, quarantines: true);
+            await caller.GiveUpAsync(old, quarantines: true);
             await Eventually.HoldsAsync(() => caller.Heard.OfType<QuarantinedEvent>().Any(), () => "there is no quarantine");
         }
         var first = await callee.CallAsync(caller);
@@ -180,7 +180,7 @@ public sealed class HandoffSpec : IDisposable
     {
         var late = await caller.CallAsync(callee);
         var ends = caller.Ends;
-        caller.GiveUp(old ?? callee, quarantines: old is not null);
+        await caller.GiveUpAsync(old ?? callee, quarantines: old is not null);
         await Eventually.HoldsAsync(() => caller.Ends > ends, () => "the caller does not give up");
 
         var (opener, acceptor) = isFirstByCaller ? (caller, callee) : (callee, caller);
