@@ -9,6 +9,9 @@ internal static class ByteDamage
     // Damage this close to the end looks most like a torn write.
     private const int EndBytes = 600;
 
+    // Early damage is in the first of this many parts of a file.
+    private const int EarlyShare = 4;
+
     /// <summary>Returns the file, relative to the directory, and what has happened to it.</summary>
     public static (string File, string What) Strike(string directory, SeededRandom random)
     {
@@ -47,12 +50,15 @@ internal static class ByteDamage
         }
     }
 
-    // Returns a file and the length of its data. The files with the newest records are chosen more often.
+    // Returns a file and the length of the part that may be damaged. The files with the newest records are chosen more often.
     private static (string Path, long Used) Choose(string directory, SeededRandom random)
     {
+        var store = Path.Combine(directory, DataDirectory.StoreName);
+        // SQLite ignores its log from the first damaged page on. The last pages rarely hold a row, so only early damage takes some.
+        if (Whole($"{store}-wal") is { Used: >= EarlyShare } log && random.Chance(0.25))
+            return (log.Path, log.Used / EarlyShare);
         var journal = Path.Combine(directory, DataDirectory.JournalName);
         List<(string Path, long Used)> files = [Whole(journal), Whole($"{journal}-wal"), Whole($"{journal}-wal")];
-        var store = Path.Combine(directory, DataDirectory.StoreName);
         files.AddRange([Whole(store), Whole($"{store}-wal")]);
         if (Directory.Exists(Path.Combine(directory, DataDirectory.Segments)))
         {
