@@ -85,8 +85,11 @@ internal abstract record MemberChange(NodeId Node)
                     $"No other node of the name {Node} is heard here. Keep the old data directory, and start the new node with an empty "
                     + "one and --join. When it says that it waits to be made a member, replace the old node.");
             }
+            // A member that has joined is the last newcomer of its name, until the first heartbeat of its successor arrives.
+            if (current.Names(member))
+                throw new NodeUnheardException($"Node {Node} is a member with this very incarnation: there is nothing to replace.");
             // A former member may still run, or its heartbeat may be late. A repeated call must not put it in the place of its successor.
-            if (!current.Names(member) && board.HasBeenMember(member))
+            if (board.HasBeenMember(member))
             {
                 throw new ArgumentException(
                     $"The other node {Node} that is heard here, incarnation {member.Incarnation}, has been a member, so it cannot replace "

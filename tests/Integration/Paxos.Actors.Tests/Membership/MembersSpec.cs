@@ -70,6 +70,35 @@ public sealed class MembersSpec
         await VotersAsync(cluster, id == C ? "a, b, c" : "a, b, c, d");
     });
 
+    [Theory]
+    [InlineData("a")]
+    [InlineData("b")]
+    public Task A_member_that_has_joined_is_not_taken_for_its_own_successor(string at) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = await Simulated.StartAsync();
+        await LeadsAsync(cluster, "a");
+        var members = cluster[at].Members;
+        cluster.Join("d");
+        await members.AddAsync(D);
+        await VotersAsync(cluster, "a, b, c, d");
+        await RefusedAsync(() => members.ReplaceAsync(D), "there is nothing to replace");
+
+        await cluster.CrashAsync("d");
+        cluster.Wipe("d");
+        cluster.Start("d", Simulated.Joins);
+        var lost = cluster.Network.Lose<Heartbeat>(from: "d", to: at, times: 3);
+        await cluster.UntilAsync(
+            () => cluster["d"].Status.Reason?.Contains("Waiting to be made a member", StringComparison.Ordinal) == true, "the node asks");
+        Assert.InRange(lost.Fired, 0, 2);
+
+        await members.ReplaceAsync(D);
+
+        Assert.Equal(3, lost.Fired);
+        await cluster.UntilAsync(
+            () => cluster[at].Status.Groups[0].Voters.Any(voter => voter.Incarnation == cluster["d"].Status.Incarnation),
+            "the new d votes");
+    });
+
     [Fact]
     public Task A_node_that_wants_to_join_and_hears_nobody_says_whom_it_asks() => VirtualTime.RunAsync(async () =>
     {
