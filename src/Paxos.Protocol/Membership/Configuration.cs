@@ -205,7 +205,7 @@ public sealed class Configuration : IEquatable<Configuration>
     public Configuration Replace(Member member, string address)
     {
         if (Require(member.Id) == member)
-            throw new ArgumentException($"Node {member.Id} is a member with this very incarnation: there is nothing to replace.");
+            throw new ArgumentException(NothingToReplace(member.Id));
         var without = Remove(member.Id);
         var isToVote = IndexOfVoter(member.Id) >= 0 || Joining.Contains(member.Id);
         return Next(
@@ -217,6 +217,9 @@ public sealed class Configuration : IEquatable<Configuration>
             // new learner is to vote, a new epoch begins when it gets its vote.
             isNewEpoch: !isToVote);
     }
+
+    internal static string NothingToReplace(NodeId node) =>
+        $"Node {node} is a member with this very incarnation: there is nothing to replace.";
 
     private Configuration Next(
         ImmutableArray<Member> voters,

@@ -85,9 +85,10 @@ internal abstract record MemberChange(NodeId Node)
                     $"No other node of the name {Node} is heard here. Keep the old data directory, and start the new node with an empty "
                     + "one and --join. When it says that it waits to be made a member, replace the old node.");
             }
-            // A member that has joined is the last newcomer of its name, until the first heartbeat of its successor arrives.
+            // If the member once joined the cluster, it is still listed as the stranger of this name. Wait for the new node's first
+            // heartbeat before checking the address, because the listed address is the old member's.
             if (current.Names(member))
-                throw new NodeUnheardException($"Node {Node} is a member with this very incarnation: there is nothing to replace.");
+                throw new NodeUnheardException(Configuration.NothingToReplace(Node));
             // A former member may still run, or its heartbeat may be late. A repeated call must not put it in the place of its successor.
             if (board.HasBeenMember(member))
             {
