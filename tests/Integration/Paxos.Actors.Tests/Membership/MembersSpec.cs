@@ -59,14 +59,9 @@ public sealed class MembersSpec
         {
             cluster.Join("d");
         }
-        var lost = cluster.Network.Lose<Heartbeat>(from: name, to: at, times: 3);
-        await cluster.UntilAsync(
-            () => cluster[name].Status.Reason?.Contains("Waiting to be made a member", StringComparison.Ordinal) == true, "the node asks");
-        Assert.InRange(lost.Fired, 0, 2);
 
-        await (id == C ? members.ReplaceAsync(id) : members.AddAsync(id));
+        await ChangeBeforeFirstHeartbeatAsync(cluster, name, at, () => id == C ? members.ReplaceAsync(id) : members.AddAsync(id));
 
-        Assert.Equal(3, lost.Fired);
         await VotersAsync(cluster, id == C ? "a, b, c" : "a, b, c, d");
     });
 
@@ -86,14 +81,9 @@ public sealed class MembersSpec
         await cluster.CrashAsync("d");
         cluster.Wipe("d");
         cluster.Start("d", Simulated.Joins);
-        var lost = cluster.Network.Lose<Heartbeat>(from: "d", to: at, times: 3);
-        await cluster.UntilAsync(
-            () => cluster["d"].Status.Reason?.Contains("Waiting to be made a member", StringComparison.Ordinal) == true, "the node asks");
-        Assert.InRange(lost.Fired, 0, 2);
 
-        await members.ReplaceAsync(D);
+        await ChangeBeforeFirstHeartbeatAsync(cluster, "d", at, () => members.ReplaceAsync(D));
 
-        Assert.Equal(3, lost.Fired);
         await cluster.UntilAsync(
             () => cluster[at].Status.Groups[0].Voters.Any(voter => voter.Incarnation == cluster["d"].Status.Incarnation),
             "the new d votes");
@@ -388,6 +378,18 @@ public sealed class MembersSpec
                     || (status.Groups[0].Leader?.ToString() == node && (status.Node.ToString() == node || lags.ContainsKey(status.Node))));
         },
         () => $"{node} does not lead");
+
+    // Makes the change as soon as the joining node asks for it, while its heartbeats to the other node are still being lost.
+    private static async Task ChangeBeforeFirstHeartbeatAsync(SimulatedCluster cluster, string joining, string at, Func<Task> change)
+    {
+        var lost = cluster.Network.Lose<Heartbeat>(from: joining, to: at, times: 3);
+        await cluster.UntilAsync(
+            () => cluster[joining].Status.Reason?.Contains("Waiting to be made a member", StringComparison.Ordinal) == true,
+            "the node asks");
+        Assert.InRange(lost.Fired, 0, 2);
+        await change();
+        Assert.Equal(3, lost.Fired);
+    }
 
     private static async Task RefusedAsync(Func<Task> change, string why) =>
         Assert.Contains(why, (await Assert.ThrowsAsync<MembershipRefusedException>(change)).Message, StringComparison.Ordinal);
