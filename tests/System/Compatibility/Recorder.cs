@@ -1,10 +1,6 @@
 // record.sh compiles this program with an earlier release. SERVICES is defined if the release has backups, leases, users and ZooKeeper,
 // TRANSACTIONS if it has log rules 6, and RULES9, RULES11 and RULES12 if it has those rules. KEPT_STATES is defined if it
 // keeps a differing state aside, and has the file peer-stores.
-using System.Reflection.Metadata;
-using System.Reflection.Metadata.Ecma335;
-using System.Reflection.PortableExecutable;
-using System.Text.RegularExpressions;
 using Paxos.Node.Tests.Compatibility;
 using Paxos.Node.Tests.Processes;
 
@@ -27,17 +23,6 @@ ISampleData[] kinds =
 
 switch (args)
 {
-    case ["surface", var scratch, var folder]:
-        Save($"{folder}/commands.txt", await ProgramSurface.CommandsAsync());
-        Save($"{folder}/settings.txt", await ProgramSurface.SettingsAsync(scratch));
-#if SERVICES
-        Save($"{folder}/node.txt", await NodeSurface.ListAsync(scratch, Paths()));
-        Save($"{folder}/app.txt", await AppSurface.ListAsync(scratch));
-#else
-        Save($"{folder}/node.txt", await NodeSurface.ListAsync(scratch, Paths(), hasServices: false));
-#endif
-        break;
-
     case ["bootstrap", var data, var settings]:
         await SampleApp.StartAsync(data, settings, kinds);
         break;
@@ -103,20 +88,3 @@ switch (args)
 }
 // The node is not stopped, so its directory is left as after a crash.
 Environment.Exit(0);
-
-static void Save(string file, List<string> lines) => File.WriteAllLines(file, lines.Distinct().Order(StringComparer.Ordinal));
-
-// Every string in the program that looks like a path. A prefix or a route parameter gets a name that exists.
-static IEnumerable<string> Paths()
-{
-    var names = new Dictionary<string, string> { ["/page/"] = "app.js", ["/commands/"] = "ruok", ["/v1/scenarios/"] = "01-all-goes-well" };
-    using var program = new PEReader(File.OpenRead(NodeProcess.Built));
-    var metadata = program.GetMetadataReader();
-    for (var text = MetadataTokens.UserStringHandle(1); !text.IsNil; text = metadata.GetNextHandle(text))
-    {
-        // After two slashes, a URL has a host.
-        var match = Regex.Match(metadata.GetUserString(text), @"^(?!//)(/[a-z0-9/-]*|/openapi\.json)(\{[^}]+\})?$");
-        if (match.Success && match.Groups[1].Value is var path)
-            yield return path.Length > 1 && path.EndsWith('/') ? path + names.GetValueOrDefault(path, "sample") : path;
-    }
-}

@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
-# Records the commands, flags, settings, routes and metrics of an earlier commit, and lets it write data directories and backups.
-# usage: tests/System/Compatibility/record.sh COMMIT [--data-only]
-# --data-only is for a commit that was not a release, but whose data must open.
+# Lets an earlier commit write data directories and backups.
+# usage: tests/System/Compatibility/record.sh COMMIT
 # Replaces the folder tests/System/Compatibility/releases/COMMIT. See tests/System/Compatibility/README.md.
 set -euo pipefail
 trap 'echo "record.sh: line $LINENO failed: $BASH_COMMAND" >&2' ERR
-[[ $# -eq 1 || ${*:2} = --data-only ]] || { echo "usage: tests/System/Compatibility/record.sh COMMIT [--data-only]" >&2; exit 2; }
+[ $# -eq 1 ] || { echo "usage: tests/System/Compatibility/record.sh COMMIT" >&2; exit 2; }
 cd "$(dirname "$0")/../../.."
 
 release=$(tests/System/Compatibility/build.sh "$1")
@@ -16,10 +15,10 @@ trap 'rm -rf "$scratch"' EXIT
 support=$PWD/tests/Support
 sources="$PWD/tests/System/Compatibility/Recorder.cs;$support/Ports/*.cs;$support/Programs/*.cs;$support/Paths/HoconPath.cs"
 sources+=";$support/Paths/Folders.cs"
-sources+=";$tests/Processes/NodeProcess.cs;$tests/Processes/Eventually.cs"
-shared=(ProgramSurface NodeSurface SampleApp SampleData) protocols=(paxos) journals=(journal sqlite-journal) clusters=() symbols=
+sources+=";$tests/Processes/Eventually.cs"
+shared=(SampleApp SampleData) protocols=(paxos) journals=(journal sqlite-journal) clusters=() symbols=
 if [ -d "$release/src/Paxos.ZooKeeper" ]; then
-  shared+=(AppSurface SampleServices SampleTree) protocols+=(raft) symbols=SERVICES
+  shared+=(SampleServices SampleTree) protocols+=(raft) symbols=SERVICES
 fi
 if grep -q segment-journal "$release/src/Paxos.Actors/reference.conf"; then
   shared+=(SampleTransactions) journals+=(segment-journal) symbols+=';TRANSACTIONS'
@@ -63,8 +62,7 @@ dotnet build "$release/recorder" --no-dependencies --nologo -v q -p:RunAnalyzers
 record() { dotnet "$release"/recorder/bin/Debug/*/Paxos.Node.Tests.dll "$@"; }
 
 recorded=$scratch/recorded
-mkdir "$recorded" "$scratch/surface"
-[ $# -eq 2 ] || record surface "$scratch/surface" "$recorded"
+mkdir "$recorded"
 for protocol in "${protocols[@]}"; do
   for journal in "${journals[@]}"; do
     # The choice of the table does not depend on the protocol.
