@@ -17,7 +17,7 @@ public interface IPaxos
     /// <summary>Completes when calls are served: by this node, or for a client by a member that has a leader.</summary>
     /// <exception cref="OperationCanceledException">The wait was canceled. The message says what is missing.</exception>
     /// <exception cref="NotAppliedException">The node has failed, or the actor system has ended.</exception>
-    Task ReadyAsync(CancellationToken ct = default) => Task.CompletedTask;
+    Task ReadyAsync(CancellationToken ct = default);
 
     /// <summary>A replicated register with values of one type.</summary>
     /// <param name="key">1 to 512 bytes as UTF-8, see <see cref="InstanceName"/>.</param>
@@ -52,14 +52,13 @@ public interface IPaxos
     /// <param name="after">The page begins after this name, or with the first one.</param>
     /// <param name="limit">1 to 1,000. A page also ends at about 512 KiB.</param>
     /// <exception cref="NotAppliedException">No quorum answered in time.</exception>
-    Task<DecisionPage> ListDecisionsAsync(string prefix = "", string? after = null, int limit = 100, CancellationToken ct = default) =>
-        throw Unsupported.By(this);
+    Task<DecisionPage> ListDecisionsAsync(string prefix = "", string? after = null, int limit = 100, CancellationToken ct = default);
 
     /// <summary>Returns the decided value, as soon as there is one. The call proposes nothing, and goes on through outages.</summary>
     /// <param name="ct">Ends the wait, which has no timeout of its own.</param>
     /// <exception cref="DecisionRetiredException">The name is retired, or was retired during the wait.</exception>
     /// <exception cref="NotAppliedException">Too many callers wait, or this node is not a running member.</exception>
-    Task<string> WaitForDecisionAsync(string name, CancellationToken ct = default) => throw Unsupported.By(this);
+    Task<string> WaitForDecisionAsync(string name, CancellationToken ct = default);
 
     /// <summary>
     /// Closes a range of names forever, and deletes their values. Each later call for such a name fails with a
@@ -79,8 +78,7 @@ public interface IPaxos
     /// <exception cref="NotAppliedException">Nothing was retired, for example because a member runs an earlier version.</exception>
     /// <exception cref="OutcomeUnknownException">No quorum answered in time. The range may be retired, now or later.</exception>
     Task<Decision.Retirement> RetireDecisionsAsync(
-        string prefix, string? below, bool force = false, bool dryRun = false, CancellationToken ct = default) =>
-        throw Unsupported.By(this);
+        string prefix, string? below, bool force = false, bool dryRun = false, CancellationToken ct = default);
 
     /// <summary>A replicated state machine, by the name that it has in the <see cref="PaxosSetup"/> of the members.</summary>
     /// <exception cref="ArgumentException">The machine is unknown, or has other types.</exception>

@@ -247,9 +247,6 @@ public sealed class PaxosSettings
 
     public FailureDetectorSettings FailureDetector { get; }
 
-    [Obsolete("Use FailureDetector.", DiagnosticId = "PAXOS0001")]
-    public FailureDetectorSettings Hearing => FailureDetector;
-
     /// <summary>The node tells the others that it supports these <see cref="LogRules"/>, and no newer ones.</summary>
     internal ulong NewestLogRules { get; }
 

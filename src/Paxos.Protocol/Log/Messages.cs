@@ -71,9 +71,6 @@ public sealed record Refused(ulong Id, Refusal Why, NodeId Leader, EquatableArra
 {
     public override string ToString() =>
         $"Refused({Id}, {Why}{(Lacking.Count == 0 ? "" : $": {string.Join(", ", Lacking)}")}{(Leader == default ? "" : $", leader {Leader}")})";
-
-    /// <summary>Kept for applications written against commit aca5d01.</summary>
-    public void Deconstruct(out ulong Id, out Refusal Why, out NodeId Leader) => (Id, Why, Leader) = (this.Id, this.Why, this.Leader);
 }
 
 /// <summary>Asks the leader to make this the next configuration, or whether the change to it is done.</summary>
@@ -116,9 +113,6 @@ public sealed record Entries(ulong First, EquatableArray<Entry> Items) : Message
 public sealed record Trim(ulong Through, Ballot At = default) : Message
 {
     public override string ToString() => $"Trim({Through})";
-
-    /// <summary>Kept for applications written against commit aca5d01.</summary>
-    public void Deconstruct(out ulong Through) => Through = this.Through;
 }
 
 /// <summary>Proposer to local learner. Asks for <see cref="Applied"/> when this slot is applied.</summary>
@@ -140,9 +134,6 @@ public sealed record Applied(ulong Slot, ulong TimeMs, ulong Rules = 0, Ballot A
     internal int Version { get; init; }
 
     public override string ToString() => $"Applied({Slot}, {TimeMs})";
-
-    /// <summary>Kept for applications written against commit aca5d01.</summary>
-    public void Deconstruct(out ulong Slot, out ulong TimeMs) => (Slot, TimeMs) = (this.Slot, this.TimeMs);
 }
 
 /// <summary>Learner to local proposer. The configuration is in force after this slot, which holds its entry.</summary>

@@ -70,10 +70,6 @@ public sealed record Nack(Ballot Ballot, Ballot Promised) : LogNack
 public sealed record Chosen(Ballot Ballot, ulong First, ulong Through, bool WantsLearned = false, bool IsToVote = false) : LogChosen
 {
     public override string ToString() => $"Chosen({Ballot}, {First}-{Through})";
-
-    /// <summary>Kept for applications written against commit aca5d01.</summary>
-    public void Deconstruct(out Ballot Ballot, out ulong First, out ulong Through, out bool WantsLearned) =>
-        (Ballot, First, Through, WantsLearned) = (this.Ballot, this.First, this.Through, this.WantsLearned);
 }
 
 /// <summary>Member to leader. The sender has all chosen entries up to this slot, and a voter has them on disk.</summary>
@@ -81,9 +77,6 @@ public sealed record Chosen(Ballot Ballot, ulong First, ulong Through, bool Want
 public sealed record Learned(ulong Through, bool IsInMemory = false) : Message
 {
     public override string ToString() => $"Learned({Through}{(IsInMemory ? ", in memory" : "")})";
-
-    /// <summary>Kept for applications written against commit aca5d01.</summary>
-    public void Deconstruct(out ulong Through) => Through = this.Through;
 }
 
 /// <summary>Leader to acceptors. Asks whether no higher ballot has been promised, for a round of reads.</summary>

@@ -16,15 +16,7 @@ public readonly record struct Incarnation : IComparable<Incarnation>
 
     public Incarnation(UInt128 number) => (high, low) = ((ulong)(number >> 64), (ulong)number);
 
-    public UInt128 Number
-    {
-        get => new(high, low);
-        // Applications of commit aca5d01 use it in with-expressions.
-        init => (high, low) = ((ulong)(value >> 64), (ulong)value);
-    }
-
-    /// <summary>Kept for applications written against commit aca5d01.</summary>
-    public void Deconstruct(out UInt128 Number) => Number = this.Number;
+    public UInt128 Number => new(high, low);
 
     public static bool TryParse([NotNullWhen(true)] string? text, out Incarnation incarnation)
     {

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Configuration;
 using Paxos.Actors;
@@ -33,7 +32,6 @@ public sealed class PaxosCluster : IAsyncDisposable
     private readonly string settings;
     private readonly PaxosSetup setup;
     private readonly ClusterWaits waits;
-    private bool assertsAllFired;
 
     private PaxosCluster(int count, string settings, PaxosSetup? setup, TimeSpan patience)
     {
@@ -100,24 +98,6 @@ public sealed class PaxosCluster : IAsyncDisposable
             await cluster.DisposeAsync().ConfigureAwait(false);
             throw;
         }
-    }
-
-    /// <summary>Starts a cluster like the other overload.</summary>
-    /// <param name="assertAllFired">
-    /// If true, <see cref="DisposeAsync"/> throws a <see cref="SpecFailedException"/> unless every fault has happened within 10 seconds.
-    /// </param>
-    // The attributes make parameters optional before a required one, so a call without assertAllFired is not ambiguous.
-    [Obsolete("Omit assertAllFired, and call Network.AllFiredAsync at the end of the spec.", DiagnosticId = "PAXOS0001")]
-    public static async Task<PaxosCluster> StartAsync(
-        [Optional, DefaultParameterValue(3)] int nodes,
-        [Optional, DefaultParameterValue("")] string settings,
-        [Optional, DefaultParameterValue(null)] PaxosSetup? setup,
-        bool assertAllFired,
-        TimeSpan? patience = null)
-    {
-        var cluster = await StartAsync(nodes, settings, setup, patience).ConfigureAwait(false);
-        cluster.assertsAllFired = assertAllFired;
-        return cluster;
     }
 
     /// <summary>Returns a cluster whose nodes are all down until <see cref="Start"/>, which can give each its own settings.</summary>
@@ -224,13 +204,9 @@ public sealed class PaxosCluster : IAsyncDisposable
     /// <summary>Ends all nodes, and deletes their files.</summary>
     public async ValueTask DisposeAsync()
     {
-        // A fault can happen only while the nodes run. A failed assertion must not prevent the cleanup.
-        var allFired = assertsAllFired ? Network.AllFiredAsync(FaultyNetwork.AssertionTimeout) : Task.CompletedTask;
-        await allFired.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(Up.Select(CrashAsync)).ConfigureAwait(false);
         if (Directory.Exists(directory.FullName))
             directory.Delete(recursive: true);
-        await allFired.ConfigureAwait(false);
     }
 
     private const string Joins = "paxos.bootstrap = off\npaxos.join = on";

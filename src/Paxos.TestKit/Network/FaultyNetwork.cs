@@ -194,14 +194,6 @@ public sealed class FaultyNetwork
         }
     }
 
-    /// <summary>Calls <see cref="AllFiredAsync"/> with a timeout of 10 seconds, and blocks until it ends.</summary>
-    /// <exception cref="SpecFailedException">Some faults did not happen in time. The message names them.</exception>
-    [Obsolete("Use AllFiredAsync.", DiagnosticId = "PAXOS0001")]
-    public void AssertAllFired() => AllFiredAsync(AssertionTimeout).GetAwaiter().GetResult();
-
-    /// <summary>Long enough for the slowest node. Shorter than the default, because a spec may expect the assertion to fail.</summary>
-    internal static TimeSpan AssertionTimeout => TimeSpan.FromSeconds(10);
-
     /// <summary>Cuts this node off from all others until <see cref="Heal()"/>.</summary>
     public void Isolate(string node) => Change([node], Isolated, () => cuts.Isolate(Id(node)));
 

@@ -17,15 +17,4 @@ public sealed record ScenarioRun(
 }
 
 /// <param name="IsWrong">True if this step broke the first invariant.</param>
-public sealed record PlayedStep(int Number, Step Step, IReadOnlyList<Turn> Turns, bool IsWrong)
-{
-    /// <summary>Kept for applications written against commit aca5d01.</summary>
-    public PlayedStep(int Number, Step Step, IReadOnlyList<Turn> Turns)
-        : this(Number, Step, Turns, IsWrong: false)
-    {
-    }
-
-    /// <summary>Kept for applications written against commit aca5d01.</summary>
-    public void Deconstruct(out int Number, out Step Step, out IReadOnlyList<Turn> Turns) =>
-        (Number, Step, Turns) = (this.Number, this.Step, this.Turns);
-}
+public sealed record PlayedStep(int Number, Step Step, IReadOnlyList<Turn> Turns, bool IsWrong);

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Paxos.Actors;
+using Paxos.Actors.Decisions;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Members;
 using Paxos.Actors.Registers;
@@ -53,11 +54,22 @@ public sealed class InjectionSpec
     {
         public IRegisterStore Registers => inner?.Registers!;
 
+        public Task ReadyAsync(CancellationToken ct) => inner!.ReadyAsync(ct);
+
         public IRegister<T> Register<T>(string key, ICodec<T>? codec = null) => inner!.Register(key, codec);
 
         public Task<string> DecideAsync(string name, string value, CancellationToken ct = default) => inner!.DecideAsync(name, value, ct);
 
         public Task<string?> ReadDecisionAsync(string name, CancellationToken ct = default) => inner!.ReadDecisionAsync(name, ct);
+
+        public Task<DecisionPage> ListDecisionsAsync(string prefix, string? after, int limit, CancellationToken ct) =>
+            inner!.ListDecisionsAsync(prefix, after, limit, ct);
+
+        public Task<string> WaitForDecisionAsync(string name, CancellationToken ct) => inner!.WaitForDecisionAsync(name, ct);
+
+        public Task<Decision.Retirement> RetireDecisionsAsync(
+            string prefix, string? below, bool force, bool dryRun, CancellationToken ct) =>
+            inner!.RetireDecisionsAsync(prefix, below, force, dryRun, ct);
 
         public IStateMachineClient<TCommand, TResult> StateMachine<TCommand, TResult>(string name) =>
             inner!.StateMachine<TCommand, TResult>(name);

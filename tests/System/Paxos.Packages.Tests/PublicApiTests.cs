@@ -5,7 +5,7 @@ namespace Paxos.Packages.Tests;
 
 /// <summary>
 /// The folder PublicApi has the approved public API of each package. <c>PAXOS_REWRITE=1</c> writes the current one. Review the difference:
-/// a removed or changed line breaks applications that use the package.
+/// a name that the user pages of the last release show may go or change only with an upgrade step, which the compatibility gate checks.
 /// </summary>
 public sealed class PublicApiTests
 {
@@ -34,7 +34,8 @@ public sealed class PublicApiTests
         string[] difference = [.. approved.Except(current).Select(line => $"- {line.Trim()}"), .. current.Except(approved).Select(line => $"+ {line.Trim()}")];
         Assert.True(
             approved.SequenceEqual(current),
-            $"The public API of {library} has changed. Nothing may be removed. To approve an addition, run PAXOS_REWRITE=1 dotnet test tests/System/Paxos.Packages.Tests, and commit {file}.\n"
+            $"The public API of {library} has changed. To approve that, run PAXOS_REWRITE=1 dotnet test tests/System/Paxos.Packages.Tests, "
+            + $"and commit {file}.\n"
             + string.Join('\n', difference));
     }
 }

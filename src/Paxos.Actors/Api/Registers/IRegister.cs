@@ -95,10 +95,7 @@ public interface IRegister<T>
     /// <exception cref="OutcomeUnknownException">The change may be applied, now or later. Read before you retry.</exception>
     /// <exception cref="KeyConflictException">The idempotency key belongs to another command.</exception>
     /// <exception cref="StaleFencingTokenException">Nothing has changed, because a higher token was used for this key.</exception>
-    async Task<Versioned<T>?> PutAsync(T value, RegisterOptions options, CancellationToken ct = default) =>
-        options with { Condition = default } != default ? throw Unsupported.By(this)
-        : options.Condition.Version is { } version ? await TryReplaceAsync(version, value, ct).ConfigureAwait(false)
-        : await WriteAsync(value, ct).ConfigureAwait(false);
+    Task<Versioned<T>?> PutAsync(T value, RegisterOptions options, CancellationToken ct = default);
 
     /// <summary>Deletes the register with an idempotency key or a fencing token. Otherwise use <see cref="DeleteAsync"/>.</summary>
     /// <returns>False if the register was absent, or the condition did not hold.</returns>
@@ -106,6 +103,5 @@ public interface IRegister<T>
     /// <exception cref="OutcomeUnknownException">The change may be applied, now or later. Read before you retry.</exception>
     /// <exception cref="KeyConflictException">The idempotency key belongs to another command.</exception>
     /// <exception cref="StaleFencingTokenException">Nothing has changed, because a higher token was used for this key.</exception>
-    Task<bool> RemoveAsync(RegisterOptions options, CancellationToken ct = default) =>
-        options with { Condition = default } == default ? DeleteAsync(options.Condition.Version, ct) : throw Unsupported.By(this);
+    Task<bool> RemoveAsync(RegisterOptions options, CancellationToken ct = default);
 }

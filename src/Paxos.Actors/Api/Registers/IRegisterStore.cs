@@ -163,37 +163,30 @@ public interface IRegisterStore
         WatchAsync(keyOrPrefix, isPrefix, after, ct);
 
     /// <summary>Writes a register. Unlike <see cref="WriteAsync"/>, it also takes a session and a fencing token.</summary>
-    Task<Written> PutAsync(string key, ReadOnlyMemory<byte> value, RegisterOptions options, CancellationToken ct = default) =>
-        options is { Session: null, FencingToken: null }
-            ? WriteAsync(key, value, options.Condition, options.Ttl, options.IdempotencyKey, ct)
-            : throw Unsupported.By(this);
+    Task<Written> PutAsync(string key, ReadOnlyMemory<byte> value, RegisterOptions options, CancellationToken ct = default);
 
     /// <summary>Deletes a register. Unlike <see cref="DeleteAsync"/>, it also takes a fencing token, which counts even if the key is absent.</summary>
-    Task<Written> RemoveAsync(string key, RegisterOptions options, CancellationToken ct = default) =>
-        options is { Ttl: null, Session: null, FencingToken: null }
-            ? DeleteAsync(key, options.Condition, options.IdempotencyKey, ct)
-            : throw Unsupported.By(this);
+    Task<Written> RemoveAsync(string key, RegisterOptions options, CancellationToken ct = default);
 
     /// <summary>Runs a transaction. If one step is refused, none is applied.</summary>
     /// <exception cref="ArgumentException">The transaction is empty, too large, has a key twice in a branch, or spans groups.</exception>
-    Task<RegisterTransactionResult> TransactAsync(RegisterTransaction transaction, string? idempotencyKey = null, CancellationToken ct = default) =>
-        throw Unsupported.By(this);
+    Task<RegisterTransactionResult> TransactAsync(RegisterTransaction transaction, string? idempotencyKey = null, CancellationToken ct = default);
 
     /// <summary>Deletes all registers with the prefix, at one revision in each group, and returns their number.</summary>
     /// <param name="prefix">Empty: all registers.</param>
-    Task<long> DeletePrefixAsync(string prefix, string? idempotencyKey = null, CancellationToken ct = default) => throw Unsupported.By(this);
+    Task<long> DeletePrefixAsync(string prefix, string? idempotencyKey = null, CancellationToken ct = default);
 
     /// <summary>
     /// Forgets the fencing tokens of all keys with the prefix, and returns their number. This frees their quota, but a former holder of the
     /// lock can write again. A user needs the permission <c>admin</c>.
     /// </summary>
-    Task<long> ForgetFencingTokensAsync(string prefix, string? idempotencyKey = null, CancellationToken ct = default) => throw Unsupported.By(this);
+    Task<long> ForgetFencingTokensAsync(string prefix, string? idempotencyKey = null, CancellationToken ct = default);
 
     /// <summary>Opens a session, which this process renews until it is disposed. Its keys are deleted when it ends.</summary>
     /// <param name="timeout">
     /// 1 second to 1 day. If the process is lost, the session ends after this time. Outside the cluster, use at least 10 seconds.
     /// </param>
-    Task<IRegisterSession> OpenSessionAsync(TimeSpan timeout, CancellationToken ct = default) => throw Unsupported.By(this);
+    Task<IRegisterSession> OpenSessionAsync(TimeSpan timeout, CancellationToken ct = default);
 }
 
 public static class RegisterStoreExtensions

@@ -21,16 +21,4 @@ public interface IReplicatedMachine<TCommand, TResult> : IStateMachineClient<TCo
     new Task<TAnswer> QueryAsync<TMachine, TAnswer>(
         Func<TMachine, TAnswer> question, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
         where TMachine : StateMachine<TCommand, TResult>;
-
-    // An app's own implementation, such as a test double, needs only Name, ApplyAsync and the query above.
-    Task<TResult> IStateMachineClient<TCommand, TResult>.QueryAsync(TCommand question, Consistency consistency, CancellationToken ct) =>
-        throw new NotSupportedException($"{GetType()} does not implement queries in the form of a command.");
-
-    IAsyncEnumerable<MachineEvent<TResult>> IStateMachineClient<TCommand, TResult>.WatchAsync(
-        string topic, bool isPrefix, ulong? after, CancellationToken ct) =>
-        throw new NotSupportedException($"{GetType()} does not implement watches.");
-
-    Task<IMachineSession<TCommand, TResult>> IStateMachineClient<TCommand, TResult>.OpenSessionAsync(
-        TimeSpan timeout, CancellationToken ct) =>
-        throw new NotSupportedException($"{GetType()} does not implement sessions.");
 }

@@ -40,8 +40,8 @@ public interface IMembers
     /// Pauses self-healing in the whole cluster, until <see cref="ResumeHealingAsync"/> is called. When the call completes, self-healing
     /// makes no further change. A node that was promised a vote still gets it. The pause survives restarts and new leaders.
     /// </summary>
-    Task PauseHealingAsync(CancellationToken ct = default) => throw Unsupported.By(this);
+    Task PauseHealingAsync(CancellationToken ct = default);
 
     /// <summary>Ends the pause of self-healing. The time for which a member was silent during the pause counts.</summary>
-    Task ResumeHealingAsync(CancellationToken ct = default) => throw Unsupported.By(this);
+    Task ResumeHealingAsync(CancellationToken ct = default);
 }

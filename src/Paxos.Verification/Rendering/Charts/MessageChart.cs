@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.CompilerServices;
 using System.Text;
 using Paxos.TestKit.Scenarios;
 
@@ -10,11 +9,6 @@ public static class MessageChart
 {
     // Longer lines of prose are hard to read.
     private const int MaxLine = 84;
-
-    // Only a call that names the parameter "width" binds to this overload. It is not obsolete, because a compiler before C# 13 ignores the
-    // priority, and would warn about Render(run, 80).
-    [OverloadResolutionPriority(-1)]
-    public static string Render(ScenarioRun run, int width) => Render(run, maxWidth: width);
 
     /// <param name="maxWidth">
     /// The maximum width, in characters. Longer messages are cut. Default: 100, and 20 for each node if there are more than five.

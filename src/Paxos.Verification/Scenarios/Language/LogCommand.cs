@@ -56,22 +56,7 @@ public abstract record LogCommand : Command
     public sealed record ExpectWaiting(IReadOnlyList<NodeId> Nodes) : LogCommand;
 
     /// <summary>The last slot that each of these nodes has applied.</summary>
-    public sealed record ExpectApplied(IReadOnlyList<NodeId> Nodes, ulong Slot) : LogCommand
-    {
-        /// <summary>Kept for applications written against commit aca5d01.</summary>
-        public ExpectApplied(NodeId Node, ulong Slot)
-            : this([Node], Slot)
-        {
-        }
-
-        /// <summary>The first of <see cref="Nodes"/>.</summary>
-        [Obsolete("Use Nodes.", DiagnosticId = "PAXOS0001")]
-        public NodeId Node
-        {
-            get => Nodes is [var first, ..] ? first : default;
-            init => Nodes = [value];
-        }
-    }
+    public sealed record ExpectApplied(IReadOnlyList<NodeId> Nodes, ulong Slot) : LogCommand;
 
     public sealed record ExpectTerm(IReadOnlyList<NodeId> Nodes, ulong Term) : LogCommand;
 

@@ -81,6 +81,23 @@ internal sealed class StandInRegisters : IRegisterStore
         });
     }
 
+    public Task<Written> PutAsync(string key, ReadOnlyMemory<byte> value, RegisterOptions options, CancellationToken ct) =>
+        WriteAsync(key, value, options.Condition, options.Ttl, options.IdempotencyKey, ct);
+
+    public Task<Written> RemoveAsync(string key, RegisterOptions options, CancellationToken ct) =>
+        DeleteAsync(key, options.Condition, options.IdempotencyKey, ct);
+
+    public Task<RegisterTransactionResult> TransactAsync(
+        RegisterTransaction transaction, string? idempotencyKey, CancellationToken ct) => throw new NotSupportedException();
+
+    public Task<long> DeletePrefixAsync(string prefix, string? idempotencyKey, CancellationToken ct) =>
+        throw new NotSupportedException();
+
+    public Task<long> ForgetFencingTokensAsync(string prefix, string? idempotencyKey, CancellationToken ct) =>
+        throw new NotSupportedException();
+
+    public Task<IRegisterSession> OpenSessionAsync(TimeSpan timeout, CancellationToken ct) => throw new NotSupportedException();
+
     public Task<RegisterPage> RangeAsync(
         string prefix, string? after = null, int limit = 100, Consistency consistency = Consistency.Linearizable, CancellationToken ct = default)
     {

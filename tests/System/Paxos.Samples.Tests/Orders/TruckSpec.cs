@@ -81,6 +81,8 @@ public sealed class TruckSpec
 
         public Task<bool> DeleteAsync(ulong? version, CancellationToken ct) => throw new NotSupportedException();
 
+        public Task<bool> RemoveAsync(RegisterOptions options, CancellationToken ct) => throw new NotSupportedException();
+
         public IAsyncEnumerable<Change<Truck>> WatchAsync(ulong? from, CancellationToken ct) => throw new NotSupportedException();
     }
 }
