@@ -131,6 +131,7 @@ internal static class NodeSetup
         {
             Succession = setup.Succession,
             InheritedId = setup.InheritedId,
+            RulesCap = setup.RulesCap,
             Discovery = discovery,
         };
         var logger = Logging.GetLogger(system, typeof(NodeSetup));

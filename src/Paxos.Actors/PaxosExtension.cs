@@ -286,10 +286,6 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         return (new BackupWriter(Settings, open, omitted), omitted);
     }
 
-    /// <summary>Returns true if all members know the parts of large ZooKeeper requests.</summary>
-    internal bool TakesParts(string group) =>
-        node.Board.Logs.All.First(log => log.Group.ToString() == group).Board.Rules >= LogRules.ZooKeeperTakesParts;
-
     /// <summary>Completes when all listeners have started, and throws the exception of one that cannot start.</summary>
     internal Task ListeningAsync() => Task.WhenAll(listeners);
 

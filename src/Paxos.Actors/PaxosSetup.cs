@@ -36,6 +36,7 @@ public sealed class PaxosSetup : Setup
         Users = other.Users;
         Succession = other.Succession;
         InheritedId = other.InheritedId;
+        RulesCap = other.RulesCap;
     }
 
     public ITransport? Transport { get; private init; }
@@ -57,6 +58,11 @@ public sealed class PaxosSetup : Setup
 
     /// <inheritdoc cref="Roles.NodeContext.InheritedId"/>
     internal ulong InheritedId { get; init; }
+
+    /// <inheritdoc cref="Roles.NodeContext.RulesCap"/>
+    internal ulong? RulesCap { get; private init; }
+
+    internal PaxosSetup WithRulesCap(ulong rules) => new(this) { RulesCap = rules };
 
     public PaxosSetup WithTransport(ITransport transport) => new(this) { Transport = transport };
 

@@ -29,11 +29,10 @@ internal static class CallFailure
         ExceptionType = (failure as CommandFailedException)?.ExceptionType ?? "",
         RevokedThrough = (failure as RevokedException)?.Through ?? 0,
         RefusesNumber = failure is NumberRefusedException,
-        IsBehind = failure is NumberRefusedException { IsBehind: true },
+        IsBehind = failure is NumberRefusedException,
         Failure = failure switch
         {
-            NumberRefusedException { IsBehind: true } => NotApplied + (uint)NotAppliedReason.NoQuorum,
-            NumberRefusedException => NotApplied + (uint)NotAppliedReason.Forming,
+            NumberRefusedException => NotApplied + (uint)NotAppliedReason.NoQuorum,
             RevokedException => NotApplied + (uint)NotAppliedReason.Overloaded,
             NotAppliedException e => NotApplied + (uint)e.Reason,
             SessionExpiredException => SessionExpired,

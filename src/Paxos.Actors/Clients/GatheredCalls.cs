@@ -32,12 +32,13 @@ internal sealed class GatheredCalls(NodeContext node)
     }
 
     /// <summary>Returns null if the call has no number.</summary>
-    /// <exception cref="NumberRefusedException">The group's log rules are too old.</exception>
+    /// <exception cref="NumberRefusedException">The replica of the group is behind.</exception>
     public Origin? OriginOf(Proto.Call call, LogGroup group)
     {
         if (!call.IsNumbered)
             return null;
-        if (group.Board.Rules < LogRules.AppsNumberWrites)
+        // Before its preamble, a replica has no recent time of the log, so the outcome of a numbered write could stay unknown.
+        if (group.Board.Rules < LogRules.Oldest)
             throw RefuseNumber(group);
         // In this order, so that a pause between the two only makes the age longer.
         var logMs = group.Board.Progress.TimeMs;
@@ -47,17 +48,11 @@ internal sealed class GatheredCalls(NodeContext node)
         return new Origin(writer.App, call.Id, writer.EndedThrough, logMs - Math.Min(logMs, ageMs), IsRepeat: call.AgeMs > 0);
     }
 
-    private Exception RefuseNumber(LogGroup group)
-    {
-        if (node.Board.RefusalOf(group.Board, isWrite: true) is { } refusal)
-            return refusal;
-        return MemberFitness.Of(group, node.Board) == Proto.Fitness.Serves
-            ? new NumberRefusedException("A group of this member has not switched to the newest log rules yet.", isBehind: false)
-            : new NumberRefusedException(
-                node.Board.WhyNotReady(group.Board) ?? $"The member does not reach a leader of group {group.Group}.", isBehind: true);
-    }
+    private Exception RefuseNumber(LogGroup group) => (Exception?)node.Board.RefusalOf(group.Board, isWrite: true)
+        ?? new NumberRefusedException(
+            node.Board.WhyNotReady(group.Board) ?? $"The member has not caught up with a leader of group {group.Group}.");
 
-    public LogCommand NewCommand(Proto.Call call, LogGroup group, Value command, ReplyBox box, User? user, ulong rules = 0)
+    public LogCommand NewCommand(Proto.Call call, LogGroup group, Value command, ReplyBox box, User? user)
     {
         var key = call.IdempotencyKey is "" ? null : call.IdempotencyKey;
         LogCalls.CheckKey(key);
@@ -65,7 +60,7 @@ internal sealed class GatheredCalls(NodeContext node)
             key = user.OwnKey(key);
         var origin = OriginOf(call, group);
         var span = call.TraceParent is "" ? null : Spans.Begin(Spans.Apply, call.TraceParent, node.Settings, group.Group);
-        return new LogCommand(command, key, new CommandCall(call.Id, box) { Span = span }, rules)
+        return new LogCommand(command, key, new CommandCall(call.Id, box) { Span = span })
         {
             RepeatedWithinMs = call.RepeatedWithinMs,
             Origin = origin,
@@ -94,9 +89,5 @@ internal sealed class GatheredCalls(NodeContext node)
     }
 }
 
-/// <summary>A group does not take numbered writes, as far as this member has applied its log.</summary>
-internal sealed class NumberRefusedException(string message, bool isBehind) : Exception(message)
-{
-    /// <summary>True: the client waits, and keeps the number. False: it sends the write without a number.</summary>
-    public bool IsBehind => isBehind;
-}
+/// <summary>A group takes no numbered writes at this member yet. The client waits, and keeps the number.</summary>
+internal sealed class NumberRefusedException(string message) : Exception(message);

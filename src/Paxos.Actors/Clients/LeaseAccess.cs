@@ -2,7 +2,6 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Users;
 using Paxos.Protocol;
 using Paxos.Protocol.Leases;
-using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Clients;
 
@@ -13,21 +12,19 @@ internal static class LeaseAccess
 {
     private static readonly string Leases = LeaseMachine.TopicOf("");
 
-    /// <summary>
-    /// Returns the command to propose, which changes only leases that the user may write, and the <see cref="LogRules"/> that it needs.
-    /// </summary>
+    /// <summary>Returns the command to propose, which changes only leases that the user may write.</summary>
     /// <param name="command">A valid <see cref="LeaseCommand"/>.</param>
     /// <exception cref="NotAppliedException">The user may not do this.</exception>
-    public static (Value Command, ulong Rules) DemandWrite(User? user, Value command)
+    public static Value DemandWrite(User? user, Value command)
     {
         if (user is null || user.May(Access.Write, ""))
-            return (command, 0);
+            return command;
         var decoded = LeaseCommand.Decode(command);
         string[] prefixes = [.. user.Write, .. user.Admin];
         if (decoded is LeaseCommand.Renew or LeaseCommand.Release && prefixes.Length > 0)
-            return (new LeaseCommand.Restricted([.. prefixes], decoded).Encode(), LogRules.LeasesHavePermissions);
+            return new LeaseCommand.Restricted([.. prefixes], decoded).Encode();
         CallerCheck.Demand(user, Access.Write, decoded is LeaseCommand.Acquire { Name: var name } ? name : "");
-        return (command, 0);
+        return command;
     }
 
     /// <inheritdoc cref="DemandWrite"/>

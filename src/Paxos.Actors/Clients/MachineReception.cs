@@ -18,10 +18,9 @@ internal sealed class MachineReception(IReadOnlyDictionary<string, HostedMachine
         var content = new Value(call.MachineCommand.Content.Memory);
         if (applying.Refuse(content) is { } refusal)
             throw new ArgumentException(refusal);
-        var rules = 0UL;
         if (call.MachineCommand.Machine == LeaseGroup.Name)
-            (content, rules) = LeaseAccess.DemandWrite(user, content);
-        gathered.Add(applying.Group, gathered.NewCommand(call, applying.Group, content, box, user, rules));
+            content = LeaseAccess.DemandWrite(user, content);
+        gathered.Add(applying.Group, gathered.NewCommand(call, applying.Group, content, box, user));
     }
 
     public void BeginSessionCommand(Proto.Call call, ReplyBox box, User? user)
@@ -60,7 +59,7 @@ internal sealed class MachineReception(IReadOnlyDictionary<string, HostedMachine
             throw new ArgumentException(refusal);
         // After a lost connection, the caller repeats the command. If the first copy is still in progress, its reply answers both.
         if (box.TryBegin(id))
-            gathered.Add(machine.Group, new SessionCommand(command, LogRules.AppsElsewhereHaveSessions, new CommandCall(id, box)));
+            gathered.Add(machine.Group, new SessionCommand(command, new CommandCall(id, box)));
         else
             box.Open--;
     }

@@ -134,7 +134,8 @@ internal sealed class ReceptionistActor(
             Standing = new Proto.Standing
             {
                 LeaderRound = log.Ballot.Round,
-                Rules = members.Board.Rules,
+                // The replica may still apply old entries, but the next command follows the preamble.
+                Rules = Math.Max(members.Board.Rules, LogRules.Oldest),
                 HearsQuorum = hearsQuorum,
                 AskedAtMs = asked.AskedAtMs,
                 Services = { services.ToDictionary(service => service, service => Fitness.Of(service, hearsQuorum)) },

@@ -29,7 +29,7 @@ internal sealed class RegisterReception(NodeContext node, IReadOnlyList<LogGroup
             throw box.Refuse();
         var (key, isUrgent) = command.Submission(call.IdempotencyKey is "" ? null : call.IdempotencyKey);
         call.IdempotencyKey = key ?? "";
-        var whole = gathered.NewCommand(call, registers[only ?? 0], encoded, box, user, command.Rules);
+        var whole = gathered.NewCommand(call, registers[only ?? 0], encoded, box, user);
         if (command.OnlyReads)
             whole = whole with { Done = new CommandCall(call.Id, box) { Span = whole.Done.Span, OnlyReads = true } };
         if (isUrgent)

@@ -88,7 +88,7 @@ internal sealed class SelectedMember(Address address, IActorRef receptionist, Ti
         if (standing.Services.Count > 0)
             report = standing;
         // A member that restores does not know the rules yet. A write without a number could never leave it for another member.
-        TakesNumbers = standing.Rules >= LogRules.AppsNumberWrites
+        TakesNumbers = standing.Rules >= LogRules.Oldest
             || (standing.Rules == 0 && FitnessFor(Services.Registers) > Proto.Fitness.Serves);
         if (leader is not null)
             LeaderRound = standing.LeaderRound;

@@ -71,7 +71,6 @@ internal static class ClusterRecovery
             var decisions = old.Decisions?.Read(withOpen: !leavesUndecided || old.UnsureDecisions.Count == 0) ?? [];
             var start = new ClusterStart(name, first, ProtocolsOf(old)[GroupId.Default.ToString()], old.RegisterGroups, succession, old.Members)
             {
-                HasStore = old.HasStore,
                 ClusterId = old.Members?.ClusterId ?? 0,
                 Retired = old.Decisions?.Store.Retired ?? default,
             };
@@ -103,7 +102,7 @@ internal static class ClusterRecovery
             {
                 Succession = succession,
                 ClusterId = old.Members?.ClusterId ?? 0,
-                HasStore = old.HasStore,
+                HasStore = true,
             };
             var protocol = log.Protocol;
             var events = protocol.Begin(log.Snapshot?.Slot ?? 0, log.Snapshot?.State!.Ballot ?? Ballot.None, first, Entries(log, old.Members, first));

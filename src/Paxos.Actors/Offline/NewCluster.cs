@@ -20,20 +20,16 @@ namespace Paxos.Actors;
 internal sealed record ClusterStart(
     string Cluster, NodeId Node, string Protocol, KeyLayout RegisterGroups, Succession Succession, Configuration? Old)
 {
-    /// <summary>False: the decisions get the old format, so that the version that wrote the data can still run the new cluster.</summary>
-    public bool HasStore { get; init; }
-
     /// <summary>The <see cref="Lineage.Id"/> of the old cluster.</summary>
     public ulong ClusterId { get; init; }
 
-    /// <summary>The names that stay retired. They need <see cref="HasStore"/>.</summary>
+    /// <summary>The names that stay retired.</summary>
     public RetiredRanges Retired { get; init; }
 }
 
 /// <summary>Makes the data directory of a new cluster's first node, with the data of an old cluster.</summary>
 internal static class NewCluster
 {
-    private const int DecisionsAtOnce = 256;
     private const int CommitBytes = 2 * 1024 * 1024;
 
     /// <summary>
@@ -44,8 +40,7 @@ internal static class NewCluster
         Platform platform, string directory, ClusterStart start, IEnumerable<(string Name, string Value)> decisions, CancellationToken ct)
     {
         var (cluster, node, protocol, registerGroups, succession, old) = start;
-        if (start.HasStore)
-            await Task.Run(() => WriteStore(platform, directory, start, decisions, ct), ct).ConfigureAwait(false);
+        await Task.Run(() => WriteStore(platform, directory, start, decisions, ct), ct).ConfigureAwait(false);
         var settings = ConfigurationFactory.ParseString(string.Create(CultureInfo.InvariantCulture, $$"""
             akka { loglevel = WARNING, stdout-loglevel = WARNING }
             paxos {
@@ -54,8 +49,6 @@ internal static class NewCluster
               # A slow disk must not end the command.
               operation-timeout = 60s
               journal-plugin = "paxos.sqlite-journal"
-              # The node's own settings decide about later rules.
-              log.newest-rules = {{(start.HasStore ? LogRules.DecisionsHaveStore : LogRules.ClustersHaveSuccessors)}}
               # A snapshot would keep what a recovered log has computed with these settings, which are not the operator's.
               log { snapshot-every-slots = {{int.MaxValue}}, snapshot-soonest-slots = {{int.MaxValue}} }
               log.snapshot-every-bytes = {{int.MaxValue}}
@@ -72,7 +65,9 @@ internal static class NewCluster
             paxos.data-dir = {PluginSection.Quoted(Path.GetFullPath(directory))}
             paxos.protocol = {PluginSection.Quoted(protocol)}
             """).WithFallback(settings);
-        var setup = new PaxosSetup(new Loopback()) { Succession = succession, InheritedId = start.ClusterId };
+        // These settings are not the operator's, so the log must not name them. The first start of the node writes the newer rules.
+        var setup = new PaxosSetup(new Loopback()) { Succession = succession, InheritedId = start.ClusterId }
+            .WithRulesCap(EntryRules.LastWithoutSettings);
         var system = platform.CreateSystem("paxos-restore", settings, setup);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var failure = new TaskCompletionSource<IOException>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -100,10 +95,6 @@ internal static class NewCluster
             await paxos.Registers.RangeAsync("", limit: 1, ct: ct).ConfigureAwait(false);
             if (paxos.Status.Groups[0].Epoch == Configuration.FirstEpoch)
                 await ((MemberCalls)paxos.Members).ChangeAsync(new MemberChange.Succeed(node, old), ct).ConfigureAwait(false);
-            foreach (var chunk in start.HasStore ? [] : decisions.Chunk(DecisionsAtOnce))
-            {
-                await Task.WhenAll(chunk.Select(decision => paxos.DecideAsync(decision.Name, decision.Value, ct))).ConfigureAwait(false);
-            }
         }
     }
 

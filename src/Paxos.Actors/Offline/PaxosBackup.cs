@@ -75,7 +75,6 @@ public static class PaxosBackup
         var start = new ClusterStart(
             name, node, protocol ?? contents.Protocol, contents.RegisterGroups, succession, old.Configurations.LastOrDefault()?.Configuration)
         {
-            HasStore = old.Rules >= LogRules.DecisionsHaveStore || !backup.Retired.IsEmpty,
             Retired = backup.Retired,
             ClusterId = backup.ClusterId ?? old.Configurations.LastOrDefault()?.Configuration.ClusterId ?? 0,
         };

@@ -120,8 +120,18 @@ public sealed class PaxosSettings
         Protocol = CheckProtocol("protocol", read.Text("protocol"));
         protocols = ReadProtocols(read.Section("protocols"));
         FailureDetector = new FailureDetectorSettings(read.Section("hearing"));
-        NewestLogRules = (ulong)read.Number("log.newest-rules", 0, (int)LogRules.Newest);
+        NewestLogRules = ReadNewestRules(read);
         Log = new LogSection(read.Section("log"), read.Section("election"), Buffers.Budget);
+    }
+
+    private static ulong ReadNewestRules(SettingReader read)
+    {
+        const string setting = "log.newest-rules";
+        var rules = (ulong)read.Number(setting, 0, (int)LogRules.Newest);
+        return rules >= LogRules.Oldest ? rules : throw read.Wrong(
+            setting,
+            $"is {rules}, but this release runs only log rules {LogRules.Oldest} or newer. Remove the setting on all nodes. Releases "
+            + "before 0.2.0 can then no longer open the data, so take a backup first");
     }
 
     // Each caller gets a Config of its own, because Akka refuses a Config as its own fallback.

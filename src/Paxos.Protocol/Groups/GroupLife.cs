@@ -18,16 +18,12 @@ internal sealed record VoteGained : Effect.Told;
 /// </remarks>
 internal sealed class GroupLife
 {
-    // A leader that announces log rules 0 may be a version that answers Conflict instead of Settled.
-    private const int MaxConflicts = 10;
-
     private readonly NodeId self;
     private readonly RetryDelays retry;
     private readonly FollowedConfigurations followed;
 
     // The newest configuration that this node knows. The group's log may not contain it yet.
     private Configuration newest;
-    private int conflicts;
 
     /// <param name="hasAcceptor">True if the node is set up to vote, whatever the configurations say.</param>
     public GroupLife(NodeId self, GroupStart start, bool hasAcceptor, ILogProtocol protocol, RetryDelays retry)
@@ -64,12 +60,11 @@ internal sealed class GroupLife
                 return false;
             case LeaderIs leader when from == self:
                 State = State with { Leader = leader.Leader, Ballot = leader.Ballot };
-                conflicts = 0;
                 AskToFollow(effects);
                 AskWhetherSettled(effects);
                 return false;
             case Refused answer when RequestIds.SettlementIn(answer.Id) is { } epoch:
-                OnSettlement(from, epoch, answer);
+                OnSettlement(epoch, answer);
                 return true;
             default:
                 return message is Refused { Id: RequestIds.Unawaited };
@@ -79,8 +74,6 @@ internal sealed class GroupLife
     /// <summary>The learner has applied a configuration. After a restart of the learner, it may be an old one.</summary>
     public void OnApplied(InForce applied, Effects effects)
     {
-        if (applied.Configuration.Epoch > Members.Epoch)
-            conflicts = 0;
         if (applied.Configuration.Epoch >= Members.Epoch)
             State = State with { InForce = applied };
         Learn(applied.Configuration);
@@ -140,12 +133,10 @@ internal sealed class GroupLife
         effects.StartTimer(Timer.Settle, retry.Base, retry.Base);
     }
 
-    // A current leader also answers Conflict, while it is still making the change. That answer settles nothing.
-    private void OnSettlement(NodeId leader, uint epoch, Refused answer)
+    // The leader answers Conflict while it is still making the change. That answer settles nothing.
+    private void OnSettlement(uint epoch, Refused answer)
     {
-        var mayMeanSettled = answer.Why == Refusal.Conflict && epoch == Members.Epoch && Connectivity.Heard.GetValueOrDefault(leader) is { Rules: 0 };
-        conflicts = mayMeanSettled ? conflicts + 1 : 0;
-        if (answer.Why == Refusal.Settled || conflicts >= MaxConflicts)
+        if (answer.Why == Refusal.Settled)
             State = State with { SettledEpoch = Math.Max(epoch, State.SettledEpoch), Lacking = default };
         else if (answer.Why == Refusal.Behind && !State.HasSettled(epoch))
             State = State with { Lacking = answer.Lacking };

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Paxos.Protocol.Log;
 
 namespace Paxos.Protocol.Healing;
 
@@ -33,21 +32,20 @@ internal sealed class Healer(Member self, HealingPolicy policy, Func<Member, str
 
     public void OnHello(Member from, Hello hello, string address)
     {
-        if (hello.IsApplicant && hello.Rules >= LogRules.ClustersHeal)
+        if (hello.IsApplicant)
             attendance.OnApplicant(from, address, hasData: hello.Genesis is not null);
     }
 
     /// <summary>Returns the change to ask for now, or null. There is no other one until <see cref="OnEnded"/> is called.</summary>
     /// <param name="current">The configuration that the first group has in force on this node.</param>
-    /// <param name="rules">The rules that its log uses.</param>
-    public HealingStep? OnTick(Configuration current, NodeId leader, ulong rules, Connectivity connectivity, ulong nowMs)
+    public HealingStep? OnTick(Configuration current, NodeId leader, Connectivity connectivity, ulong nowMs)
     {
         var hearsQuorum = current.Names(self) && current.IsQuorumHeard(self.Id, connectivity.Hears);
         attendance.Look(current, connectivity, hearsQuorum, nowMs);
         attendance.LookAtDisks(IsFull);
         var obstacle = current.Healing.IsPaused ? "An operator has paused it. 'paxos healing resume' ends the pause."
             : !hearsQuorum ? "This node hears no quorum of the voters."
-            : WhyUnsupported(current, rules);
+            : null;
         if (obstacle is not null)
         {
             Waits = [obstacle];
@@ -69,11 +67,6 @@ internal sealed class Healer(Member self, HealingPolicy policy, Func<Member, str
             failures = new Failures(pending!.Next.Epoch, failures.Count + 1, $"The change of node {pending.Node} is tried again. {failure}");
         pending = null;
     }
-
-    /// <summary>Returns why a configuration of this log cannot have a <see cref="HealingState"/>, or null.</summary>
-    public static string? WhyUnsupported(Configuration current, ulong rules) => Math.Max(rules, current.FirstRules) >= LogRules.ClustersHeal
-        ? null
-        : $"Self-healing needs log rules {LogRules.ClustersHeal}. All members must be up with this version, and without a lower paxos.log.newest-rules.";
 }
 
 /// <summary>The settings of <c>paxos.healing</c>. reference.conf describes each one.</summary>

@@ -13,7 +13,7 @@ internal abstract record Command
 
     private Command() { }
 
-    /// <summary>Only for <see cref="Apply"/> and <see cref="Keyed"/>, and only with <see cref="LogRules.AppsNumberWrites"/>.</summary>
+    /// <summary>Only for <see cref="Apply"/> and <see cref="Keyed"/>.</summary>
     public Origin? Origin { get; init; }
 
     /// <summary>Opens a session. Its number is the position of this command among all commands of the log.</summary>

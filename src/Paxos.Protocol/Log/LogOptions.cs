@@ -87,6 +87,12 @@ public sealed record LogOptions
     /// <summary>The epoch of the configuration in force at the first slot. It is higher for a group that was added after the members changed.</summary>
     internal uint FirstEpoch { get; init; } = Configuration.FirstEpoch;
 
+    /// <summary>
+    /// The <see cref="LogRules"/> that a leader brings into force before any command. Nodes set <see cref="LogRules.Oldest"/>. Under lower
+    /// rules, a leader writes neither settings nor versions. Scenarios leave that entry out unless they ask for it.
+    /// </summary>
+    internal ulong PreambleRules { get; init; }
+
     /// <summary>The group of this log, under which heartbeats name the versions of its state machine.</summary>
     internal GroupId Group { get; init; }
 

@@ -16,9 +16,7 @@ internal static class SupportedVersions
         {
             if (node == self)
                 continue;
-            // An earlier release does not say what it hosts.
-            var tells = view.Heard.TryGetValue(node, out var pong) && pong.Rules >= LogRules.MachinesHaveVersions;
-            shared = tells ? Math.Min(shared, Find(pong!.Versions, group) ?? shared) : 0;
+            shared = view.Heard.TryGetValue(node, out var pong) ? Math.Min(shared, Find(pong.Versions, group) ?? shared) : 0;
         }
         return shared;
     }

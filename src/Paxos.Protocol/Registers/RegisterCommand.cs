@@ -24,7 +24,6 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
     public sealed record Transaction(EquatableArray<KeyComparison> If, EquatableArray<RegisterCommand> Then, EquatableArray<RegisterCommand> Else)
         : RegisterCommand(If.Count > 0 ? If[0].Key : Then.Count > 0 ? Then[0].Key : Else.Count > 0 ? Else[0].Key : "", null)
     {
-        /// <summary>A longer list needs <see cref="LogRules.TransactionsMayBeLong"/>.</summary>
         public const int MaxItems = 128;
 
         /// <summary>For the comparisons and the longer branch together. Each looks up one key while the log waits.</summary>
@@ -35,8 +34,6 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
 
         /// <summary>Each comparison and step counts this much more, so that the encoded transaction fits into the smallest frame.</summary>
         public const int ItemBytes = 40;
-
-        public bool IsLong => Math.Max(If.Count, Math.Max(Then.Count, Else.Count)) > MaxItems;
 
         public IEnumerable<RegisterCommand> Steps => Then.Concat(Else);
 
@@ -85,11 +82,6 @@ internal abstract record RegisterCommand(string Key, ulong? Condition)
         (OnlyReads ? null : idempotencyKey, IsUrgent && idempotencyKey is null);
 
     public bool HasExtras => Session != 0 || Fence != 0 || User.Length > 0;
-
-    /// <summary>The command must not be proposed until the log uses these <see cref="LogRules"/>.</summary>
-    internal ulong Rules => this is Transaction { IsLong: true } ? LogRules.TransactionsMayBeLong
-        : HasExtras || this is not (Put or Delete) ? LogRules.RegistersHaveTransactions
-        : Versions is null ? 0 : LogRules.ConditionsHaveVersionSets;
 
     /// <summary>What is wrong with the command and what to do, or null. A command with a problem must not be proposed.</summary>
     public string? Problem => this switch

@@ -94,7 +94,7 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
         if (Members.Any(member => member.Machine.Node?.Status.IsReady == true))
             settings += $"\n{world.Plan.DrawChangedSettings(world.Random)}";
         if (!IsUpgraded)
-            settings += $"\npaxos.log.newest-rules = {Protocol.Log.LogRules.DecisionsHaveStore - 1}";
+            settings += $"\npaxos.log.newest-rules = {Protocol.Configuration.LowestStoreRules - 1}";
         var setup = hasLedger ? PaxosSetup.Empty.WithMachine(Ledger.Name, () => new Ledger()) : PaxosSetup.Empty;
         await node.Machine.Ended;
         while (node.Machine.Running is null)

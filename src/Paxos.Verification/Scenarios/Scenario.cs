@@ -93,9 +93,6 @@ internal sealed record LogSetup(TestedProtocol Protocol, LogOptions Options, Imm
     /// <summary>False: each command has a key of its own, so the log has no entries that open sessions.</summary>
     public bool HasSessions { get; init; } = true;
 
-    /// <summary>True: the founders have agreed on <see cref="Configuration.FirstRules"/>.</summary>
-    public bool HasFirstRules { get; init; }
-
     /// <summary>True: the nodes take each other to be far away, so followers vouch for their reads.</summary>
     public bool IsDistant { get; init; }
 }

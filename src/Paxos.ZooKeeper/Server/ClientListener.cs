@@ -60,7 +60,6 @@ internal sealed class ClientListener : IAsyncDisposable
         {
             DataDirectory = new DirectoryInfo(paxos.Settings.DataDirectory),
             QuotaBytes = paxos.Settings.QuotaBytes,
-            TakesParts = () => paxos.TakesParts(ReplicatedTree.Group),
             AtomicBroadcast = ((ReplicatedMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>)machine).WithInlineContinuations(),
             SecureAddress = await ResolveAsync(options.SecureAddress, ct).ConfigureAwait(false),
         };

@@ -91,10 +91,7 @@ internal sealed class WriteProcessor(Connection connection, ZooKeeperServer serv
         {
             // The caller holds the gate, and goes on using the connection.
             await earlier.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            var isPossible = server.TakesParts();
-            if (!isPossible)
-                server.Log.OnLimit("max-request-bytes", $"{connection.Address} has sent more than 1 MiB at once, which needs log rules 5 (docs/operations/upgrade.md)");
-            foreach (var part in LargeBatches.Split(batch, encoded).TakeWhile(_ => isPossible && !connection.IsClosed))
+            foreach (var part in LargeBatches.Split(batch, encoded).TakeWhile(_ => !connection.IsClosed))
             {
                 var sentAt = server.NowMs;
                 await server.AtomicBroadcast.ApplyAsync(ReplicatedTree.Encode(CommandKind.BatchPart, part, part.Bytes!.Length)).ConfigureAwait(false);

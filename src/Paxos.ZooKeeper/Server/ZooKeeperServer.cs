@@ -65,9 +65,6 @@ internal sealed class ZooKeeperServer
     /// <summary>The log, which gives clients' writes to all nodes in one order. Its tasks may complete inside an actor.</summary>
     public IReplicatedMachine<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> AtomicBroadcast { get; init; }
 
-    /// <summary>Returns true if all members know <see cref="LargeBatches"/>.</summary>
-    public Func<bool> TakesParts { get; init; } = () => true;
-
     /// <summary>The size of the state that this node can hold. 0: no limit.</summary>
     public long QuotaBytes { get; init; }
 

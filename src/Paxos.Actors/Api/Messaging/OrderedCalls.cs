@@ -107,8 +107,7 @@ internal sealed class OrderedCalls(IPaxos paxos)
         }
         lock (state.Gate)
             (known.RevokedInAll, known.RevokedInAny) = (Math.Max(known.RevokedInAll, through), Math.Max(known.RevokedInAny, through));
-        // 0: the log's rules are too old. To refuse all later calls would be worse than to lose their order.
-        if (through > 0 && through < earlier.Generation)
+        if (through < earlier.Generation)
             throw NotBegun(NotAppliedReason.Overloaded);
     }
 

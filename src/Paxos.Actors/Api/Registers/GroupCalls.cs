@@ -15,9 +15,7 @@ internal sealed class GroupCalls(LogGroup group, PaxosSettings settings) : IRegi
     public Task<Value> ApplyAsync(RegisterCommand command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
     {
         var (key, isUrgent) = command.Submission(idempotencyKey);
-        return isUrgent
-            ? calls.ApplyUrgentAsync(command.Encode(), command.Rules, ct)
-            : calls.ApplyAsync(command.Encode(), key, command.Rules, options, ct);
+        return isUrgent ? calls.ApplyUrgentAsync(command.Encode(), ct) : calls.ApplyAsync(command.Encode(), key, ct, options);
     }
 
     public Task<ulong> RevokeAsync(ulong generation, CancellationToken ct) => calls.RevokeAsync(generation, ct);

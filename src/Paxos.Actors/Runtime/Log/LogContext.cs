@@ -56,8 +56,14 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
         ? OwnOptions
         : OwnOptions with { Promotes = false, FirstEpoch = start.FirstEpoch };
 
-    private LogOptions OwnOptions =>
-        Settings.Options with { Group = log.Group, Settings = log.Settings, BurstPages = Group.Node.BurstPages, HasShortReads = true };
+    private LogOptions OwnOptions => Settings.Options with
+    {
+        Group = log.Group,
+        Settings = log.Settings,
+        PreambleRules = Group.Node.OldestRules,
+        BurstPages = Group.Node.BurstPages,
+        HasShortReads = true,
+    };
 
     /// <summary>True for the group whose log has the changes of the members.</summary>
     public bool IsOfMembership => log == Group.Node.Board.Logs.Membership;

@@ -40,7 +40,6 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     private readonly Replica replica;
     private readonly Learner learner;
     private readonly DigestComparison digests;
-    private readonly TickRequests ticks;
     private readonly Effects effects = new();
     private readonly Outbox outbox = new();
     private readonly List<Completed> completed = [];
@@ -73,7 +72,6 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         retrier = node.Retries.NewRetrier();
         replica = log.NewReplica();
         digests = new DigestComparison(node.Self.Id);
-        ticks = new TickRequests(node.Self.Id, RequestIds.Unawaited);
         report = new ReplicaReport(log, replica, logger);
         learner = log.Protocol.CreateLearner(node.Self.Id, log.First, replica, log.Options, log.Votes);
         var self = Self;
@@ -210,14 +208,10 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
             case ConnectivityChanged changed:
                 learner.Connectivity = changed.View;
                 digests.On(changed.View);
-                ticks.On(changed.View);
                 time.OnConnectivity(Voters.IsQuorumHeard(node.Self.Id, changed.View.Hears));
                 break;
             case Chore.CompareDigests:
                 digests.OnTimer(replica, Voters, effects);
-                break;
-            case Chore.RequestTick:
-                ticks.OnTimer(replica, log.Board.State.Leader, node.Now, effects);
                 break;
             case Protocol.Timer timer:
                 retrier.End();
@@ -276,8 +270,6 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
         differing.OnStep(digests.AgreedSlot, digests.ConfirmedSlot);
         if (digests.BeginWait(replica, Voters) is { } pause)
             Timers.StartSingleTimer(Chore.Digests, Chore.Digests, node.Draw(pause / 2, pause));
-        if (ticks.BeginWait(replica, node.Now) is { } silence)
-            Timers.StartSingleTimer(Chore.Tick, Chore.Tick, silence);
         compaction.OnStep(effects);
         pace.OnStepEnded();
         outbox.Add(effects, this);
@@ -427,13 +419,10 @@ internal sealed class LogLearnerActor : UntypedActor, IWithTimers, IHost
     private abstract record Chore : INoSerializationVerificationNeeded
     {
         public static readonly Chore Digests = new CompareDigests();
-        public static readonly Chore Tick = new RequestTick();
         public static readonly Chore Retention = new CheckRetention();
         public static readonly Chore Memory = new CheckMemory();
 
         public sealed record CompareDigests : Chore;
-
-        public sealed record RequestTick : Chore;
 
         public sealed record CheckRetention : Chore;
 

@@ -6,8 +6,7 @@ namespace Paxos.Actors.Log;
 
 // Messages between the actors of one log on one node.
 
-/// <param name="Rules">The command is refused until the log uses these <see cref="LogRules"/>.</param>
-internal sealed record LogCommand(Value Payload, string? Key, Completion Done, ulong Rules = 0) : INoSerializationVerificationNeeded
+internal sealed record LogCommand(Value Payload, string? Key, Completion Done) : INoSerializationVerificationNeeded
 {
     /// <summary>The app may have sent the same call through another node within this time. 0: it has not.</summary>
     public ulong RepeatedWithinMs { get; init; }
@@ -23,8 +22,7 @@ internal sealed record LogCommand(Value Payload, string? Key, Completion Done, u
 }
 
 /// <summary>Passes on a command of a <see cref="LogSession"/>. <c>Done</c> gets the outcome by the deadline.</summary>
-/// <param name="Rules">A session opens only if the log uses these <see cref="LogRules"/>.</param>
-internal sealed record SessionCommand(Command Command, ulong Rules, Completion Done) : INoSerializationVerificationNeeded;
+internal sealed record SessionCommand(Command Command, Completion Done) : INoSerializationVerificationNeeded;
 
 /// <summary>Asks the machine a question. The question gets its answer by the deadline.</summary>
 /// <param name="IsLocal">True if this node answers from its own state, however old the state is.</param>

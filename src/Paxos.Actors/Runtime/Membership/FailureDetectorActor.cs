@@ -4,7 +4,6 @@ using Paxos.Actors.Roles;
 using Paxos.Actors.Transport;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
-using Paxos.Protocol.Log;
 using Paxos.Protocol.SingleDecree;
 using Paxos.Remoting;
 
@@ -33,13 +32,11 @@ internal sealed class FailureDetectorActor : UntypedActor, IWithTimers, IHost
     {
         this.node = node;
         this.group = group;
-        // A restored or recovered cluster uses these rules from its first entry on, whatever the settings say.
-        var rules = Math.Max(node.Settings.NewestLogRules, membership.Current.Succession.IsNone ? 0 : LogRules.ClustersHaveSuccessors);
         detector = new FailureDetector(
             node.Self.Id,
             (ulong)node.Platform.Random.NextInt64(1, long.MaxValue),
             node.Settings.FailureDetector.PatienceOf(groups),
-            rules,
+            node.NewestRules,
             [.. node.Board.Logs.All.Select(log => new MachineVersion(log.Group, log.NewestVersion))]);
         Follow(membership);
     }

@@ -47,7 +47,7 @@ internal sealed class FormationActor : JournaledActor
         {
             Explain = shortfall => directory.Losses.Explain(files!.LossOf(shortfall)),
             ExplainForgotten = forgotten => directory.Losses.Explain(LossOf(forgotten)),
-            Rules = node.Settings.NewestLogRules,
+            Rules = node.NewestRules,
             MustBeAlone = node.Settings.IsSingleNode && !SingleNodeMark.IsIn(node.Settings),
             Rejoins = node.Settings is { AutoJoin: true, Healing: not null },
             Search = node.Settings.AutoJoin ? new ClusterSearch(node.Self) : null,

@@ -3,7 +3,6 @@ using Paxos.Actors.Monitoring;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Storage;
 using Paxos.Protocol;
-using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Members;
 
@@ -55,8 +54,8 @@ internal sealed class FormationFiles(NodeContext node, DataDirectory directory, 
 
     public void AssumeSettings(Configuration genesis)
     {
-        // A newer cluster has no entries without settings. The node of a restore or a recovery does not know the operator's settings.
-        if (genesis.FirstRules >= LogRules.SettingsAreReplicated || !node.Succession.IsNone)
+        // The node of a restore or a recovery does not know the operator's settings.
+        if (!AssumedSettingsFile.IsNeededBy(genesis) || !node.Succession.IsNone)
             return;
         directory.AssumedSettings.Adopt(offeredSettings);
         directory.AssumedSettings.Complete(node.Board.Logs.All.Select(each => (each.Group, each.Settings)));

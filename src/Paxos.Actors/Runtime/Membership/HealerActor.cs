@@ -71,7 +71,7 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
         var first = node.Board.Logs.Membership.Board;
         if (first.State is not { InForce.Configuration: var current, Leader: var leader })
             return;
-        if (healer.OnTick(current, leader, first.Rules, node.Board.Hearing, (ulong)node.Platform.NowMs) is { } step)
+        if (healer.OnTick(current, leader, node.Board.Hearing, (ulong)node.Platform.NowMs) is { } step)
         {
             var call = new ChangeCall(new MemberChange.Heal(step), new(TaskCreationOptions.RunContinuationsAsynchronously));
             call.Done.Task.PipeTo(Self, success: _ => new Ended(Failure: null), failure: e => new Ended(e.GetBaseException().Message));

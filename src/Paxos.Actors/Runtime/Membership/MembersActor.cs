@@ -62,7 +62,7 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
                 break;
             case PauseCall { IsPaused: var isPaused, Done: var done }:
                 Begin(() => done.TrySetResult(), e => done.TrySetException(e));
-                changes.PauseHealing(lastCall, current => Paused(current, isPaused), node.Now, effects);
+                changes.PauseHealing(lastCall, current => current.PauseHealing(isPaused), node.Now, effects);
                 break;
             case ConfigurationApplied applied:
                 changes.OnApplied(applied.Configuration, node.Now, effects);
@@ -81,9 +81,6 @@ internal sealed class MembersActor : UntypedActor, IWithTimers, IHost
         if (calls.Count == 0)
             Timers.Cancel(Tick.Instance);
     }
-
-    private Configuration Paused(Configuration current, bool isPaused) =>
-        Healer.WhyUnsupported(current, logs.Membership.Board.Rules) is { } why ? throw new ArgumentException(why) : current.PauseHealing(isPaused);
 
     // The timer runs only while a call waits.
     private void Begin(Action succeed, Action<Exception> fail)

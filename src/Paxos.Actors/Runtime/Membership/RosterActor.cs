@@ -161,7 +161,7 @@ internal sealed class RosterActor(NodeContext node, DataDirectory directory, Log
     {
         public override void Ask(Replica replica)
         {
-            if (replica is { Rules: >= LogRules.GroupsHaveRoster, InForce: not null })
+            if (replica is { KeepsRoster: true, InForce: not null })
                 asker.Tell(new GroupRosterInLog(replica.Roster));
         }
 

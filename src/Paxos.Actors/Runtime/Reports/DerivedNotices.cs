@@ -19,7 +19,7 @@ internal static class DerivedNotices
     }
 
     private static IEnumerable<Notice> OfRanges(StatusBoard board) =>
-        RangeLimit.Of(board).Notice(board.Decisions.Known?.State.Retired ?? default) is { } text ? [new Notice("ranges", text)] : [];
+        RangeLimit.Notice(board.Decisions.Known?.State.Retired ?? default) is { } text ? [new Notice("ranges", text)] : [];
 
     // A node that has just started may still have old members.
     private static IEnumerable<Notice> OfLeaders(StatusBoard board) => board.Peers.Preferred

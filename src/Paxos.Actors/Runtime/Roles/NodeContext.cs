@@ -9,6 +9,7 @@ using Paxos.Actors.State;
 using Paxos.Actors.Storage;
 using Paxos.Actors.Transport;
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 
 namespace Paxos.Actors.Roles;
 
@@ -27,6 +28,18 @@ internal sealed class NodeContext(
 
     /// <summary>The <see cref="Lineage.Id"/> that goes with <see cref="Succession"/>.</summary>
     public ulong InheritedId { get; init; }
+
+    /// <summary>
+    /// Keeps the node of a restore to <see cref="LogRules"/> under which it writes no settings. Specs write old entries with it. Null: any
+    /// other node.
+    /// </summary>
+    public ulong? RulesCap { private get; init; }
+
+    /// <summary>The rules that this node writes before any command, and that its peers must support.</summary>
+    public ulong OldestRules => RulesCap ?? LogRules.Oldest;
+
+    /// <summary>The newest rules that this node tells the others that it supports.</summary>
+    public ulong NewestRules => RulesCap ?? Settings.NewestLogRules;
 
     /// <summary>Null: discovery is off.</summary>
     public AddressSource? Discovery { get; init; }

@@ -13,16 +13,12 @@ internal sealed class VersionObstacles(LogGroup log, NodeId self, Connectivity v
     {
         if (log.NewestVersion < version)
             return [$"the NewestVersion of node {self} is {log.NewestVersion}"];
-        if (view.Rules is > 0 and < LogRules.MachinesHaveVersions)
-            return [LacksRules(self)];
         return
             from node in Others
             where view.Hears(node)
             let theirs = view.VersionOf(log.Group, self, [node])
             where theirs < version
-            select view.Heard[node].Rules < LogRules.MachinesHaveVersions
-                ? LacksRules(node)
-                : $"the NewestVersion of node {node} is {theirs}";
+            select $"the NewestVersion of node {node} is {theirs}";
     }
 
     /// <summary>Also names the members that are down, because they may run an older release.</summary>
@@ -34,7 +30,4 @@ internal sealed class VersionObstacles(LogGroup log, NodeId self, Connectivity v
         ? $"The state machine '{log.Group}' stays at version {log.Board.Version}, although this node has version {log.NewestVersion}, "
             + $"because {string.Join(", and ", obstacles)}."
         : null;
-
-    private static string LacksRules(NodeId node) =>
-        $"node {node} does not support log rules {LogRules.MachinesHaveVersions} (upgrade it, or remove paxos.log.newest-rules)";
 }

@@ -6,10 +6,9 @@ using Paxos.Protocol.Log;
 namespace Paxos.Actors.Storage;
 
 /// <summary>
-/// Keeps the settings for the entries before <see cref="LogRules.SettingsAreReplicated"/>, because the log does not name them. An upgraded
-/// node stores its own values once, and a new member copies those of a peer. So no replay depends on later changes of the settings.
+/// Keeps the settings for the entries before <see cref="EntryRules.SettingsAreReplicated"/>, because the log does not name them. An
+/// upgraded node stores its own values once, and a new member copies those of a peer. So no replay depends on later changes of them.
 /// </summary>
-/// <remarks>A cluster that was founded with these rules has no such entries, and no file.</remarks>
 internal sealed class AssumedSettingsFile(string directory, DurableFile files)
 {
     public const string Name = "assumed-settings";
@@ -28,6 +27,9 @@ internal sealed class AssumedSettingsFile(string directory, DurableFile files)
     public Value Content { get; private set; }
 
     private static SortedDictionary<string, ReplicatedSettings> NoGroups => new(StringComparer.Ordinal);
+
+    /// <summary>Returns false if the cluster was founded with replicated settings, so that it has no such entries.</summary>
+    public static bool IsNeededBy(Configuration genesis) => !new EntryRules(genesis.FirstRules).SettingsAreReplicated;
 
     /// <summary>Returns true if the directory has the file, and its checksum does not match.</summary>
     public static bool IsDamaged(string directory) =>

@@ -14,16 +14,13 @@ namespace Paxos.Actors.Storage;
 /// </remarks>
 internal static class SegmentSetup
 {
-    private const ulong FirstRulesWithSegments = 5;
-
     /// <summary>Creates or checks the segments, and configures their plugin.</summary>
     /// <returns>The number of records that were ever written to the segments. Null: the logs are in the SQLite file.</returns>
     public static ulong? Prepare(ExtendedActorSystem system, PaxosSettings settings, DataDirectory directory)
     {
         var (file, folder) = (directory.JournalFile, directory.SegmentDirectory);
         var isWanted = settings.JournalPlugin == SegmentJournal.Section;
-        // Lower rules keep the way back to a version that cannot read segments.
-        var mayCreate = isWanted && !directory.IsFormed && settings.NewestLogRules >= FirstRulesWithSegments;
+        var mayCreate = isWanted && !directory.IsFormed;
         var hasSegments = SqliteFiles.With(file, SqliteFiles.HasSegments);
         if (hasSegments || isWanted)
         {

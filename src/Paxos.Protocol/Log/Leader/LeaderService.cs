@@ -25,8 +25,8 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
 
     private bool isChanging;
 
-    // The preamble is the entry that must precede all commands. It has the first rules, or the succession.
-    private bool isPreambleDue = applied.Rules < context.Group.Configuration.FirstRules || !context.Group.Configuration.Succession.IsNone;
+    // The preamble is the entry that must precede all commands. It has the rules that every caller relies on, and the succession.
+    private bool isPreambleDue = applied.Rules < PreambleRules(context) || !context.Group.Configuration.Succession.IsNone;
     private bool awaitsPreamble;
 
     // The successor continues from the time of the last entry, so a handover ends with a tick.
@@ -60,12 +60,13 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
             isLastTickDue = false;
             return NextBatch(ballot, commands: default, now);
         }
-        // Before any command, because the log may still be as the old cluster left it, or empty.
+        // Before any command, because the log may still be as an old release or the old cluster left it, or empty.
         if (isPreambleDue)
         {
             (isPreambleDue, awaitsPreamble) = (false, true);
             var succession = group.Configuration.Succession;
-            var commands = upgrades.Use(succession.IsNone ? group.Configuration.FirstRules : LogRules.ClustersHaveSuccessors);
+            var commands = upgrades.Use(PreambleRules(context));
+            // The succession comes last, because it calls the state machine, and depends on the rules and the settings.
             return OwnBatch(ballot, succession.IsNone ? commands : [.. commands, new Command.Succeed(succession)], now);
         }
         // With Multi-Paxos, the next leader could otherwise fill that slot with a no-op, and keep the commands after it.
@@ -88,16 +89,18 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
         return NextBatch(ballot, queue.IsEmpty ? default : queue.Take(), now);
     }
 
+    // The leader need not hear the other members first. The founders have agreed on the first rules, and no node takes part with a peer
+    // that lacks the oldest ones.
+    private static ulong PreambleRules(LeaderContext context) =>
+        Math.Max(context.Options.PreambleRules, context.Group.Configuration.FirstRules);
+
     private Entry OwnBatch(Ballot ballot, List<Command> commands, Now now) =>
         Entry.Of(new Batch(ballot, clock.Stamp(now), now.WallMs, new([.. commands.Select(command => command.Encode())])));
 
     private Entry NextBatch(Ballot ballot, EquatableArray<Value> commands, Now now)
     {
         clock.IsTickWanted = false;
-        return Entry.Of(new Batch(ballot, clock.Stamp(now), now.WallMs, commands)
-        {
-            Limits = upgrades.Rules >= LogRules.StateHasQuota ? context.Limits : default,
-        });
+        return Entry.Of(new Batch(ballot, clock.Stamp(now), now.WallMs, commands) { Limits = context.Limits });
     }
 
     /// <summary>Refuses a change of the members, or returns true if it is pending now.</summary>

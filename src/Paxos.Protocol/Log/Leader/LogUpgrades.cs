@@ -10,9 +10,7 @@ internal sealed class LogUpgrades(GroupView group, LogOptions options, Applied a
     // These three include what this leader has proposed.
     private ulong rules = applied.Rules;
     private int version = applied.Version;
-    private bool hasOwnSettings = applied.Rules >= LogRules.SettingsAreReplicated && options.Settings == applied.Settings;
-
-    public ulong Rules => rules;
+    private bool hasOwnSettings = applied.Rules >= LogRules.Oldest && options.Settings == applied.Settings;
 
     public bool IsDue => AreRulesDue || AreSettingsDue || IsVersionDue;
 
@@ -25,10 +23,10 @@ internal sealed class LogUpgrades(GroupView group, LogOptions options, Applied a
     private bool AreRulesDue => View.Rules > rules && SupportedRules > rules;
 
     // The node of a restore keeps to older rules, because it does not know the operator's settings.
-    private bool AreSettingsDue => !hasOwnSettings && Math.Min(rules, View.Rules) >= LogRules.SettingsAreReplicated;
+    private bool AreSettingsDue => !hasOwnSettings && Math.Min(rules, View.Rules) >= LogRules.Oldest;
 
     private bool IsVersionDue =>
-        rules >= LogRules.MachinesHaveVersions && View.Versions.Count > 0 && View.OwnVersionOf(options.Group) > version
+        rules >= LogRules.Oldest && View.Versions.Count > 0 && View.OwnVersionOf(options.Group) > version
         && SupportedVersion > version;
 
     /// <summary>Returns true if the node can apply the log, as far as its heartbeats tell.</summary>
@@ -52,7 +50,7 @@ internal sealed class LogUpgrades(GroupView group, LogOptions options, Applied a
     /// <summary>Returns the commands that bring at least these rules into force, and counts them as proposed.</summary>
     public List<Command> Use(ulong atLeast)
     {
-        var beginsSettings = rules < LogRules.SettingsAreReplicated && atLeast >= LogRules.SettingsAreReplicated;
+        var beginsSettings = rules < LogRules.Oldest && atLeast >= LogRules.Oldest;
         rules = Math.Max(rules, atLeast);
         return beginsSettings ? [new Command.UseRules(rules), UseOwnSettings()] : [new Command.UseRules(rules)];
     }

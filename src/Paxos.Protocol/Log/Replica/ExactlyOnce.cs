@@ -19,7 +19,7 @@ internal interface ICommandRunner
 /// <summary>The place of a command in the log.</summary>
 /// <param name="IsLate">True if a deposed leader has proposed the batch, and a later leader's batch precedes it.</param>
 /// <param name="ResultBytes">The memory for the results of sessions and apps.</param>
-internal readonly record struct CommandPlace(ulong Slot, ulong TimeMs, ulong WallMs, ulong Rules, bool IsLate, long ResultBytes);
+internal readonly record struct CommandPlace(ulong Slot, ulong TimeMs, ulong WallMs, EntryRules Rules, bool IsLate, long ResultBytes);
 
 /// <summary>Decides whether a command runs, or gets the result of an earlier copy. Retries can put it into the log several times.</summary>
 /// <remarks>
@@ -54,20 +54,20 @@ internal sealed class ExactlyOnce(Sessions sessions, IdempotencyKeys keys, AppWr
         if (keys.Answer(command.Key, payload) is { } known)
         {
             // Another copy of this retry may follow, and must find the key too.
-            if (known.Kind != ResultKind.KeyConflict && at.Rules >= LogRules.RetriesRenewKeys)
+            if (known.Kind != ResultKind.KeyConflict && at.Rules.RetriesRenewKeys)
                 keys.Renew(command.Key, at.TimeMs, at.Slot);
             // The key may be forgotten before the app's next copy arrives.
             return AnswerOfApp(command) is null ? KeepForApp(command, known, at) : known;
         }
         // The client may have retried through a later leader, and the log may have forgotten that result. In a batch that is not late, an
         // unknown key is new or has expired, because no log time has passed since the leader proposed it.
-        if (at.IsLate && at.Rules >= LogRules.LateKeysAreRefused)
+        if (at.IsLate && at.Rules.LateKeysAreRefused)
             return new Result(ResultKind.TooLate, default);
         if ((AnswerOfApp(command) ?? Refuse(command, payload, at)) is { } answer)
             return answer;
 
         var first = runner.Run(command.Payload, session: 0, sequence: 0, at.WallMs, effects);
-        if (at.Rules >= LogRules.RefusalsLeaveKeysFree && first.Kind == ResultKind.Done && runner.AsksForRetry(first.Value))
+        if (at.Rules.RefusalsLeaveKeysFree && first.Kind == ResultKind.Done && runner.AsksForRetry(first.Value))
             return KeepRefusal(command, payload, ResultKind.Busy, at);
         keys.Keep(new KeptResult(command.Key, payload, at.TimeMs, first, at.Slot));
         return KeepForApp(command, first, at);
@@ -94,7 +94,7 @@ internal sealed class ExactlyOnce(Sessions sessions, IdempotencyKeys keys, AppWr
     // Returns null if a command with an unknown key is to be applied.
     private Result? Refuse(Command.Keyed command, UInt128 payload, in CommandPlace at)
     {
-        if (at.Rules < LogRules.ResultsHaveByteLimits)
+        if (!at.Rules.ResultsHaveByteLimits)
             return null;
         if (keys.MayHaveForgotten(command, at.TimeMs))
             return new Result(ResultKind.Forgotten, default);

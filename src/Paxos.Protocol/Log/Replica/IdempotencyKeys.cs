@@ -1,7 +1,7 @@
 namespace Paxos.Protocol.Log;
 
 /// <summary>The result of a command with an idempotency key. <paramref name="Payload"/> is a hash.</summary>
-/// <param name="Slot">The slot of the key's last use. 0 before <see cref="LogRules.ResultsHaveByteLimits"/>.</param>
+/// <param name="Slot">The slot of the key's last use. 0 before <see cref="EntryRules.ResultsHaveByteLimits"/>.</param>
 internal sealed record KeptResult(string Key, UInt128 Payload, ulong TimeMs, Result Result, ulong Slot = 0);
 
 /// <summary>The last use of the newest idempotency key that the log has forgotten.</summary>
@@ -23,8 +23,7 @@ internal sealed class IdempotencyKeys(LogSettings settings)
     private readonly LinkedList<KeptResult> byAge = new();
     private int refusals;
 
-    /// <summary>The <see cref="LogRules"/> in use.</summary>
-    public ulong Rules { get; set; }
+    public EntryRules Rules { get; set; }
 
     public LogSettings Settings { private get; set; } = settings;
 
@@ -40,7 +39,7 @@ internal sealed class IdempotencyKeys(LogSettings settings)
     /// <summary>True if a result is a refusal that allows a retry. Such results are kept under <see cref="OfCall"/>.</summary>
     public bool HasRefusals => refusals > 0;
 
-    private bool HasByteLimit => Rules >= LogRules.ResultsHaveByteLimits;
+    private bool HasByteLimit => Rules.ResultsHaveByteLimits;
 
     private bool IsOverLimit => !HasByteLimit ? byAge.Count > Settings.IdempotencyMax
         : Settings.IdempotencyMax == LogSettings.Default.IdempotencyMax ? Bytes > MaxBytes

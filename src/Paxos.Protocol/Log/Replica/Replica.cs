@@ -37,13 +37,14 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
     private long resultBytes;
 
     private Succession succession;
+    private EntryRules rules;
 
     public Replica(IStateMachine machine, LogSettings assumed)
         : this(machine, new ReplicatedSettings(assumed, machine.Settings))
     {
     }
 
-    /// <param name="assumed">The settings until the log names others, see <see cref="LogRules.SettingsAreReplicated"/>.</param>
+    /// <param name="assumed">The settings until the log names others, see <see cref="EntryRules.SettingsAreReplicated"/>.</param>
     public Replica(IStateMachine machine, ReplicatedSettings assumed)
     {
         this.machine = machine;
@@ -73,7 +74,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
     // A state machine that counts in signed numbers, such as ZooKeeper's tree, reports long.MaxValue if it has no deadline.
     public bool HasUserDeadline => sessions.HasSessionOfApp || (!hasFailedOnTime && machine.DueMs < long.MaxValue);
 
-    public ulong Rules { get; private set; }
+    public ulong Rules => rules.Number;
 
     public ReplicatedSettings Settings { get; private set; }
 
@@ -111,6 +112,9 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
 
     /// <summary>Empty, except in the group in which the members change.</summary>
     public GroupRoster Roster { get; private set; } = GroupRoster.Empty;
+
+    /// <summary>False while this replica applies old entries, which have no reports for the <see cref="Roster"/>.</summary>
+    public bool KeepsRoster => rules.GroupsHaveRoster;
 
     /// <summary>
     /// The last 64 configurations in the log, in order. Decisions were passed on from one set of voters to the next
@@ -163,7 +167,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
                     configurations.RemoveAt(0);
                 break;
         }
-        if (Rules >= LogRules.DigestCoversEntries)
+        if (rules.DigestCoversEntries)
             digest.Mix(entry);
         digest.Mark(slot);
         if (digest.Newest?.Slot == slot)
@@ -172,7 +176,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
 
     /// <summary>Returns a view of the current state. Any thread may write it later, while this replica applies more entries.</summary>
     public ISnapshotView Freeze() => new ReplicaSnapshot(
-        new ReplicaState(AppliedSlot, Rules, Ballot, TimeMs, commands, Index, [.. configurations], Digest, [.. digest.Marks])
+        new ReplicaState(AppliedSlot, rules, Ballot, TimeMs, commands, Index, [.. configurations], Digest, [.. digest.Marks])
         {
             Succession = succession,
             Forgotten = keys.Forgotten,
@@ -198,7 +202,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         keys.Clear();
         apps.Clear();
         var state = ReplicaSnapshot.Read(snapshot, sessions, keys, apps);
-        (AppliedSlot, Rules, Ballot, TimeMs, commands, Index, _, _, _) = state;
+        (AppliedSlot, rules, Ballot, TimeMs, commands, Index, _, _, _) = state;
         Use(state.Settings ?? Settings);
         UseVersion(state.Version);
         (succession, Roster) = (state.Succession, state.Roster);
@@ -219,11 +223,11 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         if (!isLate)
             (Ballot, TimeMs) = (batch.Ballot, Math.Max(TimeMs, batch.TimeMs));
         TimeOrigin = isLate ? TimeOrigin : (AppliedSlot, batch.WallMs);
-        var limits = Rules >= LogRules.StateHasQuota ? batch.Limits : default;
+        var limits = rules.StateHasQuota ? batch.Limits : default;
         limitBytes = limits.StateBytes;
         var settings = Settings.Log;
         keys.MaxBytes = limits.KeyBytes > 0 ? limits.KeyBytes : settings.IdempotencyMaxBytes;
-        resultBytes = Rules < LogRules.ResultsHaveByteLimits ? long.MaxValue : limits.ResultBytes > 0 ? limits.ResultBytes : settings.SessionResultsBytes;
+        resultBytes = !rules.ResultsHaveByteLimits ? long.MaxValue : limits.ResultBytes > 0 ? limits.ResultBytes : settings.SessionResultsBytes;
         keys.Expire(TimeMs);
         while (sessions.Expire(TimeMs) is > 0 and var expired)
             EndSession(expired, batch.WallMs, effects);
@@ -238,13 +242,13 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
             commands++;
             var command = Command.Decode(encoded);
             // Releases without these rules cannot decode such a command.
-            if (command is { Origin: not null } && Rules < LogRules.AppsNumberWrites)
+            if (command is { Origin: not null } && !rules.AppsNumberWrites)
                 continue;
             if (command is null || ApplyToReplica(command, batch.WallMs, effects))
                 continue;
             var result = Apply(command, batch.WallMs, isLate, effects);
             digest.Mix((ulong)result.Kind);
-            if (result.Kind != ResultKind.Failed || Rules < LogRules.DigestWithoutErrorTexts)
+            if (result.Kind != ResultKind.Failed || !rules.DigestOmitsErrorTexts)
                 digest.Mix(result.Value.Bytes.Span);
             effects.Tell(new Completed(CommandId.Of(command), result) { Settings = Settings.Log });
         }
@@ -256,33 +260,33 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         switch (command)
         {
             case Command.UseRules m:
-                Use(m.Number);
+                Use(new EntryRules(m.Number));
                 return true;
             // Releases without these rules ignore both commands.
             case Command.UseSettings m:
-                if (Rules >= LogRules.SettingsAreReplicated)
+                if (rules.SettingsAreReplicated)
                     Use(m.Settings);
                 return true;
             case Command.UseVersion m:
-                if (Rules >= LogRules.MachinesHaveVersions)
+                if (rules.MachinesHaveVersions)
                     UseVersion(m.Number);
                 return true;
             case Command.Skip m:
-                if (Rules >= LogRules.NumbersCanBeSkipped)
+                if (rules.NumbersCanBeSkipped)
                     SkipTo(commands + m.Numbers, Index + m.Numbers, effects);
                 return true;
             case Command.Succeed m:
-                if (Rules >= LogRules.ClustersHaveSuccessors && m.Succession.Floor > succession.Floor)
+                if (rules.ClustersHaveSuccessors && m.Succession.Floor > succession.Floor)
                     Succeed(m.Succession, wallMs, effects);
                 return true;
             case Command.Report m:
                 // A recovered log has the reports of the old members, but not their configurations.
-                if (Rules >= LogRules.GroupsHaveRoster && InForce is { } inForce)
+                if (rules.GroupsHaveRoster && InForce is { } inForce)
                     Roster = Roster.After(m.Groups, inForce.Configuration);
                 return true;
             case Command.Revoke m:
                 // Versions without these rules ignore the command, so it must not change the digest before.
-                if (Rules >= LogRules.CommandsCanBeRevoked)
+                if (rules.CommandsCanBeRevoked)
                 {
                     generations.Revoke(m.Generation);
                     digest.Mix(generations.RevokedThrough);
@@ -295,20 +299,20 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
     }
 
     // Never decreases, even if a deposed leader's entry is chosen late.
-    private void Use(ulong rules)
+    private void Use(EntryRules next)
     {
-        if (rules > LogRules.Newest)
+        if (next.Number > LogRules.Newest)
         {
             throw new NotSupportedException(
-                $"From slot {AppliedSlot} on the log uses rules {rules}, and this version supports rules up to {LogRules.Newest}. Install the version that the other nodes run.");
+                $"From slot {AppliedSlot} on the log uses rules {next.Number}, and this version supports rules up to {LogRules.Newest}. Install the version that the other nodes run.");
         }
-        if (rules <= Rules)
+        if (next.Number <= Rules)
             return;
         // Snapshots contain the marks, and the earlier ones follow an interval that the log does not name.
-        if (Rules < LogRules.SettingsAreReplicated && rules >= LogRules.SettingsAreReplicated)
+        if (!rules.SettingsAreReplicated && next.SettingsAreReplicated)
             digest.ForgetMarks();
-        Rules = keys.Rules = sessions.Rules = rules;
-        digest.Mix(rules);
+        rules = keys.Rules = sessions.Rules = next;
+        digest.Mix(Rules);
     }
 
     [MemberNotNull(nameof(Settings))]
@@ -361,7 +365,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         switch (command)
         {
             // The client may have opened and closed its session with another copy. This one would open a session that nobody uses.
-            case Command.Open m when isLate && Rules >= LogRules.SessionsHaveTimeouts && !sessions.HasOpened(m.Token):
+            case Command.Open m when isLate && rules.SessionsHaveTimeouts && !sessions.HasOpened(m.Token):
                 return new Result(ResultKind.TooLate, default);
             case Command.Open m:
                 var writer = new CanonicalWriter();
@@ -383,7 +387,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         }
     }
 
-    private CommandPlace PlaceOfCommand(ulong wallMs, bool isLate) => new(AppliedSlot, TimeMs, wallMs, Rules, isLate, resultBytes);
+    private CommandPlace PlaceOfCommand(ulong wallMs, bool isLate) => new(AppliedSlot, TimeMs, wallMs, rules, isLate, resultBytes);
 
     Result ICommandRunner.Run(Value command, ulong session, ulong sequence, ulong wallMs, Effects effects) =>
         Call(command, NextContext(wallMs, session, sequence), effects);
@@ -405,7 +409,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
 
     private ulong Open(Command.Open command, ulong wallMs, Effects effects)
     {
-        var hasTimeout = command.TimeoutMs > 0 && Rules >= LogRules.SessionsHaveTimeouts;
+        var hasTimeout = command.TimeoutMs > 0 && rules.SessionsHaveTimeouts;
         var timeoutMs = hasTimeout ? Math.Min(command.TimeoutMs, Sessions.MaxTimeoutMs) : Settings.Log.SessionTimeoutMs;
         var session = sessions.Open(command.Token, commands, TimeMs, timeoutMs, isOfApp: hasTimeout);
         if (hasTimeout && session == commands)
@@ -446,7 +450,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
     // The submitting member has decoded the command, so the code of this node differs. A failure here would be a success there.
     private Result Undecodable(Exception cause, Effects effects)
     {
-        if (Rules < LogRules.UndecodableCommandsStop)
+        if (!rules.UndecodableCommandsStop)
             return Failed(cause);
         if (AppliedSlot > SkipsUndecodableThrough)
             throw new ReplicaStoppedException(StopReason.UndecodableCommand, AppliedSlot, Version, cause);
@@ -465,7 +469,7 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             var result = Failed(e);
-            if (Rules < LogRules.DigestWithoutErrorTexts)
+            if (!rules.DigestOmitsErrorTexts)
                 digest.Mix(result.Value.Bytes.Span);
             else
                 digest.Mix((ulong)result.Kind);
@@ -482,6 +486,6 @@ internal sealed class Replica : ILogConsumer, ISnapshotSource, ICommandRunner
             failures.Dequeue();
         return Result.Failed(
             e.Message.Length > MaxErrorCharacters ? e.Message[..MaxErrorCharacters] : e.Message,
-            Rules >= LogRules.FailuresHaveTypes ? e.GetType().ToString() : null);
+            rules.FailuresHaveTypes ? e.GetType().ToString() : null);
     }
 }

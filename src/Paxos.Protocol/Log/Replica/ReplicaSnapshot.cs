@@ -5,7 +5,7 @@ namespace Paxos.Protocol.Log;
 
 internal sealed record ReplicaState(
     ulong AppliedSlot,
-    ulong Rules,
+    EntryRules Rules,
     Ballot Ballot,
     ulong TimeMs,
     ulong Commands,
@@ -22,7 +22,7 @@ internal sealed record ReplicaState(
 
     public ulong RevokedThrough { get; init; }
 
-    /// <summary>Null in a snapshot from before <see cref="LogRules.SettingsAreReplicated"/>.</summary>
+    /// <summary>Null in a snapshot from before <see cref="EntryRules.SettingsAreReplicated"/>.</summary>
     public ReplicatedSettings? Settings { get; init; }
 
     /// <summary>The version of the state machine that is in force, whatever newer ones the writer of the snapshot has.</summary>
@@ -40,7 +40,7 @@ internal sealed class ReplicaSnapshot(
 {
     private const ulong Format = 3;
 
-    // Written only if the log uses rules, because a node of an older version may restore the snapshot.
+    // Written only if the log uses rules, so that a replay writes the same bytes as the release that wrote the entries.
     private const ulong FormatWithRules = 4;
 
     public void Write(Stream snapshot)
@@ -58,11 +58,11 @@ internal sealed class ReplicaSnapshot(
             writer.Incarnation(new Incarnation(kept.Payload));
             writer.Number(kept.TimeMs);
             Write(writer, kept.Result);
-            if (state.Rules >= LogRules.ResultsHaveByteLimits)
+            if (state.Rules.ResultsHaveByteLimits)
                 writer.Number(kept.Slot);
             SnapshotFrames.Write(snapshot, writer);
         }
-        if (state.Rules >= LogRules.AppsNumberWrites)
+        if (state.Rules.AppsNumberWrites)
             Write(snapshot, writer, apps);
         machine.Write(snapshot);
     }
@@ -79,7 +79,7 @@ internal sealed class ReplicaSnapshot(
             for (; keyCount > 0; keyCount--)
                 keys.Restore(ReadKey(SnapshotFrames.Read(snapshot), state.Rules));
             apps.Forgotten = state.ForgottenWrites;
-            var appCount = state.Rules < LogRules.AppsNumberWrites ? 0 : new CanonicalReader(SnapshotFrames.Read(snapshot)).Number();
+            var appCount = !state.Rules.AppsNumberWrites ? 0 : new CanonicalReader(SnapshotFrames.Read(snapshot)).Number();
             for (; appCount > 0; appCount--)
                 apps.Restore(ReadApp(SnapshotFrames.Read(snapshot)));
             return state;
@@ -128,9 +128,9 @@ internal sealed class ReplicaSnapshot(
 
     private static void Write(Stream snapshot, CanonicalWriter writer, ReplicaState state, ulong sessionCount, ulong keyCount)
     {
-        writer.Number(state.Rules == 0 ? Format : FormatWithRules);
-        if (state.Rules > 0)
-            writer.Number(state.Rules);
+        writer.Number(state.Rules.Number == 0 ? Format : FormatWithRules);
+        if (state.Rules.Number > 0)
+            writer.Number(state.Rules.Number);
         writer.Number(state.AppliedSlot);
         writer.Ballot(state.Ballot);
         writer.Number(state.TimeMs);
@@ -151,20 +151,20 @@ internal sealed class ReplicaSnapshot(
         }
         writer.Number(sessionCount);
         writer.Number(keyCount);
-        if (state.Rules >= LogRules.ClustersHaveSuccessors)
+        if (state.Rules.ClustersHaveSuccessors)
         {
             state.Succession.Write(writer);
             writer.Number(state.Forgotten.Slot);
             writer.Number(state.Forgotten.TimeMs);
             state.Roster.Write(writer);
         }
-        if (state.Rules >= LogRules.CommandsCanBeRevoked)
+        if (state.Rules.CommandsCanBeRevoked)
             writer.Number(state.RevokedThrough);
-        if (state.Rules >= LogRules.SettingsAreReplicated)
+        if (state.Rules.SettingsAreReplicated)
             state.Settings!.Write(writer);
-        if (state.Rules >= LogRules.MachinesHaveVersions)
+        if (state.Rules.MachinesHaveVersions)
             writer.Number((ulong)state.Version);
-        if (state.Rules >= LogRules.AppsNumberWrites)
+        if (state.Rules.AppsNumberWrites)
             Write(writer, state.ForgottenWrites);
         // Last in the frame, because earlier versions ignore trailing bytes.
         if (state.StateHash is { } hash)
@@ -178,9 +178,12 @@ internal sealed class ReplicaSnapshot(
         var format = reader.Number();
         if (format is not (Format or FormatWithRules))
             throw new InvalidDataException($"The snapshot has format {format}, but this version reads {Format} and {FormatWithRules}.");
-        var rules = format == Format ? 0 : reader.Number();
-        if (rules > LogRules.Newest)
-            throw new InvalidDataException($"The snapshot uses log rules {rules}, and this version supports rules up to {LogRules.Newest}.");
+        var rules = new EntryRules(format == Format ? 0 : reader.Number());
+        if (rules.Number > LogRules.Newest)
+        {
+            throw new InvalidDataException(
+                $"The snapshot uses log rules {rules.Number}, and this version supports rules up to {LogRules.Newest}.");
+        }
         var (slot, ballot) = (reader.Number(), reader.Ballot());
         var (time, commands, index) = (reader.Number(), reader.Number(), reader.Number());
         var configurations = new InForce[reader.Count(leastBytes: 2)];
@@ -192,7 +195,7 @@ internal sealed class ReplicaSnapshot(
             marks[i] = (reader.Number(), reader.Number());
         var state = new ReplicaState(slot, rules, ballot, time, commands, index, configurations, digest, marks);
         var (sessions, keys) = (reader.Number(), reader.Number());
-        if (rules >= LogRules.ClustersHaveSuccessors)
+        if (rules.ClustersHaveSuccessors)
         {
             state = state with
             {
@@ -201,13 +204,13 @@ internal sealed class ReplicaSnapshot(
                 Roster = GroupRoster.Read(ref reader),
             };
         }
-        if (rules >= LogRules.CommandsCanBeRevoked)
+        if (rules.CommandsCanBeRevoked)
             state = state with { RevokedThrough = reader.Number() };
-        if (rules >= LogRules.SettingsAreReplicated)
+        if (rules.SettingsAreReplicated)
             state = state with { Settings = ReplicatedSettings.Read(ref reader) };
-        if (rules >= LogRules.MachinesHaveVersions)
+        if (rules.MachinesHaveVersions)
             state = state with { Version = (int)Math.Min(reader.Number(), int.MaxValue) };
-        if (rules >= LogRules.AppsNumberWrites)
+        if (rules.AppsNumberWrites)
             state = state with { ForgottenWrites = ReadTimes(ref reader) };
         if (reader.Remaining > 0)
             state = state with { StateHash = reader.Number() };
@@ -216,36 +219,36 @@ internal sealed class ReplicaSnapshot(
 
     private static InvalidDataException NoReplica(Exception e) => new("The snapshot does not contain the state of a replica.", e);
 
-    private static void Write(CanonicalWriter writer, SessionState session, ulong rules)
+    private static void Write(CanonicalWriter writer, SessionState session, EntryRules rules)
     {
         writer.Number(session.Number);
         writer.Incarnation(new Incarnation(session.Token));
         writer.Number(session.DeadlineMs);
         writer.Number(session.AcknowledgedThrough);
         Write(writer, session.Results);
-        if (rules >= LogRules.SessionsHaveTimeouts)
+        if (rules.SessionsHaveTimeouts)
             writer.Number(session.TimeoutMs);
         // Last in the frame, because earlier versions ignore trailing bytes.
         if (session.IsMarkedAsApp)
             writer.Flag(true);
     }
 
-    private static SessionState ReadSession(byte[] frame, ulong rules)
+    private static SessionState ReadSession(byte[] frame, EntryRules rules)
     {
         var reader = new CanonicalReader(frame);
         var (number, token, deadline, acknowledged) = (reader.Number(), reader.Incarnation().Number, reader.Number(), reader.Number());
         var results = ReadResults(ref reader);
-        return new SessionState(number, token, deadline, acknowledged, results, rules < LogRules.SessionsHaveTimeouts ? 0 : reader.Number())
+        return new SessionState(number, token, deadline, acknowledged, results, !rules.SessionsHaveTimeouts ? 0 : reader.Number())
         {
             IsMarkedAsApp = reader.Remaining > 0 && reader.Flag(),
         };
     }
 
-    private static KeptResult ReadKey(byte[] frame, ulong rules)
+    private static KeptResult ReadKey(byte[] frame, EntryRules rules)
     {
         var reader = new CanonicalReader(frame);
         return new KeptResult(
-            reader.Text(), reader.Incarnation().Number, reader.Number(), ReadResult(ref reader), rules < LogRules.ResultsHaveByteLimits ? 0 : reader.Number());
+            reader.Text(), reader.Incarnation().Number, reader.Number(), ReadResult(ref reader), !rules.ResultsHaveByteLimits ? 0 : reader.Number());
     }
 
     private static void Write(Stream snapshot, CanonicalWriter writer, AppState[] apps)

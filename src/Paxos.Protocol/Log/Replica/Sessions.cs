@@ -5,7 +5,7 @@ internal sealed record SessionState(
     ulong Number, UInt128 Token, ulong DeadlineMs, ulong AcknowledgedThrough, (ulong Sequence, Result Result)[] Results, ulong TimeoutMs)
 {
     /// <summary>
-    /// True if the session is an app's. Before <see cref="LogRules.SettingsAreReplicated"/>, it is only set if the app has asked for the
+    /// True if the session is an app's. Before <see cref="EntryRules.SettingsAreReplicated"/>, it is only set if the app has asked for the
     /// log's default timeout, because any other timeout shows the same.
     /// </summary>
     public bool IsMarkedAsApp { get; init; }
@@ -34,8 +34,7 @@ internal sealed class Sessions(LogSettings settings)
 
     private int sessionsOfApps;
 
-    /// <summary>The <see cref="LogRules"/> in use.</summary>
-    public ulong Rules { private get; set; }
+    public EntryRules Rules { private get; set; }
 
     /// <summary>An open session keeps its timeout if the settings change.</summary>
     public LogSettings Settings { private get; set; } = settings;
@@ -183,7 +182,7 @@ internal sealed class Sessions(LogSettings settings)
         Add(session);
     }
 
-    private bool ShowsApp(ulong timeoutMs) => Rules < LogRules.SettingsAreReplicated && timeoutMs != Settings.SessionTimeoutMs;
+    private bool ShowsApp(ulong timeoutMs) => !Rules.SettingsAreReplicated && timeoutMs != Settings.SessionTimeoutMs;
 
     private static long SizeOf(Result result) => result.CountedBytes > SmallResultBytes ? result.CountedBytes : 0;
 

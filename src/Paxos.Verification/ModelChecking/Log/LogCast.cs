@@ -20,7 +20,7 @@ internal sealed class LogCast
             throw new ArgumentException($"The exhaustive check of '{options.Protocol}' takes no snapshots and does not change the members.");
         Storing = Protocol.ReceiverOf(new Trim(0), isOwn: true, votes: true)!.Value;
         Log = new LogOptions { Window = options.Window, PageBytes = options.Pages > 0 || Check.NeedsPages ? 1 : 1 << 20, BatchCommands = 1, RetainSlots = 0 };
-        Log = Log with { HasShortReads = options.Reads > 1 };
+        Log = Log with { HasShortReads = options.Reads > 1, PreambleRules = options.HasFirstRules ? LogRules.Oldest : 0 };
         Nodes = [.. (options.Reconfigurations > 0 ? "abcd" : "abc").Select(name => new NodeId($"{name}"))];
         Genesis = Of(1, [0, 1, 2]);
         if (options.Reconfigurations > 0)
@@ -102,10 +102,7 @@ internal sealed class LogCast
 
     private void Hear(IJournaledRole role, int place) => (role as ILeadingRole)?.On(views[place], default, new Effects());
 
-    private Configuration Of(uint epoch, int[] voters) => new(epoch, voters.Select(voter => new Member(Nodes[voter], default)), [])
-    {
-        FirstRules = Options.HasFirstRules ? Configuration.LowestFirstRules : 0,
-    };
+    private Configuration Of(uint epoch, int[] voters) => new(epoch, voters.Select(voter => new Member(Nodes[voter], default)), []);
 
     private Connectivity View(NodeId self)
     {

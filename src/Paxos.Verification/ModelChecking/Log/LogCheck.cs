@@ -34,7 +34,7 @@ public static class LogCheck
         {
             this.options = options;
             cast = new LogCast(options);
-            facts = new LogFacts(cast.Genesis, options.Slots);
+            facts = new LogFacts(cast.Genesis, options.Slots, options.HasFirstRules);
             model = new LogNodeModel(cast, facts);
         }
 

@@ -43,7 +43,7 @@ public sealed record LogCheckOptions
     /// <summary>1: messages between a node's own proposer and acceptor may be late, like all others. 0: they arrive at once.</summary>
     public int SlowSelf { get; init; }
 
-    /// <summary>True: the first configuration sets log rules. The log must switch to them before its first command.</summary>
+    /// <summary>True: each leader writes the log rules, as on a node. The log must switch to them before its first command.</summary>
     internal bool HasFirstRules { get; init; }
 
     /// <summary>

@@ -31,7 +31,7 @@ internal enum FactKind
 internal readonly record struct Fact(FactKind Kind, NodeId Node, ulong Slot, Ballot Ballot, Entry Entry);
 
 /// <summary>Checks the invariants that depend only on what has happened, and not on the order.</summary>
-internal sealed class LogFacts(Configuration genesis, int slots)
+internal sealed class LogFacts(Configuration genesis, int slots, bool hasFirstRules)
 {
     private readonly Interner<Fact> facts = new();
     private readonly LetterSets sets = new();
@@ -176,10 +176,10 @@ internal sealed class LogFacts(Configuration genesis, int slots)
     }
 
     private BrokenInvariant? RulesComeFirst(List<Fact> chosen) =>
-        genesis.FirstRules > 0
+        hasFirstRules
         && chosen.Find(fact => fact.Entry.Kind == EntryKind.Batch && Batch.Decode(fact.Entry.Value).Commands.Count > 0) is { Slot: > 0 } first
         && Parts(first.Entry).Any()
-            ? new(Invariant.Validity, $"{first.Entry} was chosen in slot {first.Slot}, before the rules of the genesis")
+            ? new(Invariant.Validity, $"{first.Entry} was chosen in slot {first.Slot}, before the log rules")
             : null;
 
     /// <summary>Returns what clients have asked for, one by one. A batch is split into its commands.</summary>
@@ -187,7 +187,7 @@ internal sealed class LogFacts(Configuration genesis, int slots)
     {
         EntryKind.NoOp => [],
         EntryKind.Batch => Batch.Decode(entry.Value).Commands
-            .Where(command => genesis.FirstRules == 0 || Command.Decode(command) is not Command.UseRules)
+            .Where(command => !hasFirstRules || Command.Decode(command) is not (Command.UseRules or Command.UseSettings))
             .Select(command => new Entry(EntryKind.Batch, command)),
         _ => [entry],
     };

@@ -100,7 +100,7 @@ internal sealed class NodeHost
     {
         if (!IsUp)
         {
-            FailureDetector = new FailureDetector(Id, ++boot, Patience);
+            FailureDetector = new FailureDetector(Id, ++boot, Patience, scene.Options.PreambleRules);
             FailureDetector.SetPeers(scene.Nodes.Select(node => node.Id));
             client = new ScenarioClient(this, scene, boot);
             appliedTold = 0;

@@ -24,6 +24,10 @@ internal sealed class ScenarioReplica(Action<ulong, Entry, Replica> applying) : 
 
     public bool HasUserDeadline => replica.HasUserDeadline;
 
+    public ulong Rules => replica.Rules;
+
+    public ReplicatedSettings Settings => replica.Settings;
+
     public IEnumerable<RegisterRow> All => Ask(new RegisterQuery.Range("", null, RegisterQuery.MaxLimit));
 
     public RegisterRow? Find(string key) => Ask(new RegisterQuery.Get(key)) is [var row] ? row : null;

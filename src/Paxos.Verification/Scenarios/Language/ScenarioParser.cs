@@ -118,8 +118,6 @@ internal sealed partial class ScenarioParser(string fileName, TestedProtocol? pr
             configuration, nodes, LogMessageKinds.NamesIn(spoken), spoken.Protocol.Roles(votes: true), spoken.Protocol.Leading, Problem);
         language = new LogLanguage(vocabulary, spoken.HasTerms);
         log = ParseSetup(spoken, words, [.. nodes[configuration.Everyone.Length..]], vocabulary);
-        if (log.HasFirstRules)
-            configuration = new Configuration(1, configuration.Voters, configuration.Learners) { FirstRules = Configuration.LowestFirstRules };
     }
 
     private TestedProtocol ParseProtocol(string[] words)
@@ -145,7 +143,7 @@ internal sealed partial class ScenarioParser(string fileName, TestedProtocol? pr
                 "retain" => setup with { Options = setup.Options with { RetainSlots = vocabulary.Number(parts[1], 0) } },
                 "chunk" => setup with { ChunkBytes = vocabulary.Number(parts[1], 1) },
                 "protocol" => setup,
-                "first-rules" => setup with { HasFirstRules = IsOn(word) },
+                "first-rules" => setup with { Options = setup.Options with { PreambleRules = IsOn(word) ? LogRules.Oldest : 0 } },
                 "distant" => setup with { IsDistant = IsOn(word) },
                 "short-reads" => setup with { Options = setup.Options with { HasShortReads = IsOn(word) } },
                 "sessions" => setup with { HasSessions = IsOn(word) },

@@ -19,7 +19,7 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
         this.group = group;
         this.world = world;
         node = host.Id;
-        versioned = new TwoMachines(node, group, host.Release, () => Rules >= LogRules.UndecodableCommandsStop);
+        versioned = new TwoMachines(node, group, host.Release, () => Rules >= LogRules.Oldest);
         IStateMachine machines = versioned;
         if (group.Leases is { } leases)
             machines = new SideBySide(CheckedLeases.Mark, new CheckedLeases(leases), machines);
@@ -70,7 +70,7 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
         if (slot <= group.Machines.AppliedThrough)
             return;
         group.Machines.AppliedThrough = slot;
-        world.Marks.Hit(rules >= LogRules.SettingsAreReplicated && settings != replica.Settings, LogMarks.SettingsChanged);
+        world.Marks.Hit(rules >= LogRules.Oldest && settings != replica.Settings, LogMarks.SettingsChanged);
         if (entry.Kind == EntryKind.Batch)
             group.Machines.Applied(group.Invariants.ProposedMs(slot, entry), effects.Skip(before));
     }

@@ -52,7 +52,7 @@ internal sealed class SimulatedMembers : IHost, IMembershipView
             Act(() => changes.OnTick(node.Now, effects));
         if (healer is null || node.Log.Life?.State is not { InForce.Configuration: var current, Leader: var leader })
             return;
-        if (healer.OnTick(current, leader, node.Rules, node.Connectivity, node.Now.MonotonicMs) is { } step)
+        if (healer.OnTick(current, leader, node.Connectivity, node.Now.MonotonicMs) is { } step)
             Call(call => changes.Change(healingCall = call, step.Node, step.After, node.Now, effects));
     }
 

@@ -133,7 +133,7 @@ internal sealed class SimulatedNode
         clockUs = world.Random.Next(1_000_000_000);
         ClockRate = 1 - world.Random.NextDouble() * world.Options.ClockDrift;
         Rules = world.Options.NewVersionFrom is { } from && (joins || world.Schedule.NowUs >= from.TotalMicroseconds) ? LogRules.Newest : 0;
-        if (Rules >= LogRules.SettingsAreReplicated)
+        if (Rules >= LogRules.Oldest)
             Release = Release.Draw(world);
         foreach (var group in world.Groups)
             group.Versions.Offered(Id, Release.NewestVersion);

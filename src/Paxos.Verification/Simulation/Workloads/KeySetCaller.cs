@@ -13,7 +13,7 @@ internal sealed class KeySetCaller(LogSimulation world)
     {
         if (world.IsCalm)
             return;
-        var up = world.Nodes.FindAll(node => node.Front is not null && !node.IsPaused && node.Logs[0].Replica?.Rules >= LogRules.RegistersHaveTransactions);
+        var up = world.Nodes.FindAll(node => node.Front is not null && !node.IsPaused && node.Logs[0].Replica?.Rules >= LogRules.Oldest);
         if (up.Count == 0)
         {
             Begin();

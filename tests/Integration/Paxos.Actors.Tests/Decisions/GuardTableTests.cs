@@ -171,7 +171,7 @@ public sealed class GuardTableTests : IDisposable
 
     private static bool Passes(ChosenStore store, string bound)
     {
-        var survey = new RangeSurvey(new KnownValues(store, ActorRefs.Nobody, (1, 1), 1), new("x/", bound), isForced: false, new(12));
+        var survey = new RangeSurvey(new KnownValues(store, ActorRefs.Nobody, (1, 1), 1), new("x/", bound), isForced: false);
         for (var steps = 0; survey.Step(); steps++)
             Assert.InRange(steps, 0, 100);
         return survey.Result().Refusal is null;

@@ -63,12 +63,12 @@ public sealed class ManyRangesSpec
     [Trait("Tier", "ci")]
     public void The_status_warns_long_before_the_limit(int count, bool warns, bool refuses, bool refusesForce)
     {
-        var (limit, all) = (new RangeLimit(Rules: 12), RetiredRanges.Of(Enumerable.Range(1, count).Select(number => Range(number, 1))));
+        var all = RetiredRanges.Of(Enumerable.Range(1, count).Select(number => Range(number, 1)));
 
-        Assert.Equal(warns, limit.Notice(all) is not null);
-        Assert.Equal(refuses, limit.Refuse(all, Range(0, 1), isForced: false) is not null);
-        Assert.Equal(refusesForce, limit.Refuse(all, Range(0, 1), isForced: true) is not null);
-        Assert.Null(limit.Refuse(all, Range(1, 2), isForced: false));
+        Assert.Equal(warns, RangeLimit.Notice(all) is not null);
+        Assert.Equal(refuses, RangeLimit.Refuse(all, Range(0, 1), isForced: false) is not null);
+        Assert.Equal(refusesForce, RangeLimit.Refuse(all, Range(0, 1), isForced: true) is not null);
+        Assert.Null(RangeLimit.Refuse(all, Range(1, 2), isForced: false));
 
         static RetiredRange Range(int tenant, int below) => new($"{tenant:D499}/", $"{tenant:D499}/{below}");
     }

@@ -44,18 +44,14 @@ public sealed class GroupLifeTests
         Assert.Equal(2u, life.State.SettledEpoch);
     }
 
-    [Theory]
-    [InlineData(0, 9, false)]
-    [InlineData(0, 10, true)]
-    [InlineData(1, 100, false)]
-    public void Conflicts_settle_a_change_only_with_a_leader_that_may_not_know_the_answer_Settled(ulong rules, int conflicts, bool settles)
+    [Fact]
+    public void Conflicts_do_not_settle_a_change()
     {
         var life = Changed();
-        life.Connectivity = new Connectivity(Connectivity.Nobody.Heard.Add(B.Id, new Pong(1, 1, 1, default, default, Rules: rules)));
         var question = Assert.Single(Requests());
-        for (var i = 0; i < conflicts; i++)
+        for (var i = 0; i < 100; i++)
             life.On(B.Id, new Refused(question.Id, Refusal.Conflict, B.Id), effects);
-        Assert.Equal(settles, life.State.HasSettled(2));
+        Assert.False(life.State.HasSettled(2));
     }
 
     [Fact]

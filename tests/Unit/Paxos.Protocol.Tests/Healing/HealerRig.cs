@@ -26,8 +26,6 @@ internal sealed class HealerRig(string voters = "abc", string learners = "", Hea
 
     public char Leader { get; set; } = 'a';
 
-    public ulong Rules { get; set; } = LogRules.Newest;
-
     public ulong NowMs { get; set; }
 
     public List<Member> Applicants { get; } = [];
@@ -61,7 +59,7 @@ internal sealed class HealerRig(string voters = "abc", string learners = "", Hea
             Healer.OnHello(applicant, new Hello(null, false, 0, null) { IsApplicant = true, Rules = LogRules.Newest }, $"host{applicant.Incarnation.Number}:1");
         var pong = new Pong(0, 0, 0, HeardByPeers.Select(id => Node(id).Id).ToImmutableArray(), default);
         var heard = Current.Everyone.Where(id => !Silent.Contains($"{id}", StringComparison.Ordinal)).ToImmutableSortedDictionary(id => id, _ => pong);
-        return Healer.OnTick(Current, Node(Leader).Id, Rules, new Connectivity(heard), NowMs += 1000);
+        return Healer.OnTick(Current, Node(Leader).Id, new Connectivity(heard), NowMs += 1000);
     }
 
     private static TimeSpan Seconds(int seconds) => TimeSpan.FromSeconds(seconds);

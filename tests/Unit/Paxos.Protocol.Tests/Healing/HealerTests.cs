@@ -178,13 +178,11 @@ public sealed class HealerTests
         Assert.Empty(new HealerRig(learners: "de", policy: Policy with { FixedLearners = [Node('d').Id, Node('e').Id] }) { Silent = "ce" }.Run(Long));
 
     [Fact]
-    public void Only_a_leader_with_the_log_rules_acts_one_step_at_a_time_and_a_pause_overtakes_that_step()
+    public void Only_a_leader_acts_one_step_at_a_time_and_a_pause_overtakes_that_step()
     {
         var rig = new HealerRig(learners: "d") { Silent = "c", Leader = 'b' };
         Assert.Empty(rig.Run(Long));
-        (rig.Leader, rig.Rules) = ('a', 5);
-        Assert.Empty(rig.Run(Long));
-        rig.Rules = 6;
+        rig.Leader = 'a';
         var step = rig.Tick()!;
         Assert.Null(rig.Tick());
 

@@ -87,7 +87,7 @@ public sealed class AppWritesTests
     {
         var (rig, restored) = (new ReplicaRig(), new ReplicaRig());
         var write = new Origin(7, 1, 0, 0, IsRepeat: false);
-        rig.At(1, new Command.UseRules(LogRules.AppsNumberWrites), new Command.Open(1), new Command.Open(2));
+        rig.At(1, new Command.UseRules(11), new Command.Open(1), new Command.Open(2));
         var first = rig.At(2, ReplicaRig.Write(2, 1, "k") with { Origin = write })[^1];
         restored.Restore(rig.Snapshot());
         Assert.Equal(rig.Snapshot(), restored.Snapshot());
@@ -100,7 +100,7 @@ public sealed class AppWritesTests
     {
         var rig = new ReplicaRig(new LogSettings { IdempotencyMax = 1 });
         var write = new Command.Keyed("one", ReplicaRig.Put("k", "v"), Nonce: 1, AfterSlot: 9) { Origin = new(7, 1, 0, 0, false) };
-        var first = rig.At(1, new Command.UseRules(LogRules.AppsNumberWrites), write)[^1];
+        var first = rig.At(1, new Command.UseRules(11), write)[^1];
         rig.At(2, new Command.Keyed("two", ReplicaRig.Put("k", "w")));
         Assert.Equal(1, rig.Replica.KeyEvictions);
         Assert.Equal([first], rig.At(3, write with { Nonce = 2 }));
@@ -111,7 +111,7 @@ public sealed class AppWritesTests
     {
         var rig = new ReplicaRig(new LogSettings { IdempotencyMax = 1 });
         var write = new Command.Keyed("one", ReplicaRig.Put("k", "v"), Nonce: 1, AfterSlot: 9);
-        var first = rig.At(1, new Command.UseRules(LogRules.AppsNumberWrites), write)[^1];
+        var first = rig.At(1, new Command.UseRules(11), write)[^1];
         var retry = write with { Nonce = 2, Origin = new(7, 1, 0, 0, IsRepeat: false) };
         rig.At(2, retry, new Command.Keyed("two", ReplicaRig.Put("k", "w")));
         Assert.Equal([first], rig.At(3, retry with { Nonce = 3 }));
@@ -121,7 +121,7 @@ public sealed class AppWritesTests
     public void With_older_rules_a_numbered_write_is_ignored_as_earlier_versions_do()
     {
         var rig = new ReplicaRig();
-        rig.At(1, new Command.UseRules(LogRules.AppsNumberWrites - 1), new Command.Open(1));
+        rig.At(1, new Command.UseRules(10), new Command.Open(1));
         Assert.Empty(rig.At(2, ReplicaRig.Write(2, 1, "k") with { Origin = new Origin(7, 1, 0, 0, IsRepeat: false) }));
     }
 

@@ -7,7 +7,7 @@ public sealed class FirstRulesTests
     [Theory]
     [InlineData("paxos")]
     [InlineData("raft")]
-    public void A_new_log_uses_the_rules_of_its_founders_although_one_is_down(string protocol) => Play($"""
+    public void A_new_log_uses_the_oldest_rules_although_a_member_is_down(string protocol) => Play($"""
         log a b c protocol={protocol} first-rules=on sessions=off
         crash c
         hear
@@ -15,7 +15,7 @@ public sealed class FirstRulesTests
         run
         submit a color=blue
         run
-        expect chosen 2 use rules 5
+        expect chosen 2 use rules 12 + use settings
         expect applied a b 3
         expect holds b color=blue
         """);
@@ -37,7 +37,7 @@ public sealed class FirstRulesTests
         stand b
         run
         expect chosen 2 no-op
-        expect chosen 3 use rules 5
+        expect chosen 3 use rules 12 + use settings
         expect lacks b color
         """);
 

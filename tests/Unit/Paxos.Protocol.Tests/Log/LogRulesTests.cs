@@ -78,10 +78,10 @@ public sealed class LogRulesTests
     [Fact]
     public void Numbers_that_are_left_out_are_given_to_no_command_and_no_session()
     {
-        rig.At(0, new Command.UseRules(LogRules.NumbersCanBeSkipped - 1), new Command.Skip(100));
+        rig.At(0, new Command.UseRules(3), new Command.Skip(100));
         Assert.Equal(0UL, rig.Replica.Index);
         rig.At(0, new Command.Keyed("k", ReplicaRig.Put("x", "v")));
-        Assert.Equal(["NumbersSkipped { Index = 101 }"], rig.At(0, new Command.UseRules(LogRules.NumbersCanBeSkipped), new Command.Skip(100)));
+        Assert.Equal(["NumbersSkipped { Index = 101 }"], rig.At(0, new Command.UseRules(4), new Command.Skip(100)));
         Assert.Equal(["102 y = v", "k2 wrote 102"], rig.At(0, new Command.Keyed("k2", ReplicaRig.Put("y", "v"))));
         // The seventh command, after 100 that were left out.
         Assert.Equal(["opened 6B"], rig.At(0, new Command.Open(5)));

@@ -101,7 +101,7 @@ public sealed class QuietDigestTests
         public Node(NodeId id)
         {
             comparison = new DigestComparison(id);
-            rig.At(0, new Command.UseRules(LogRules.DigestCoversEntries));
+            rig.At(0, new Command.UseRules(7));
             Hear(id == Three.A ? Three.B : Three.A, boot: 1);
         }
 

@@ -12,7 +12,7 @@ public sealed class ReplicaRefusalTests
     [Fact]
     public void After_a_full_slot_the_key_is_free_for_a_new_call_but_not_for_a_copy_of_the_refused_one()
     {
-        var (rig, refused, _) = FillSlot(LogRules.RefusalsLeaveKeysFree);
+        var (rig, refused, _) = FillSlot(7);
         foreach (var each in (ReplicaRig[])[Restored(rig), rig])
         {
             Assert.Equal(ResultKind.Busy, Apply(each, refused)[0].Kind);
@@ -25,7 +25,7 @@ public sealed class ReplicaRefusalTests
     [Fact]
     public void With_earlier_rules_the_key_keeps_the_refusal_of_a_full_slot()
     {
-        var (rig, refused, result) = FillSlot(LogRules.RefusalsLeaveKeysFree - 1);
+        var (rig, refused, result) = FillSlot(6);
         Assert.Equal(RefusalKind.SlotFull, RegisterRefusal.In(result.Value)?.Kind);
         Assert.Equal([result], Apply(rig, refused with { Nonce = 2 }));
     }
@@ -35,7 +35,7 @@ public sealed class ReplicaRefusalTests
     {
         var rig = new ReplicaRig();
         var (numbered, keyed) = (ReplicaRig.Write(2, 1, "a") with { Generation = 1 }, Keyed("early", generation: 1));
-        var before = Apply(rig, new Command.UseRules(LogRules.CommandsCanBeRevoked), new Command.Open(1), numbered, keyed)[1..];
+        var before = Apply(rig, new Command.UseRules(7), new Command.Open(1), numbered, keyed)[1..];
         Assert.Equal(1UL, Revoke(rig, 1));
         foreach (var each in (ReplicaRig[])[Restored(rig), rig])
         {
@@ -53,7 +53,7 @@ public sealed class ReplicaRefusalTests
     public void No_revocation_lowers_the_generation_or_uses_up_the_numbers()
     {
         var rig = new ReplicaRig();
-        Apply(rig, new Command.UseRules(LogRules.CommandsCanBeRevoked));
+        Apply(rig, new Command.UseRules(7));
         Assert.Equal((5UL, 5UL, 5UL + (1 << 20)), (Revoke(rig, 5), Revoke(rig, 3), Revoke(rig, ulong.MaxValue)));
     }
 
@@ -61,7 +61,7 @@ public sealed class ReplicaRefusalTests
     public void With_earlier_rules_a_revocation_is_like_a_command_that_the_version_does_not_know()
     {
         var (rig, earlier) = (new ReplicaRig(), new ReplicaRig());
-        var rules = new Command.UseRules(LogRules.CommandsCanBeRevoked - 1);
+        var rules = new Command.UseRules(6);
         Apply(rig, rules);
         Assert.Equal(0UL, Revoke(rig, 1));
         Apply(rig, Keyed("k", generation: 1));

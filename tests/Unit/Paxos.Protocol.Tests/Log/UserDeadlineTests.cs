@@ -69,26 +69,6 @@ public sealed class UserDeadlineTests
         Assert.True(clock.OnTimer(At(60_001), effects));
     }
 
-    [Theory]
-    [InlineData(6, true, 5)]
-    [InlineData(6, false, 0)]
-    [InlineData(7, true, 0)]
-    public void A_follower_asks_only_a_leader_of_an_earlier_version_for_ticks(ulong leadersRules, bool hasDeadline, int expected)
-    {
-        rig.At(1, new Command.Keyed("once", ReplicaRig.Put("k", "v", ttlMs: hasDeadline ? FarMs : null)));
-        var (requests, effects) = (new TickRequests(Three.B, requestId: 9), new Effects());
-        requests.On(new Connectivity(new Dictionary<NodeId, Pong>
-        {
-            [Three.A] = new(0, 1, 1, default, default, Rules: leadersRules),
-            [Three.C] = new(0, 1, 1, default, default, Rules: 6),
-        }.ToImmutableSortedDictionary()));
-        for (var ms = 0UL; requests.BeginWait(rig.Replica, At(ms)) is { } wait && (ms += (ulong)wait.TotalMilliseconds) < 10_000;)
-            requests.OnTimer(rig.Replica, Three.A, At(ms), effects);
-        Assert.Equal(
-            Enumerable.Repeat((Three.A, (Message)new Submit(9, default)), expected),
-            effects.OfType<Effect.Send>().Select(send => (send.To, send.Message)));
-    }
-
     private static Now At(ulong ms) => new(ms, WallMs: 0);
 
     private Replica Restored()

@@ -31,18 +31,14 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     /// </summary>
     public LogCalls WithInlineContinuations() => new(group, settings, clock) { ContinuesInline = true };
 
-    public Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct, CallOptions options = default) =>
-        ApplyAsync(command, idempotencyKey, rules: 0, options, ct);
-
-    /// <param name="rules">The command is refused until the log uses these <see cref="LogRules"/>.</param>
-    public async Task<Value> ApplyAsync(Value command, string? idempotencyKey, ulong rules, CallOptions options, CancellationToken ct)
+    public async Task<Value> ApplyAsync(Value command, string? idempotencyKey, CancellationToken ct, CallOptions options = default)
     {
         CheckKey(idempotencyKey);
         ct.ThrowIfCancellationRequested();
         var client = await group.ClientAsync(ct).ConfigureAwait(false);
         return await (Spans.AreWanted
-            ? TraceAsync(client, command, idempotencyKey, rules, options, ct)
-            : AskAsync(done => client.Tell(NewCommand(command, idempotencyKey, rules, options, done)), null, ct)).ConfigureAwait(false);
+            ? TraceAsync(client, command, idempotencyKey, options, ct)
+            : AskAsync(done => client.Tell(NewCommand(command, idempotencyKey, options, done)), null, ct)).ConfigureAwait(false);
     }
 
     public async Task<ulong> RevokeAsync(ulong generation, CancellationToken ct)
@@ -52,10 +48,10 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     }
 
     /// <summary>Applies a command with <see cref="LogCommand.IsUrgent"/>.</summary>
-    public async Task<Value> ApplyUrgentAsync(Value command, ulong rules, CancellationToken ct)
+    public async Task<Value> ApplyUrgentAsync(Value command, CancellationToken ct)
     {
         var client = await group.ClientAsync(ct).ConfigureAwait(false);
-        return await AskAsync(done => client.Tell(new LogCommand(command, null, done, rules) { IsUrgent = true }), null, ct).ConfigureAwait(false);
+        return await AskAsync(done => client.Tell(new LogCommand(command, null, done) { IsUrgent = true }), null, ct).ConfigureAwait(false);
     }
 
     public Task<Value> QueryAsync(Value question, bool isLocal, CancellationToken ct) =>
@@ -112,21 +108,20 @@ internal sealed class LogCalls(LogGroup group, PaxosSettings settings, TimeProvi
     {
         ct.ThrowIfCancellationRequested();
         var client = await group.ClientAsync(ct).ConfigureAwait(false);
-        return await AskAsync(done => client.Tell(new SessionCommand(command, LogRules.SessionsHaveTimeouts, done)), null, ct)
-            .ConfigureAwait(false);
+        return await AskAsync(done => client.Tell(new SessionCommand(command, done)), null, ct).ConfigureAwait(false);
     }
 
     // The log looks back from the moment when it applies the command, which may take until the deadline.
-    private LogCommand NewCommand(Value command, string? key, ulong rules, CallOptions options, Completion done) =>
-        new(command, key, done, rules)
+    private LogCommand NewCommand(Value command, string? key, CallOptions options, Completion done) =>
+        new(command, key, done)
         {
             Generation = options.Generation,
             RepeatedWithinMs = options.RepeatedWithinMs is > 0 and var ms ? ms + (ulong)settings.OperationTimeout.TotalMilliseconds : 0,
         };
 
     // These are separate methods, so that calls without a trace allocate no closures.
-    private Task<Value> TraceAsync(IActorRef client, Value command, string? key, ulong rules, CallOptions options, CancellationToken ct) =>
-        TraceAsync(Spans.Apply, span => AskAsync(done => client.Tell(NewCommand(command, key, rules, options, done)), span, ct));
+    private Task<Value> TraceAsync(IActorRef client, Value command, string? key, CallOptions options, CancellationToken ct) =>
+        TraceAsync(Spans.Apply, span => AskAsync(done => client.Tell(NewCommand(command, key, options, done)), span, ct));
 
     private Task<TAnswer> TraceAsync<TAnswer>(Func<IStateMachine, TAnswer> question, CancellationToken ct) =>
         TraceAsync(Spans.Read, _ => AnswerAsync(question, isLocal: false, ct));

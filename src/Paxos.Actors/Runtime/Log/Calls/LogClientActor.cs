@@ -162,7 +162,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
 
     private void OnCommand(LogCommand command)
     {
-        if (!(command.IsUrgent || HasRoom(command.Done, command.Payload)) || !TryBegin(command.Done, command.Rules, "This needs"))
+        if (!(command.IsUrgent || HasRoom(command.Done, command.Payload)) || !TryBegin(command.Done))
             return;
         if (command.Key is { } key)
             client.SubmitKeyed(lastCall, key, command.Payload, now, effects, command.RepeatedWithinMs, command.Generation, command.Origin);
@@ -176,7 +176,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     {
         if (command.Command is Command.Apply apply && !HasRoom(command.Done, apply.Payload))
             return;
-        if (TryBegin(command.Done, command.Command is Command.Open ? command.Rules : 0, "Sessions need"))
+        if (TryBegin(command.Done))
             client.Relay(lastCall, command.Command, now, effects);
     }
 
@@ -208,19 +208,9 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers, IHost
     }
 
     /// <summary>Begins a call, or refuses it and returns false.</summary>
-    /// <param name="rules">The call is refused until the log uses these <see cref="LogRules"/>.</param>
-    private bool TryBegin(Completion done, ulong rules, string whatNeeds)
+    private bool TryBegin(Completion done)
     {
-        var refusal = Refusal(isWrite: true);
-        // The entry with the first rules precedes all commands, even if this node has yet to apply it.
-        if (refusal is null && open!.Log.Board.Rules < rules && open.Log.First.FirstRules < rules)
-        {
-            refusal = new NotAppliedException(
-                NotAppliedReason.Forming,
-                $"{whatNeeds} the leader to confirm first that every member runs a version that supports this feature. "
-                + "Start or upgrade the members that are missing, and remove paxos.log.newest-rules from the settings.");
-        }
-        if (refusal is not null)
+        if (Refusal(isWrite: true) is { } refusal)
         {
             done.Fail(refusal);
             return false;

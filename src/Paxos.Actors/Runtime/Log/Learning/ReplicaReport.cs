@@ -12,10 +12,8 @@ internal sealed class ReplicaReport
     private readonly Replica replica;
     private readonly ILoggingAdapter logger;
     private ReplicatedSettings? settings;
-    private ulong rulesOfNotice;
     private Exception? lastLogged;
     private bool hasHashFailed;
-    private Notice? otherSettings;
     private (bool InResults, bool InState, bool FromMajority) differs;
 
     // The log of this node begins after this slot, which the replica has not reached, and no snapshot has arrived since this time.
@@ -55,10 +53,8 @@ internal sealed class ReplicaReport
         if (replica.Version > log.Board.Version)
             logger.Info("Group {0} uses version {1} of its state machine. Older releases can no longer serve it.", Group, replica.Version);
         log.Board.PublishRules(replica.Rules, Math.Max(log.Board.Version, replica.Version));
-        if (!ReferenceEquals(settings, replica.Settings) || rulesOfNotice != replica.Rules)
+        if (!ReferenceEquals(settings, replica.Settings))
             OnSettings();
-        if (otherSettings is { Level: null } && replica.Rules < LogRules.SettingsAreReplicated && HasCaughtUp)
-            Raise(Subject.OtherSettings, otherSettings = otherSettings with { Level = LogLevel.WarningLevel });
         if (!hasHashFailed && replica.HashFailure is { } failure)
             OnHashFailed(failure);
         if (gap?.Through <= replica.AppliedSlot)
@@ -132,9 +128,6 @@ internal sealed class ReplicaReport
         Raise(Subject.NoSnapshot, new Notice(notice) { Level = LogLevel.ErrorLevel });
     }
 
-    // During a replay, the rules of old entries say nothing about those in force.
-    private bool HasCaughtUp => log.Board.State.Leader != default && log.Board.WhyNotReady(Self) is null;
-
     private static NoticeTopic TopicOf(Subject subject) => subject == Subject.OtherSettings ? NoticeTopic.Rollout : NoticeTopic.Replicas;
 
     private void Raise(Subject subject, Notice notice) => Notices.Raise(TopicOf(subject), notice with { Key = KeyOf(subject) }, logger);
@@ -170,18 +163,15 @@ internal sealed class ReplicaReport
     {
         if (settings is not null && SettingChanges.Of(replica.Settings, settings, log) is { } change)
             logger.Info("After slot {0}, group {1} uses {2}.", replica.AppliedSlot, Group, change);
-        (settings, rulesOfNotice) = (replica.Settings, replica.Rules);
-        var reason = replica.Rules >= LogRules.SettingsAreReplicated
-            ? "The values of the leader are in force, so use the same on all nodes."
-            : $"The change waits until the cluster uses log rules {LogRules.SettingsAreReplicated}.";
-        // A replica that is behind has the settings of old entries.
-        otherSettings = SettingChanges.Of(log.OwnSettings, settings, log) is { } own
-            ? new Notice($"Node {Self} has {own}. {reason}") { Level = null, HoldsWhile = () => log.Board.WhyNotReady(Self) is null }
-            : null;
-        if (otherSettings is null)
+        settings = replica.Settings;
+        if (SettingChanges.Of(log.OwnSettings, settings, log) is not { } own)
+        {
             Clear(Subject.OtherSettings);
-        else
-            Raise(Subject.OtherSettings, otherSettings);
+            return;
+        }
+        var text = $"Node {Self} has {own}. The values of the leader are in force, so use the same on all nodes.";
+        // A replica that is behind has the settings of old entries.
+        Raise(Subject.OtherSettings, new Notice(text) { Level = null, HoldsWhile = () => log.Board.WhyNotReady(Self) is null });
     }
 
     private string Describe(Disagreement disagreement)

@@ -26,7 +26,7 @@ internal sealed class DecisionLists(NodeContext node, IActorRef endpoint, Func<s
         if (node.Board.Refusal is var (reason, message))
             throw new NotAppliedException(reason, message);
         var (members, time, timeout) = (node.Board.Logs.Membership, node.Platform.Time, node.Settings.OperationTimeout);
-        if (Math.Max(members.Board.Rules, members.State.InForce?.Configuration.FirstRules ?? 0) < LogRules.VotersListNames)
+        if (Math.Max(members.Board.Rules, members.State.InForce?.Configuration.FirstRules ?? 0) < LogRules.Oldest)
             throw new NotAppliedException(NotAppliedReason.Forming, "Listing decisions is not enabled yet. "
                 + "It is enabled once the leader has confirmed that every member runs a version that supports it.");
 

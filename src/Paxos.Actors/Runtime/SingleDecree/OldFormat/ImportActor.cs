@@ -101,7 +101,7 @@ internal sealed class ImportActor(GroupContext group, KnownValues known)
 
     private void GoOn()
     {
-        if (!hasBegun && (isFinal || Board.HasStore || Node.Board.Logs.Membership.Board.Rules >= LogRules.DecisionsHaveStore))
+        if (!hasBegun && (isFinal || Board.HasStore || Node.Board.Logs.Membership.Board.Rules >= Configuration.LowestStoreRules))
         {
             hasBegun = true;
             Log.Info("Decisions: this node migrates its decisions from the journal to the store.");

@@ -39,13 +39,13 @@ internal sealed class RangeSurvey
     private string? lowest;
 
     /// <param name="ofVoters">Names above the bound. Those that this node lacks count as the newest.</param>
-    public RangeSurvey(KnownValues known, RetiredRange range, bool isForced, RangeLimit limit, IEnumerable<string>? ofVoters = null)
+    public RangeSurvey(KnownValues known, RetiredRange range, bool isForced, IEnumerable<string>? ofVoters = null)
     {
         var waiting = known.Waiting().Select(row => row.Name).Union(ofVoters?.Where(name => known.TryAnswer(name) is null) ?? []);
         (this.known, this.range, before, head, from) = (known, range, known.State.Retired, known.State.Head, range.Prefix);
         isGuarded = !isForced && !before.Includes(range);
         kept = new KeptNames(range);
-        overLimit = limit.Refuse(before, range, isForced);
+        overLimit = RangeLimit.Refuse(before, range, isForced);
         unstored = waiting.Index().ToDictionary(each => each.Item, each => head + (ulong)each.Index + 1, StringComparer.Ordinal);
         foreach (var (name, position) in unstored.Where(each => range.Covers(each.Key)))
             Count(new IndexedName(name, position));

@@ -43,11 +43,11 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
     protected override void PreStart()
     {
         call.IsTaken = true;
-        if (Node.Board.Logs.Membership.Board.Rules < LogRules.DecisionsCanBeRetired || !group.Configuration.HasStore)
+        if (Node.Board.Logs.Membership.Board.Rules < LogRules.Oldest || !group.Configuration.HasStore)
         {
             Fail(
                 Decision.Failure.Forming,
-                $"Nothing was retired, because that needs log rules {LogRules.DecisionsCanBeRetired}. They take effect once the "
+                $"Nothing was retired, because that needs log rules {LogRules.Oldest}. They take effect once the "
                 + "leader has confirmed that every member runs a version that supports them, unless paxos.log.newest-rules is lower.");
         }
         // A node that lags, for example on a full disk, lacks the newest names. Without them, the guard would refuse a correct bound.
@@ -110,7 +110,7 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
             Fail(Decision.Failure.Forming, "Nothing was retired, because this node is still loading its decisions. Ask another node.");
             return;
         }
-        survey = new RangeSurvey(known, request.Range, request.Force, RangeLimit.Of(Node.Board), ofVoters);
+        survey = new RangeSurvey(known, request.Range, request.Force, ofVoters);
         Self.Tell(new Tick(Due.Survey));
     }
 
