@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Lets an earlier commit write data directories and backups.
-# usage: tests/System/Compatibility/record.sh COMMIT
-# Replaces the folder tests/System/Compatibility/releases/COMMIT. See tests/System/Compatibility/README.md.
+# Lets an earlier commit write fixtures into tests/System/Compatibility/releases/COMMIT. See tests/System/Compatibility/README.md.
+# usage: tests/System/Compatibility/record.sh COMMIT [STATE.PROTOCOL.JOURNAL...]
+# Records the named clusters of three nodes. Without names, records the data directories and backups of single nodes, and the older copies.
 set -euo pipefail
 trap 'echo "record.sh: line $LINENO failed: $BASH_COMMAND" >&2' ERR
-[ $# -eq 1 ] || { echo "usage: tests/System/Compatibility/record.sh COMMIT" >&2; exit 2; }
+[ $# -ge 1 ] || { echo "usage: tests/System/Compatibility/record.sh COMMIT [STATE.PROTOCOL.JOURNAL...]" >&2; exit 2; }
 cd "$(dirname "$0")/../../.."
 
 release=$(tests/System/Compatibility/build.sh "$1")
@@ -12,33 +12,17 @@ tests=$PWD/tests/System/Paxos.Node.Tests
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
+target=tests/System/Compatibility/releases/$(basename "$release")
+here=$PWD/tests/System/Compatibility
 support=$PWD/tests/Support
-sources="$PWD/tests/System/Compatibility/Recorder.cs;$support/Ports/*.cs;$support/Programs/*.cs;$support/Paths/HoconPath.cs"
-sources+=";$support/Paths/Folders.cs"
-sources+=";$tests/Processes/Eventually.cs"
-shared=(SampleApp SampleData) protocols=(paxos) journals=(journal sqlite-journal) clusters=() symbols=
-if [ -d "$release/src/Paxos.ZooKeeper" ]; then
-  shared+=(SampleServices SampleTree) protocols+=(raft) symbols=SERVICES
-fi
-if grep -q segment-journal "$release/src/Paxos.Actors/reference.conf"; then
-  shared+=(SampleTransactions) journals+=(segment-journal) symbols+=';TRANSACTIONS'
-fi
-if grep -q TransactionsMayBeLong "$release/src/Paxos.Protocol/Log/LogRules.cs" 2>/dev/null; then
-  shared+=(SampleRules9) symbols+=';RULES9'
-fi
-if grep -q DecisionsCanBeRetired "$release/src/Paxos.Protocol/Log/LogRules.cs" 2>/dev/null; then
-  shared+=(SampleRules11) symbols+=';RULES11'
-fi
-if grep -q StoresHoldManyRanges "$release/src/Paxos.Protocol/Log/LogRules.cs" 2>/dev/null; then
-  shared+=(SampleOldCopy) journals+=(outside) clusters+=(old-copy) symbols+=';RULES12'
-fi
-if grep -q own-table "$release/src/Paxos.Actors/reference.conf"; then
-  shared+=(SamplePeerStores SampleKeptState) journals+=(own-table) clusters+=(peer-stores kept-state) symbols+=';KEPT_STATES'
-fi
-for name in "${shared[@]}"; do sources+=";$tests/Compatibility/$name.cs"; done
+sources="$support/Ports/*.cs;$support/Programs/*.cs;$support/Paths/HoconPath.cs;$support/Paths/Folders.cs;$tests/Processes/Eventually.cs"
+shared=(SampleApp SampleData) symbols='' items=''
 
-mkdir -p "$release/recorder"
-cat >"$release/recorder/recorder.csproj" <<PROJECT
+# Compiles $sources and the $shared files of the tests with the release's test kit, and with its project $1.
+build_recorder() {
+  for name in "${shared[@]}"; do sources+=";$tests/Compatibility/$name.cs"; done
+  mkdir -p "$release/recorder"
+  cat >"$release/recorder/recorder.csproj" <<PROJECT
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
@@ -50,28 +34,77 @@ cat >"$release/recorder/recorder.csproj" <<PROJECT
     <RestorePackagesWithLockFile>false</RestorePackagesWithLockFile>
   </PropertyGroup>
   <ItemGroup>
-    <ProjectReference Include="../src/Paxos.Node/Paxos.Node.csproj" />
+    <ProjectReference Include="../src/$1/$1.csproj" />
     <ProjectReference Include="../src/Paxos.TestKit/Paxos.TestKit.csproj" />
     <PackageReference Include="xunit" />
     <Using Include="Xunit;Paxos.Paths;Paxos.Ports;Paxos.Programs" />
     <Compile Include="$sources" />
+    $items
   </ItemGroup>
 </Project>
 PROJECT
-dotnet build "$release/recorder" --no-dependencies --nologo -v q -p:RunAnalyzers=false -p:NuGetAudit=false
+  dotnet build "$release/recorder" --no-dependencies --nologo -v q -p:RunAnalyzers=false -p:NuGetAudit=false
+}
 record() { dotnet "$release"/recorder/bin/Debug/*/Paxos.Node.Tests.dll "$@"; }
+pack() { tar -C "$scratch" --sort=name --owner=0 --group=0 --numeric-owner -czf "$2" "$1" && rm -r "${scratch:?}/$1"; }
+has_rule() { grep -qs "$1" "$release/src/Paxos.Protocol/Log/LogRules.cs"; }
+
+if [ $# -gt 1 ]; then
+  sources+=";$here/ClusterRecorder.cs;$here/RecordedTraffic.cs;$here/RecordedJournals.cs"
+  sources+=";$support/Postgres/PostgresServer.cs;$support/Postgres/PostgresJournal.cs"
+  shared+=(SampleCluster)
+  items='<PackageReference Include="Npgsql" /><Content Include="../hocon/postgres.conf" CopyToOutputDirectory="Always" />'
+  if has_rule Newest; then symbols+=';RULES'; fi
+  if has_rule DecisionsCanBeRetired; then shared+=(SampleRules11) symbols+=';RULES11'; fi
+  if grep -q MySqlConnector "$release/Directory.Packages.props"; then
+    sources+=";$support/MariaDb/*.cs;$support/Paths/TemporaryDirectory.cs" symbols+=';MARIADB'
+    items+='<PackageReference Include="MySqlConnector" />'
+  fi
+  build_recorder Paxos.Actors
+  mkdir -p "$target/clusters"
+  for cluster in "${@:2}"; do
+    record "$cluster" "$scratch/cluster"
+    pack cluster "$target/clusters/$cluster.tgz"
+    echo "Recorded $target/clusters/$cluster.tgz."
+  done
+  exit
+fi
+
+sources+=";$here/Recorder.cs"
+protocols=(paxos) journals=(journal sqlite-journal) clusters=()
+if [ -d "$release/src/Paxos.ZooKeeper" ]; then
+  shared+=(SampleServices SampleTree) protocols+=(raft) symbols=SERVICES
+fi
+if grep -q segment-journal "$release/src/Paxos.Actors/reference.conf"; then
+  shared+=(SampleTransactions) journals+=(segment-journal) symbols+=';TRANSACTIONS'
+fi
+if has_rule TransactionsMayBeLong; then
+  shared+=(SampleRules9) symbols+=';RULES9'
+fi
+if has_rule DecisionsCanBeRetired; then
+  shared+=(SampleRules11) symbols+=';RULES11'
+fi
+if has_rule StoresHoldManyRanges; then
+  shared+=(SampleOldCopy) journals+=(outside) clusters+=(old-copy) symbols+=';RULES12'
+fi
+if grep -q own-table "$release/src/Paxos.Actors/reference.conf"; then
+  shared+=(SamplePeerStores SampleKeptState) journals+=(own-table long-id) clusters+=(peer-stores kept-state) symbols+=';KEPT_STATES'
+fi
+build_recorder Paxos.Node
 
 recorded=$scratch/recorded
 mkdir "$recorded"
 for protocol in "${protocols[@]}"; do
   for journal in "${journals[@]}"; do
     # The choice of the table does not depend on the protocol.
-    [ "$protocol.$journal" != raft.own-table ] || continue
+    [[ $protocol.$journal != raft.own-table && $protocol.$journal != raft.long-id ]] || continue
     settings="paxos { protocol = $protocol, journal-plugin = \"paxos.$journal\" }"
     # A journal that a connection string names has the file journal-ends.
-    [[ $journal != outside && $journal != own-table ]] || settings="paxos.protocol = $protocol
+    [[ $journal = *journal ]] || settings="paxos.protocol = $protocol
       paxos.journal.connection-string = \"Data Source=$scratch/data/outside.db\""
-    [ "$journal" != own-table ] || settings+=$'\npaxos.journal.own-table = on'
+    [[ $journal != own-table && $journal != long-id ]] || settings+=$'\npaxos.journal.own-table = on'
+    # The name of a node's own table holds 45 characters of its id.
+    [ "$journal" != long-id ] || settings+=$'\npaxos.node = paxos-0-of-a-stateful-set-with-a-very-long-name-in-a-namespace'
     # One fixture has many small segments, and the other one has segments of the default size.
     [ "$protocol.$journal" != raft.segment-journal ] || settings+=$'\npaxos.segment-journal.segment-bytes = 4096'
     # Only a cluster that began with log rules below 10 has the file assumed-settings. The fixtures of Raft begin with the newest rules.
@@ -80,18 +113,14 @@ for protocol in "${protocols[@]}"; do
     record snapshot "$scratch/data" "$settings"
     [[ $symbols != *RULES11* ]] || record client "$scratch/data" "$settings" journal
     record journal "$scratch/data" "$settings" "$recorded/$protocol.$journal"
-    tar -C "$scratch" --sort=name --owner=0 --group=0 --numeric-owner -czf "$recorded/$protocol.$journal.tar.gz" data
-    rm -r "$scratch/data"
+    pack data "$recorded/$protocol.$journal.tar.gz"
   done
 done
 for cluster in "${clusters[@]}"; do
   record "$cluster" "$scratch/copies"
-  tar -C "$scratch" --sort=name --owner=0 --group=0 --numeric-owner -czf "$recorded/$cluster.tgz" copies
-  rm -r "$scratch/copies"
+  pack copies "$recorded/$cluster.tgz"
 done
 
-target=tests/System/Compatibility/releases/$(basename "$release")
-rm -rf "$target"
-mkdir -p "$(dirname "$target")"
-mv "$recorded" "$target"
+mkdir -p "$target"
+mv "$recorded"/* "$target"
 echo "Recorded $target."

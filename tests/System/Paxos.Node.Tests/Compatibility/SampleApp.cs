@@ -38,6 +38,7 @@ internal sealed class SampleApp(ActorSystem system, IReadOnlyList<ISampleData> d
     public static async Task<SampleApp> StartAsync(string directory, string settings, IReadOnlyList<ISampleData> data)
     {
         var port = FreePorts.Take(1)[0];
+        var node = ConfigurationFactory.ParseString(settings).GetString("paxos.node", "a");
         var config = ConfigurationFactory.ParseString($$"""
             akka {
               loglevel = ERROR
@@ -47,9 +48,9 @@ internal sealed class SampleApp(ActorSystem system, IReadOnlyList<ISampleData> d
               remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}} }
             }
             paxos {
-              node = a
+              node = {{node}}
               bootstrap = on
-              members.a.address = "127.0.0.1:{{port}}"
+              members.{{node}}.address = "127.0.0.1:{{port}}"
               data-dir = "{{HoconPath.Of(directory)}}"
               operation-timeout = 2m
               # Sessions outlast the hours by which the tests move the clock.
