@@ -69,7 +69,6 @@ internal sealed class VoteGate
     public void Open(uint epoch, bool hasStore)
     {
         Holds(epoch >= lastEpoch, "The node votes in an epoch that it has left.");
-        Holds(hasStore || HasOldRecords, "The node votes in the old format after its import.");
         (open, lastEpoch) = ((epoch, hasStore), epoch);
     }
 

@@ -59,14 +59,13 @@ internal static class DecisionMarks
     public const string Outbid = "a proposer was outbid";
     public const string Adopted = "a proposer adopted another's value";
     public const string Copied = "a voter copied decisions";
-    public const string Page = "a copy had a second page";
     public const string Moved = "voters changed under a proposal";
     public const string HandedBack = "another node answered a call that was handed on";
     public const string HandedOnUnknown = "a call that was handed on ended unknown";
     public const string NotApplied = "a call about a decision ended as not applied";
 
     public static readonly string[] All =
-        [Decided, Undecided, Theirs, Outbid, Adopted, Copied, Page, Moved, HandedBack, HandedOnUnknown, NotApplied];
+        [Decided, Undecided, Theirs, Outbid, Adopted, Copied, Moved, HandedBack, HandedOnUnknown, NotApplied];
 }
 
 /// <summary>Rare events in the life of leases. They happen only in runs with <see cref="SimulationOptions.LeaseOwners"/>.</summary>

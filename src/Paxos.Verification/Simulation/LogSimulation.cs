@@ -30,13 +30,7 @@ public sealed class LogSimulation
         Faults = options.Faults ?? StormPlan.Draw(options, seed);
         Random = new Random(seed);
         network = new SimulatedNetwork(options, Random);
-        var names = Enumerable.Range(0, options.Voters + options.Learners)
-            .Select(i => new Member(new NodeId(((char)('a' + i)).ToString()), default))
-            .ToImmutableArray();
-        Configuration = new Configuration(1, names[..options.Voters], names[options.Voters..], tested.HasFlexibleQuorums ? options.Rule : null)
-        {
-            FirstRules = options.FirstRules,
-        };
+        Configuration = options.Genesis;
         Groups = [.. Enumerable.Range(0, options.Groups).Select(number => new SimulatedGroup(number, Configuration, Schedule, options, tested, Marks))];
         Decisions = new DecisionChecker(Invariants, Configuration, Marks);
         History = new RegisterHistory(Invariants, Schedule);
@@ -46,7 +40,11 @@ public sealed class LogSimulation
             Changes.Proposed = Administrator.Proposed;
         LongFaults = new LongFaults(this);
         Service = createService?.Invoke(this);
-        Nodes = [.. names.Select(node => new SimulatedNode(node, Configuration, joins: false, Configuration.IndexOfVoter(node.Id) >= 0, this))];
+        Nodes =
+        [
+            .. Administrator.Members(Configuration)
+                .Select(node => new SimulatedNode(node, Configuration, joins: false, Configuration.Voters.Contains(node), this)),
+        ];
     }
 
     /// <summary>The rare events that a campaign should contain. <see cref="SimulationResult.Sometimes"/> counts them.</summary>
@@ -56,6 +54,7 @@ public sealed class LogSimulation
     [
         .. LogMarks.All.Where(mark => tested.HasLateEntries || mark != LogMarks.TooLate),
         .. tested.RareEvents, .. DecisionMarks.All, .. Storm.KindsFor(tested.Protocol), .. LeaseMarks.All, .. StoreMarks.All,
+        .. OldDataMarks.All,
     ];
 
     internal SimulationOptions Options { get; }
@@ -83,6 +82,12 @@ public sealed class LogSimulation
     internal DecisionChecker Decisions { get; }
 
     internal BankChecker Bank => Groups[0].Bank;
+
+    // Null: the cluster is founded in this run.
+    internal OldLog? OldLog { get; private set; }
+
+    // Null: the cluster has had a store since its founding.
+    internal OldDecisions? OldDecisions { get; private set; }
 
     internal RegisterHistory History { get; }
 
@@ -146,13 +151,8 @@ public sealed class LogSimulation
 
     internal void Durable(SimulatedRole role, Event @event)
     {
-        if (@event is InstanceEvent written)
-        {
-            Decisions.Durable(role.Member.Id, written);
-            return;
-        }
         if (@event is Paxos.Protocol.SingleDecree.InstanceChanged changed)
-            Decisions.Durable(role.Member.Id, new InstanceEvent(changed.Name, changed.Change));
+            Decisions.Durable(role.Member.Id, changed.Name, changed.Change);
         else
             role.Group.Invariants.Durable(role.Member, @event);
     }
@@ -166,7 +166,7 @@ public sealed class LogSimulation
         else if (message is OfInstance sent)
         {
             Decisions.Sent(from.Node.Id, sent);
-            if (sent.Message is Paxos.Protocol.SingleDecree.Promise promise && from == from.Node.Decisions!.Store?.Acceptor)
+            if (sent.Message is Paxos.Protocol.SingleDecree.Promise promise && from == from.Node.Decisions!.Store.Acceptor)
                 from.Node.Decisions.Store.CheckDurable(sent.Name, promise);
         }
         else
@@ -235,8 +235,19 @@ public sealed class LogSimulation
             node.Deliver(from.Id, message, group);
     }
 
+    private void Inherit(OldDataOptions old)
+    {
+        Nodes.ForEach(node => node.Membership.Inherit());
+        OldLog = new OldLog(old, this);
+        OldLog.Write();
+        OldDecisions = Configuration.HasStore ? null : new OldDecisions(this);
+        OldDecisions?.Write();
+    }
+
     private void Run()
     {
+        if (Options.OldData is { } old)
+            Inherit(old);
         foreach (var node in Nodes)
             node.Start();
         var storm = new Storm(this);
@@ -253,8 +264,6 @@ public sealed class LogSimulation
             Owners.Add(new SimulatedOwner(number, Groups[0].Leases!, this));
         Owners.ForEach(owner => owner.Begin());
         Service?.Begin();
-        if (Options.StoreFrom is { Ticks: > 0 } storeFrom)
-            Schedule.At((long)storeFrom.TotalMicroseconds, Administrator.UseStore);
         var endUs = (long)Options.Storm.TotalMicroseconds;
         if (!RunUntil(endUs, () => false))
             return;

@@ -73,6 +73,7 @@ public static class Shrinking
             yield return Options with { Straggling = 0 };
             yield return Options with { SlowWrites = 0 };
             yield return Options with { ClockDrift = 0 };
+            yield return Options with { OldData = null };
             yield return Options with { Groups = 1 };
             yield return Options with { Learners = 0 };
             yield return Options with { Rule = null };

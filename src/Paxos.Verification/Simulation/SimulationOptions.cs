@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
+using Paxos.TestKit.Protocols;
 
 namespace Paxos.TestKit.Simulation;
 
@@ -121,23 +122,12 @@ public sealed record SimulationOptions
     /// </summary>
     public TimeSpan? LongFaultEvery { get; init; }
 
-    /// <summary>
-    /// The time of a rolling upgrade to the newest log rules. Zero: all nodes support them from the beginning. Null: none does.
-    /// </summary>
-    public TimeSpan? NewVersionFrom { get; init; }
-
-    /// <summary>The number of apps that use transactions, prefix deletes, sessions and fencing tokens. They wait for the newest log rules.</summary>
+    /// <summary>The number of apps that use transactions, prefix deletes, sessions and fencing tokens.</summary>
     public int KeySetCallers { get; init; }
 
-    /// <summary>The log rules of the new cluster. If this is not 0, <see cref="NewVersionFrom"/> must be zero.</summary>
-    internal ulong FirstRules { get => Heals || StoreFrom == TimeSpan.Zero ? LogRules.Newest : field; init; }
-
-    /// <summary>
-    /// The time at which the decisions switch to the store. Zero: the cluster is founded with it. Null: <see cref="FirstRules"/> decides.
-    /// If it is set, <see cref="NewVersionFrom"/> must be zero.
-    /// </summary>
+    /// <summary>Null: the cluster is founded in the run, with the newest log rules and the store of decisions.</summary>
     [JsonInclude]
-    internal TimeSpan? StoreFrom { get; init; }
+    internal OldDataOptions? OldData { get; init; }
 
     /// <summary>True: rows of the stores lose their values.</summary>
     [JsonInclude]
@@ -165,11 +155,21 @@ public sealed record SimulationOptions
     [JsonInclude]
     internal bool HasShortReads { get => Log.HasShortReads; init => Log = Log with { HasShortReads = value }; }
 
-    /// <summary>True: nodes come and go, and only self-healing changes the members. <see cref="NewVersionFrom"/> must be zero.</summary>
+    /// <summary>True: nodes come and go, and only self-healing changes the members.</summary>
     public bool Heals { get; init; }
 
     /// <summary>True: <see cref="SimulationResult.Trace"/> records all events.</summary>
     public bool IsTraced { get; init; }
+
+    internal Configuration Genesis
+    {
+        get
+        {
+            var names = Enumerable.Range(0, Voters + Learners).Select(i => new Member(new NodeId($"{(char)('a' + i)}"), default)).ToArray();
+            var rule = TestedProtocol.Find(Protocol)!.HasFlexibleQuorums ? Rule : null;
+            return new Configuration(1, names[..Voters], names[Voters..], rule) { FirstRules = OldData?.FirstRules ?? LogRules.Newest };
+        }
+    }
 
     public static SimulationOptions Draw(int seed)
     {
@@ -230,15 +230,15 @@ public sealed record SimulationOptions
             RoundTripMs = new Random(~(seed * 193)).Next(12) switch { 0 => 4, 1 => 8, 2 or 3 => 80, _ => 0 },
             Blocks = new Random(~(seed * 197)).Next(4) switch { 0 => null, 1 => new(4, 0), 2 => new(16, 3), _ => new(1024, 1) },
             Groups = new Random(~(seed * 179)).Next(8) switch { 0 => 3, 1 => 2, _ => 1 },
+            // These divisors are prime to each other and to that of DrawAny, so every combination occurs.
+            Rots = seed % 3 == 0,
+            Retires = seed % 7 < 2,
         };
+        if (seed % 11 == 0)
+            drawn = WithOldData(drawn, seed);
         // A generator of its own keeps the other values of a seed the same.
-        var version = new Random(unchecked(~seed * 179));
-        return version.Next(8) switch
-        {
-            0 => WithLongFaults(drawn, version),
-            1 => drawn with { NewVersionFrom = TimeSpan.FromMilliseconds(version.Next(1, 2000)) },
-            _ => drawn,
-        };
+        var faults = new Random(unchecked(~seed * 179));
+        return faults.Next(8) == 0 ? WithLongFaults(drawn, faults) : drawn;
     }
 
     /// <summary>Draws a cluster that stores leases. Most of its faults are far enough apart that owners get leases.</summary>
@@ -264,29 +264,16 @@ public sealed record SimulationOptions
     }
 
     /// <summary>Draws a storm for a campaign. Every fifth cluster stores leases, every tenth runs transactions, and every fifth heals itself.</summary>
-    /// <remarks>Three of ten clusters keep their decisions in the store from the start, and one switches to it.</remarks>
+    /// <remarks>Every eleventh cluster begins with the data of an earlier release.</remarks>
     public static SimulationOptions DrawAny(int seed) => (seed % 10) switch
     {
         0 or 5 or -5 => DrawWithLeases(seed),
         3 or 8 => DrawWithHealing(seed),
         7 => DrawWithTransactions(seed),
-        6 or 9 => DrawWithStore(seed),
         _ => Draw(seed),
     };
 
-    /// <summary>Draws a cluster that keeps its decisions in the store. With an odd seed, it begins with the old format.</summary>
-    internal static SimulationOptions DrawWithStore(int seed)
-    {
-        var drawn = Draw(seed);
-        return drawn with
-        {
-            NewVersionFrom = TimeSpan.Zero,
-            StoreFrom = TimeSpan.FromMilliseconds(seed % 2 == 0 ? 0 : new Random(unchecked(~seed * 191)).Next(500, 4000)),
-            Deciders = Math.Max(drawn.Deciders, 2),
-            Rots = seed % 3 == 0,
-            Retires = seed % 7 < 3,
-        };
-    }
+    internal static SimulationOptions DrawWithOldData(int seed) => WithOldData(Draw(seed), seed);
 
     /// <summary>Draws a cluster that heals itself. Its timeouts are so short that ordinary faults also cause evictions.</summary>
     public static SimulationOptions DrawWithHealing(int seed)
@@ -295,7 +282,6 @@ public sealed record SimulationOptions
         return drawn with
         {
             Heals = true,
-            NewVersionFrom = TimeSpan.Zero,
             // Real nodes have only majorities.
             Rule = null,
             WaitsForDecisions = true,
@@ -313,14 +299,16 @@ public sealed record SimulationOptions
         // Long faults need quiet periods, which these callers do not keep.
         return drawn.LongFaultEvery is not null
             ? drawn
-            : drawn with { KeySetCallers = 3, NewVersionFrom = TimeSpan.Zero, Log = drawn.Log with { QueueBytes = 4000 } };
+            : drawn with { KeySetCallers = 3, Log = drawn.Log with { QueueBytes = 4000 } };
     }
+
+    private static SimulationOptions WithOldData(SimulationOptions drawn, int seed) =>
+        drawn with { OldData = OldDataOptions.Draw(new Random(unchecked(~seed * 191))) };
 
     // A leader that is cut off must leave more slots behind than its successor writes, so batches are small and the window is large. Calls
     // end early, so that retries come well before the idempotency keys expire.
     private static SimulationOptions WithLongFaults(SimulationOptions drawn, Random random) => drawn with
     {
-        NewVersionFrom = TimeSpan.Zero,
         LongFaultEvery = TimeSpan.FromMilliseconds(random.Next(500, 3000)),
         Storm = TimeSpan.FromSeconds(12),
         CallWithin = TimeSpan.FromMilliseconds(300),

@@ -18,7 +18,6 @@ internal static class StoreMarks
     public const string PageRepeated = "a page was given to the acceptor again";
     public const string VoteHeld = "a vote waited for its epoch";
     public const string Lagged = "a joining node lacked decisions";
-    public const string Imported = "an accepted value was imported from the old format";
     public const string Rotted = "a row lost its value";
     public const string HoleRead = "a hole needed a read";
     public const string RangeStored = "a quorum stored a range";
@@ -30,7 +29,7 @@ internal static class StoreMarks
     public static readonly string[] All =
     [
         Answered, FloorRaised, Abandoned, HandedOverAgain, HalfCompacted, Unmarked, RowsLost, Replicated, Inferred, SecondPage, AwaitedRows,
-        PageRepeated, VoteHeld, Lagged, Imported, Rotted, HoleRead, RangeStored, RangeCopied, RangesInParts, RowDeleted, CallRetired,
+        PageRepeated, VoteHeld, Lagged, Rotted, HoleRead, RangeStored, RangeCopied, RangesInParts, RowDeleted, CallRetired,
         PromiseWritten,
         PromiseInBlock,
     ];

@@ -19,6 +19,14 @@ internal sealed class TestedMultiPaxos : TestedProtocol
 
     public override IReadOnlyList<string> RareEvents => MultiPaxosWitness.RareEvents;
 
+    public override Event SupportOf(Ballot ballot) => new Promised(ballot);
+
+    public override Message ProposalOf(Ballot ballot, ulong slot, Entry entry, ulong chosenThrough) =>
+        new Accept(ballot, slot, entry, First: 1, chosenThrough);
+
+    public override Event RecordOf(Ballot ballot, ulong slot, Entry entry, ulong chosenThrough) =>
+        new EntryAccepted(ballot, slot, entry, chosenThrough);
+
     public override IReadOnlyList<string> MessageNames { get; } =
     [
         nameof(Prepare), nameof(Promise), nameof(Accept), nameof(Accepted), nameof(Nack), nameof(Chosen), nameof(Learned),

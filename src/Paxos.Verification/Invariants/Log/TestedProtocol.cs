@@ -57,6 +57,15 @@ internal abstract class TestedProtocol
     /// <summary>True if a configuration is in force as soon as the leader has appended it, and not only when it is chosen.</summary>
     public virtual bool UsesProposedMembers => false;
 
+    /// <summary>Returns the event with which a voter supports the leader of this ballot.</summary>
+    public abstract Event SupportOf(Ballot ballot);
+
+    /// <summary>Returns the message that shows a proposal to the witness. Null: the leader's own record shows it.</summary>
+    public virtual Message? ProposalOf(Ballot ballot, ulong slot, Entry entry, ulong chosenThrough) => null;
+
+    /// <summary>Returns the event with which a voter stores a proposed entry.</summary>
+    public abstract Event RecordOf(Ballot ballot, ulong slot, Entry entry, ulong chosenThrough);
+
     /// <summary>The names of the messages that nodes send each other.</summary>
     public abstract IReadOnlyList<string> MessageNames { get; }
 

@@ -29,6 +29,11 @@ internal sealed class TestedRaft : TestedProtocol
 
     public override bool UsesProposedMembers => true;
 
+    public override Event SupportOf(Ballot ballot) => new TermBegan(ballot.Round, ballot.Node);
+
+    public override Event RecordOf(Ballot ballot, ulong slot, Entry entry, ulong chosenThrough) =>
+        new EntryWritten(slot, ballot.Round, entry);
+
     public override IReadOnlyList<string> MessageNames { get; } =
     [
         nameof(PreVote), nameof(PreVoted), nameof(RequestVote), nameof(Voted), nameof(AppendEntries), nameof(Appended),

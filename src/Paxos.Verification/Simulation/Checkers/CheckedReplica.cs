@@ -6,7 +6,6 @@ namespace Paxos.TestKit.Simulation;
 
 internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
 {
-    private readonly SimulatedNode host;
     private readonly NodeId node;
     private readonly SimulatedGroup group;
     private readonly LogSimulation world;
@@ -15,11 +14,10 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
 
     public CheckedReplica(SimulatedNode host, SimulatedGroup group, LogSimulation world)
     {
-        this.host = host;
         this.group = group;
         this.world = world;
         node = host.Id;
-        versioned = new TwoMachines(node, group, host.Release, () => Rules >= LogRules.Oldest);
+        versioned = new TwoMachines(node, group, host.Release);
         IStateMachine machines = versioned;
         if (group.Leases is { } leases)
             machines = new SideBySide(CheckedLeases.Mark, new CheckedLeases(leases), machines);
@@ -51,6 +49,8 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
 
     public IEnumerable<Configuration> Configurations => replica.Configurations.Select(each => each.Configuration);
 
+    private OldLog? OldLog => group.Number == 0 ? world.OldLog : null;
+
     public Value Query(Value question) => replica.Query(question);
 
     public void Apply(ulong slot, Entry entry, Effects effects)
@@ -59,18 +59,17 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
         var before = effects.Count;
         var (rules, settings) = (replica.Rules, replica.Settings);
         if (entry.Kind == EntryKind.Batch)
-            group.Machines.Begin(group.Invariants.ProposedMs(slot, entry), rules);
+            group.Machines.Begin(group.Invariants.ProposedMs(slot, entry));
         replica.Apply(slot, entry, effects);
-        if (replica.Rules > rules)
-            CheckRules(slot);
-        if (replica.Rules < world.Configuration.FirstRules && entry.Kind == EntryKind.Batch && Batch.Decode(entry.Value).Commands.Count > 0)
-            group.Invariants.Break(LogInvariant.Validity, $"slot {slot} has commands, and the log does not use the rules of the genesis yet");
+        CheckRules(slot, entry);
         CheckVersion();
         // Only now, because a replica that stops has not applied the slot.
         if (slot <= group.Machines.AppliedThrough)
             return;
         group.Machines.AppliedThrough = slot;
-        world.Marks.Hit(rules >= LogRules.Oldest && settings != replica.Settings, LogMarks.SettingsChanged);
+        OldLog?.Applied(slot, entry);
+        world.Marks.Hit(replica.Rules > rules, LogMarks.RulesUsed);
+        world.Marks.Hit(rules == replica.Rules && settings != replica.Settings, LogMarks.SettingsChanged);
         if (entry.Kind == EntryKind.Batch)
             group.Machines.Applied(group.Invariants.ProposedMs(slot, entry), effects.Skip(before));
     }
@@ -78,12 +77,12 @@ internal sealed class CheckedReplica : ILogConsumer, ISnapshotSource
     private void CheckVersion() =>
         group.Versions.Reached(node, AppliedSlot, versioned.Version, replica.InForce?.Configuration ?? world.Configuration);
 
-    // An older version would ignore the entry, and its state would diverge.
-    private void CheckRules(ulong slot)
+    private void CheckRules(ulong slot, Entry entry)
     {
-        world.Marks.Hit(LogMarks.RulesUsed);
-        if (host.Rules < replica.Rules && group.Invariants.Newest.Names(host.Self))
-            group.Invariants.Break(LogInvariant.Prefix, $"{node} is a member and does not support rules {replica.Rules}, which the log uses from {slot} on");
+        if (Rules >= LogRules.Oldest || entry.Kind != EntryKind.Batch || OldLog?.Has(slot, entry) == true)
+            return;
+        if (Batch.Decode(entry.Value).Commands.Count > 0)
+            group.Invariants.Break(LogInvariant.Validity, $"slot {slot} has new commands, and the log still uses rules {Rules}");
     }
 
     public ISnapshotView Freeze()

@@ -32,7 +32,7 @@ internal sealed class DecisionChecker(LogInvariants invariants, Configuration fi
         Look(sent.Name, instance => instance.Sent(from, sent.Message));
     }
 
-    public void Durable(NodeId node, InstanceEvent written) => Look(written.Name, instance => instance.Durable(node, written.Event));
+    public void Durable(NodeId node, string name, Event written) => Look(name, instance => instance.Durable(node, written));
 
     public bool IsChosen(string name) => Find(name).IsChosen;
 

@@ -15,7 +15,8 @@ internal sealed class MachineChecker(LogInvariants invariants, Schedule schedule
     /// <summary>Keys with this first character expire. Their time to live in milliseconds follows it.</summary>
     public const char Expiring = 't';
 
-    private readonly Dictionary<string, AppliedPut> puts = new(StringComparer.Ordinal);
+    // The indexes at which each value was applied.
+    private readonly Dictionary<string, List<ulong>> puts = new(StringComparer.Ordinal);
 
     // When an app sent each keyed value as a new command, not as a retry.
     private readonly Dictionary<string, List<ulong>> askedMs = new(StringComparer.Ordinal);
@@ -29,9 +30,8 @@ internal sealed class MachineChecker(LogInvariants invariants, Schedule schedule
     private readonly HashSet<(ulong Session, ulong Sequence)> sequences = [];
     private readonly Dictionary<ulong, byte[]> snapshots = [];
 
-    // When the current slot was first proposed, and the log's rules before it.
+    // When the current slot was first proposed.
     private ulong proposedMs;
-    private ulong rules;
 
     /// <summary>The last slot that any node has applied.</summary>
     public ulong AppliedThrough { get; set; }
@@ -52,27 +52,25 @@ internal sealed class MachineChecker(LogInvariants invariants, Schedule schedule
             invariants.Break(LogInvariant.ExactlyOnce, $"the command under '{key}' of {begunMs} ms was reported as done, and no copy that was proposed since then has that result");
     }
 
-    public void Begin(ulong firstProposedMs, ulong used) => (proposedMs, rules) = (firstProposedMs, used);
+    public void Begin(ulong firstProposedMs) => proposedMs = firstProposedMs;
 
     public void Applying(Value command, ulong index)
     {
         if (RegisterCommand.Decode(command) is not RegisterCommand.Put put)
             return;
         var value = put.Value.ToString();
-        if (!puts.TryGetValue(value, out var known))
-            puts.Add(value, known = new AppliedPut(NowMs));
-        if (known.Indexes.Contains(index))
+        if (!puts.TryGetValue(value, out var indexes))
+            puts.Add(value, indexes = []);
+        if (indexes.Contains(index))
             return;
-        if (known.Indexes.Count > 0 && !MayComeAgain(value, known))
-            invariants.Break(LogInvariant.ExactlyOnce, $"'{value}' was applied to {put.Key} as {known.Indexes[^1]}, and again as {index}");
-        known.Indexes.Add(index);
+        if (indexes.Count > 0 && !MayComeAgain(value, indexes.Count))
+            invariants.Break(LogInvariant.ExactlyOnce, $"'{value}' was applied to {put.Key} as {indexes[^1]}, and again as {index}");
+        indexes.Add(index);
     }
 
-    // A value may be applied once for each time that it was sent as a new command. Before the log uses rules (LogRules), it may also be
-    // applied again after its key is forgotten.
-    private bool MayComeAgain(string value, AppliedPut known) => askedMs.TryGetValue(value, out var asked)
-        && ((known.Indexes.Count < asked.Count && proposedMs >= asked[known.Indexes.Count])
-            || (rules < 1 && NowMs - known.AppliedMs >= (ulong)settings.IdempotencyKeep.TotalMilliseconds));
+    // A value may be applied once for each time that it was sent as a new command.
+    private bool MayComeAgain(string value, int times) =>
+        askedMs.TryGetValue(value, out var asked) && times < asked.Count && proposedMs >= asked[times];
 
     public void SessionOpened(ulong session, ulong timeoutMs) => timeoutsMs[session] = timeoutMs;
 
@@ -143,10 +141,5 @@ internal sealed class MachineChecker(LogInvariants invariants, Schedule schedule
             if (NowMs + 1 < due)
                 invariants.Break(LogInvariant.NothingEndsEarly, $"{notified.Topic} expired at {NowMs} ms, and was to live until {due} ms at least");
         }
-    }
-
-    private sealed record AppliedPut(ulong AppliedMs)
-    {
-        public List<ulong> Indexes { get; } = [];
     }
 }

@@ -12,7 +12,6 @@ internal sealed class Administrator(LogSimulation world)
 {
     private const int MaxVoters = 5;
     private const int MaxNodes = 9;
-    private const long AskAgainUs = 300_000;
     private readonly Random random = world.Random;
     private readonly Autoscaler? autoscaler = world.Options.Heals ? new(world) : null;
 
@@ -74,15 +73,6 @@ internal sealed class Administrator(LogSimulation world)
                 Lose(everyone[random.Next(everyone.Count)]);
                 break;
         }
-    }
-
-    /// <summary>Asks for the switch to the store until it is made, or the storm is over.</summary>
-    public void UseStore()
-    {
-        if (Current.HasStore || world.IsCalm)
-            return;
-        Ask(default, current => current.HasStore ? throw new ArgumentException("The store is in use.") : current.UseStore());
-        world.Schedule.In(AskAgainUs, UseStore);
     }
 
     public void Finish()
@@ -187,6 +177,13 @@ internal sealed class Administrator(LogSimulation world)
             var next = change(current);
             return world.IsCalm || Survives(next, without: null) ? next : throw new ArgumentException("Too many disks would be lost.");
         }
+    }
+
+    /// <summary>Somebody has asked for this configuration before the run.</summary>
+    public void RequestedEarlier(Configuration next)
+    {
+        wantedVoters.UnionWith(next.Voters.Select(voter => voter.Id));
+        Requested(new Reconfigure(world.NextId(), next));
     }
 
     public void Requested(Reconfigure request)

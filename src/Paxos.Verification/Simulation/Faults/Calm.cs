@@ -5,7 +5,7 @@ namespace Paxos.TestKit.Simulation;
 
 /// <summary>
 /// Checks that the cluster recovers after the last fault, within <see cref="SimulationOptions.CalmWithin"/>: all members are ready, know
-/// the same leader, can write and read, and have applied everything.
+/// the same leader, can write and read, and have applied everything. Their stores have all decisions.
 /// </summary>
 internal sealed class Calm(LogSimulation world)
 {
@@ -98,7 +98,7 @@ internal sealed class Calm(LogSimulation world)
         && node.Front is { Pending: 0 }
         && node.Replica is { DueMs: >= NotDueMs } replica
         && replica.AppliedSlot == world.Invariants.ChosenThrough
-        && (!world.Invariants.Newest.HasStore || node.Decisions!.Store!.HasSettled);
+        && node.Decisions is { InForce.HasStore: true, Import.HasEnded: true, Store.HasSettled: true };
 
     private void Judge()
     {
@@ -126,7 +126,7 @@ internal sealed class Calm(LogSimulation world)
             + $"{(read.Contains(node) ? "has" : "has not")} read, has decided {names.Count(name => decided.Contains((node, name)))} of {names.Length} names, "
             + $"{(node.Decisions?.HasMoved(world.Invariants.Newest) == true ? "" : "does not vote about decisions, ")}{node.Front?.Pending} calls wait, applied {node.Replica?.AppliedSlot}"
             + $"{(node.Replica?.DueMs >= NotDueMs ? "" : ", something is due")}{string.Concat(node.Logs.Skip(1).Select(Describe))}"
-            + (node.Decisions?.Store is { } store ? $", {store}" : "")
+            + (node.Decisions is { } its ? $", {its.Store}{(its.Import.HasEnded ? "" : ", imports")}" : "")
             + string.Concat(node.Logs.Select(log => $", {log.Group.Id} has settled {log.Life?.State.SettledEpoch} {log.Life?.WhyNotReady}".TrimEnd())));
         return $"{world.Options.CalmWithin.TotalSeconds} s after the last fault, {world.Invariants.ChosenThrough} slots are chosen ({before} at the last fault); "
             + $"{world.Invariants.Newest}{(world.Administrator.IsDone ? "" : ", which is not done")}{(world.Service?.IsDone == false ? "; the service is not done" : "")}; {string.Join("; ", nodes)}";

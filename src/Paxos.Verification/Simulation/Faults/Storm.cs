@@ -12,7 +12,7 @@ internal sealed class Storm(LogSimulation world)
         .. Enum.GetValues<PartitionShape>().Select(Mark),
         // Decisions have acceptors and proposers, whatever protocol keeps the log.
         NodeCrashed, AllCrashed, .. protocol.Roles(votes: true).Union([Role.Acceptor, Role.Proposer]).Select(Mark), Paused, AskedToMakeWay, RestartedQuickly, DiskWasSlow,
-        EndSeen, EndSeenWrongly, LongFaults.LeaderForgotten, LongFaults.QuorumLost, Upgraded,
+        EndSeen, EndSeenWrongly, LongFaults.LeaderForgotten, LongFaults.QuorumLost,
         SimulatedDisk.Mark(SimulatedDisk.Event), SimulatedDisk.Mark(SimulatedDisk.Snapshot),
     ];
 
@@ -22,9 +22,6 @@ internal sealed class Storm(LogSimulation world)
     private const string AskedToMakeWay = "a leader was asked to make way";
     private const string RestartedQuickly = "a node restarted quickly";
     private const string DiskWasSlow = "a disk was slow";
-    private const string Upgraded = "a node was upgraded";
-
-    private const long UpgradeEveryUs = 800_000;
 
     // Counted only if the node had heard the process until then.
     public const string EndSeen = "a process was seen to end";
@@ -37,17 +34,6 @@ internal sealed class Storm(LogSimulation world)
     {
         foreach (var fault in world.Faults)
             world.Schedule.At(fault.AtUs, () => Strike(fault));
-        if (world.Options.NewVersionFrom is not { Ticks: > 0 } from)
-            return;
-        foreach (var (i, node) in world.Nodes.Index())
-            Later((long)from.TotalMicroseconds + i * UpgradeEveryUs, () => Upgrade(node));
-    }
-
-    private void Upgrade(SimulatedNode node)
-    {
-        Hit(Upgraded);
-        node.Crash();
-        Later(UpgradeEveryUs / 8, node.Start);
     }
 
     public void End()

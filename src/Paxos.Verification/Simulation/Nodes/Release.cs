@@ -9,8 +9,8 @@ internal sealed record Release(LogSettings Settings, int NewestVersion = 0, bool
     private const int LatestVersion = 2;
 
     /// <summary>
-    /// Draws new settings and a release for a process with the newest log rules. Most rollbacks stop at the version in force. The others,
-    /// and a missing codec, make the replica stop. After the last fault, the operator deploys only the latest release.
+    /// Draws new settings and a release for a process. Most rollbacks stop at the version in force. The others, and a missing codec,
+    /// make the replica stop. After the last fault, the operator deploys only the latest release.
     /// </summary>
     public static Release Draw(LogSimulation world)
     {

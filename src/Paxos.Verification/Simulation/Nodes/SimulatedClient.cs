@@ -43,7 +43,7 @@ internal sealed class SimulatedClient : IHost
         client = new LogClient((UInt128)unchecked(number * 0x9E3779B97F4A7C15) << 64, OptionsOf(number), node.Release.Settings);
     }
 
-    private LogClientOptions OptionsOf(ulong number) => node.Rules < LogRules.Oldest || number % 3 == 0
+    private LogClientOptions OptionsOf(ulong number) => number % 3 == 0
         ? world.Options.Clients
         : world.Options.Clients with { SessionTimeout = world.Options.Sessions.SessionTimeout * (number % 3 == 1 ? 0.5 : 2) };
 

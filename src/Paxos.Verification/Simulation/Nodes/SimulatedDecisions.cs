@@ -15,8 +15,8 @@ internal sealed class SimulatedDecisions
     private readonly SimulatedDecisionCalls calls;
     private readonly List<Retirer> retirers = [];
     private Configuration inForce;
-    private Voting? voting;
     private Attempts? attempts;
+    private uint openEpoch;
 
     public SimulatedDecisions(SimulatedNode node, Configuration first, LogSimulation world)
     {
@@ -26,36 +26,40 @@ internal sealed class SimulatedDecisions
         Acceptors = new SimulatedRole(Role.Acceptor, node, world);
         Proposers = new SimulatedRole(Role.Proposer, node, world);
         calls = new SimulatedDecisionCalls(Proposers, world);
-        Store = first.HasStore || world.Options.StoreFrom is not null ? new SimulatedStore(node, world) : null;
-        Roles = Store is null ? [Acceptors, Proposers] : [Acceptors, Proposers, Store.Learner, Store.Acceptor];
+        Store = new SimulatedStore(node, world);
+        Import = new SimulatedImport(node, world.OldDecisions?.RecordsOf(node.Self) ?? [], world);
+        Roles = [Acceptors, Proposers, Store.Learner, Store.Acceptor];
+        world.OldDecisions?.Fill(node.Self, Acceptors.Journal, Proposers.Journal);
     }
 
-    // Null: the run has only the old format.
-    public SimulatedStore? Store { get; }
+    public SimulatedStore Store { get; }
+
+    public SimulatedImport Import { get; }
 
     public IReadOnlyList<SimulatedRole> Roles { get; }
 
     public Configuration InForce => inForce;
 
     // Null while the role is down.
-    public Voting? Voting => voting;
+    public SimulatedEpochs? Epochs { get; private set; }
 
     public SimulatedRole Acceptors { get; }
 
     public SimulatedRole Proposers { get; }
 
-    public uint OpenEpoch { get; private set; }
+    /// <summary>The epoch that the node reports as opened. Before its import has ended, it cannot pass its decisions on.</summary>
+    public uint OpenEpoch => node.Gate.HasOldRecords ? 0 : openEpoch;
 
-    /// <summary>True if this node votes in the epoch of this configuration, or is not a voter there.</summary>
+    /// <summary>True if this node has all decisions before the epoch of this configuration, or is not a voter there.</summary>
     public bool HasMoved(Configuration configuration) =>
-        !configuration.Voters.Contains(node.Self) || voting?.VotingEpoch == configuration.VoterEpoch;
+        !configuration.Voters.Contains(node.Self) || (Import.HasEnded && Epochs?.OpenEpoch == configuration.VoterEpoch);
 
     public void Ask(string name, Value? value, Action<Answer> ended) => calls.Ask(name, value, inForce, attempts, ended);
 
     /// <summary>Begins a retirement. Nobody repeats its messages, because the apps soon retire a larger range.</summary>
     public void Retire(RetiredRange range)
     {
-        if (!inForce.HasStore || !Proposers.IsUp)
+        if (!Proposers.IsUp)
             return;
         var retirer = new Retirer(new StoreRange((ulong)world.Random.NextInt64(), range), inForce);
         retirers.Add(retirer);
@@ -67,8 +71,8 @@ internal sealed class SimulatedDecisions
 
     public void OnRound()
     {
-        Store?.OnRound();
-        voting?.Import();
+        Store.OnRound();
+        Import.OnRound();
     }
 
     public void Start(SimulatedRole role)
@@ -76,9 +80,9 @@ internal sealed class SimulatedDecisions
         var first = node.Membership.First!;
         if (role == Acceptors)
         {
-            voting = new Voting(role, first, Remember, world);
-            role.Start(voting, voting.Start);
-            comeThrough.ForEach(voting.Move);
+            Epochs = new SimulatedEpochs(role, first, Remember, world);
+            role.Start(Epochs, Epochs.Start);
+            comeThrough.ForEach(Epochs.Move);
         }
         else if (role == Proposers)
         {
@@ -87,16 +91,16 @@ internal sealed class SimulatedDecisions
         }
         else
         {
-            Store!.Start(role);
+            Store.Start(role);
         }
     }
 
     public void Crashed(SimulatedRole role)
     {
-        Store?.Crashed(role);
+        Store.Crashed(role);
         if (role == Acceptors)
         {
-            voting = null;
+            Epochs = null;
             node.Gate.Close();
         }
         if (role != Proposers)
@@ -112,6 +116,7 @@ internal sealed class SimulatedDecisions
         inForce = node.Membership.First!;
         former = FormerMembers.None;
         comeThrough.Clear();
+        Import.Begin(inForce);
     }
 
     public void Move(IEnumerable<Configuration> through)
@@ -128,7 +133,7 @@ internal sealed class SimulatedDecisions
         Remember(inForce);
         inForce = next;
         comeThrough.Add(next);
-        voting?.Move(next);
+        Epochs?.Move(next);
         attempts?.Move(next);
         retirers.ForEach(retirer => retirer.Move(next));
     }
@@ -136,9 +141,9 @@ internal sealed class SimulatedDecisions
     public void Told(Effect.Told told)
     {
         if (told is EpochIsOpen open)
-            OpenEpoch = Math.Max(OpenEpoch, open.Epoch);
-        voting?.Told(told);
-        Store?.Told(told);
+            openEpoch = Math.Max(openEpoch, open.Epoch);
+        Epochs?.Told(told);
+        Store.Told(told);
     }
 
     public Member? Find(NodeId id) => inForce.Find(id) ?? former.Find(id);
@@ -169,7 +174,7 @@ internal sealed class SimulatedDecisions
         if (message is OfInstance { Message: Chosen chosen } instance)
         {
             Proposers.Take(from, message);
-            Store?.Offer(new ChosenRow(instance.Name, chosen.Value));
+            Store.Offer(new ChosenRow(instance.Name, chosen.Value));
         }
         ReceiverOf(message).Take(from, message);
     }
@@ -177,7 +182,7 @@ internal sealed class SimulatedDecisions
     public SimulatedRole ReceiverOf(Message message) => message switch
     {
         OfInstance { Message: Promise or Accepted or Nack or Report or Retired } or RangeStored => Proposers,
-        StoreHeartbeat or FetchRows or Rows or StoreRange => Store!.Learner,
+        StoreHeartbeat or FetchRows or Rows or StoreRange => Store.Learner,
         _ => Acceptors,
     };
 

@@ -1,4 +1,5 @@
 using Paxos.Protocol;
+using Paxos.Protocol.Log;
 using Paxos.TestKit.Protocols;
 
 namespace Paxos.TestKit.Simulation;
@@ -60,6 +61,14 @@ internal sealed class SimulatedFormation
     public ulong HeardOf(Member other) =>
         formation?.HelloTo(other.Id, 0)?.Heard is { } heard && heard.Incarnation == other.Incarnation ? heard.Journal : 0;
 
+    /// <summary>Writes the journal of a founder whose cluster was formed before the run.</summary>
+    public void Inherit()
+    {
+        Keep(new Born(Identity));
+        Keep(new GenesisAgreed(settings));
+        Keep(new Opened());
+    }
+
     public void Start()
     {
         (process, began) = (world.NextId(), node.Disk.Written);
@@ -75,7 +84,7 @@ internal sealed class SimulatedFormation
         formation = new Formation(
             Identity, journal.Count > 0, settings.Voters.Select(voter => voter.Id), settings.Learners.Select(learner => learner.Id), settings.Rule, joins, process, began)
         {
-            Rules = world.Options.FirstRules,
+            Rules = LogRules.Newest,
             Search = world.Options.Heals ? new ClusterSearch(node.Self) { HasAskedEveryone = true } : null,
         };
         foreach (var @event in journal)

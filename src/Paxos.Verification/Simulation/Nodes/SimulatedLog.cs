@@ -44,6 +44,8 @@ internal sealed class SimulatedLog
 
     public SimulatedRole Leading => roles[world.Protocol.Leading];
 
+    public SimulatedRole Storing => roles[world.Protocol.Storing];
+
     public SimulatedRole Learner => roles[Role.Learner];
 
     public IEnumerable<SimulatedRole> Roles => world.Protocol.Roles(votes).Select(role => roles[role]);

@@ -50,9 +50,11 @@ internal sealed class SimulatedMembers : IHost, IMembershipView
     {
         if (IsBusy)
             Act(() => changes.OnTick(node.Now, effects));
-        if (healer is null || node.Log.Life?.State is not { InForce.Configuration: var current, Leader: var leader })
+        if (node.Log.Life?.State is not { InForce.Configuration: var current, Leader: var leader })
             return;
-        if (healer.OnTick(current, leader, node.Connectivity, node.Now.MonotonicMs) is { } step)
+        if (!current.HasStore && leader == node.Id && !IsBusy)
+            Change(default, newest => newest.HasStore ? throw new ArgumentException("The store is in use.") : newest.UseStore());
+        if (healer?.OnTick(current, leader, node.Connectivity, node.Now.MonotonicMs) is { } step)
             Call(call => changes.Change(healingCall = call, step.Node, step.After, node.Now, effects));
     }
 

@@ -11,7 +11,6 @@ internal sealed class SimulatedNode
     private readonly LogSimulation world;
     private readonly Effects heard = new();
     private readonly Queue<Action> held = [];
-    private readonly bool joins;
     private NodeGroups? groups;
     private FailureDetector? detector;
     private long clockUs;
@@ -23,7 +22,6 @@ internal sealed class SimulatedNode
     public SimulatedNode(Member self, Configuration settings, bool joins, bool hasAcceptor, LogSimulation world)
     {
         Self = self;
-        this.joins = joins;
         this.world = world;
         Release = new Release(world.Options.Sessions);
         Disk = new SimulatedDisk(this, world);
@@ -71,8 +69,6 @@ internal sealed class SimulatedNode
 
     /// <summary>The speed of the node's clock. It is never above 1, because sessions and keys would then expire too early.</summary>
     public double ClockRate { get; private set; } = 1;
-
-    public ulong Rules { get; private set; }
 
     public Release Release { get; private set; }
 
@@ -132,13 +128,11 @@ internal sealed class SimulatedNode
         Gate = new();
         clockUs = world.Random.Next(1_000_000_000);
         ClockRate = 1 - world.Random.NextDouble() * world.Options.ClockDrift;
-        Rules = world.Options.NewVersionFrom is { } from && (joins || world.Schedule.NowUs >= from.TotalMicroseconds) ? LogRules.Newest : 0;
-        if (Rules >= LogRules.Oldest)
-            Release = Release.Draw(world);
+        Release = Release.Draw(world);
         foreach (var group in world.Groups)
             group.Versions.Offered(Id, Release.NewestVersion);
         var machines = world.Groups.Select(group => new MachineVersion(group.Id, Release.NewestVersion));
-        detector = new FailureDetector(Id, world.NextId(), patience: 3, Rules, [.. machines]);
+        detector = new FailureDetector(Id, world.NextId(), patience: 3, LogRules.Newest, [.. machines]);
         Membership.Start();
         BeginRound(life);
     }
@@ -209,12 +203,12 @@ internal sealed class SimulatedNode
         foreach (var log in Logs)
             putBack += log.Copy();
         if (Decisions is not null)
-            putBack += Decisions.Acceptors.Journal.Copy() + Decisions.Proposers.Journal.Copy() + Decisions.Store?.Copy();
+            putBack += Decisions.Acceptors.Journal.Copy() + Decisions.Proposers.Journal.Copy() + Decisions.Store.Copy();
         return new DiskCopy(written, () =>
         {
             Decisions?.Acceptors.Journal.Clear();
             Decisions?.Proposers.Journal.Clear();
-            Decisions?.Store?.Clear();
+            Decisions?.Store.Clear();
             putBack();
             Disk.Written = written;
         });
@@ -361,10 +355,10 @@ internal sealed class SimulatedNode
         if (Front is not null)
             Hear(detector!.OnRound);
         Members?.OnRound();
-        if (Front is not null && Decisions?.Store is { } store)
+        if (Front is not null)
         {
-            Decisions.OnRound();
-            detector!.LacksDecisions = store.Lags;
+            Decisions!.OnRound();
+            detector!.LacksDecisions = Decisions.Store.Lags;
         }
         var everyUs = (long)world.Options.HeartbeatEvery.TotalMicroseconds;
         At(world.Schedule.NowUs + everyUs + world.Random.NextInt64(everyUs / 10), () => BeginRound(began));

@@ -66,6 +66,14 @@ internal sealed class SimulatedRole : IHost
         Act(begin);
     }
 
+    /// <summary>Adds an event that an earlier release has written. Call it before the role starts.</summary>
+    public void Inherit(Event @event)
+    {
+        world.Trace($"{this} has the old record {@event}");
+        Group.Invariants.Writing(Member, @event);
+        AddToJournal(@event);
+    }
+
     public void Crash(int mayKeep = int.MaxValue)
     {
         if (role is null)
@@ -108,7 +116,7 @@ internal sealed class SimulatedRole : IHost
         log?.Acted(this);
     }
 
-    /// <summary>For an acceptor or proposer that shares this role's journal.</summary>
+    /// <summary>For a proposer that shares this role's journal.</summary>
     public void CarryOut(Effects yielded, IHost host) => outbox.Add(yielded, host);
 
     private void Ring(Timer timer)

@@ -97,7 +97,7 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
 
     public void Offer(ChosenRow row)
     {
-        if (InForce.HasStore && learner?.WantsValues(InForce) == true)
+        if (learner?.WantsValues(InForce) == true)
             inbox.Add(row);
     }
 
@@ -110,12 +110,12 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
             Rot();
         if (world.Options.Retires && learner is not null && node.Gate.IsStoreChecked)
             DeleteRow();
-        if (InForce.HasStore && node.Gate.IsStoreChecked && InForce.Voters.Contains(node.Self))
+        if (node.Gate.IsStoreChecked && InForce.Voters.Contains(node.Self))
         {
             foreach (var other in InForce.Everyone.Where(other => other != node.Id))
                 world.Send(Learner, other, new StoreHeartbeat(node.Self, store.Marked));
         }
-        world.Marks.Hit(InForce.HasStore && InForce.Joining.Contains(node.Id) && Lags, StoreMarks.Lagged);
+        world.Marks.Hit(InForce.Joining.Contains(node.Id) && Lags, StoreMarks.Lagged);
         if (instances is null)
             return;
         if (++rounds % SweepEveryRounds == 0)
@@ -127,10 +127,11 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
 
     public void Take(CopiesArrived page) => Later(Acceptor, effects => instances!.Take(page, effects));
 
-    public void Import(List<InstanceCopy> old, uint epoch, Action done) => Later(Acceptor, effects =>
+    /// <param name="done">Runs when all values are durable, unless a role crashes before.</param>
+    public void Import(IReadOnlyList<InstanceCopy> old, Action done) => Later(Acceptor, effects =>
     {
-        world.Marks.Hit(old.Exists(copy => copy.Chosen is null), StoreMarks.Imported);
-        instances!.Take(old.Where(copy => copy.Chosen is null), epoch, effects);
+        // A promise of any epoch must not keep an old vote out.
+        instances!.Take(old.Where(copy => copy.Chosen is null), uint.MaxValue, effects);
         effects.Tell(new WhenDurable(() => Later(Learner, next =>
         {
             var chosen = old.Where(copy => copy.Chosen is not null);
@@ -199,14 +200,14 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
                 break;
             case InstancesRead m:
                 world.Marks.Hit(!m.IsLast, StoreMarks.SecondPage);
-                Later(() => node.Decisions!.Voting?.On(m));
+                Later(() => node.Decisions!.Epochs?.On(m));
                 break;
             case InstancesTaken m:
                 world.Marks.Hit(store.State.CursorOf(m.Page.Source) < m.Page.StoredThrough, StoreMarks.AwaitedRows);
                 Later(Learner, effects => learner!.Await(m.Page, effects));
                 break;
             case RowsTaken m:
-                Later(() => node.Decisions!.Voting?.On(m));
+                Later(() => node.Decisions!.Epochs?.On(m));
                 break;
             case RangeMarked m:
                 Later(Learner, effects => effects.Send(m.Asker, new RangeStored(m.Id, node.Gate.VotingEpoch)));
@@ -234,7 +235,7 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
     private void StartAcceptor()
     {
         node.Start(Acceptor);
-        node.Decisions!.Voting?.BeginToVote();
+        node.Decisions!.Epochs?.BeginToVote();
     }
 
     // A row rots only while all voters have it, because nothing can repair the last copy.
@@ -245,7 +246,7 @@ internal sealed class SimulatedStore(SimulatedNode node, LogSimulation world)
         if (world.IsCalm || store.Marked == 0 || InForce.Voters.Length < 3 || world.Random.Next(RotEveryRounds) > 0)
             return;
         var name = store.Contents.Rows[world.Random.Next((int)Math.Min(store.Marked, store.State.Head))].Name;
-        var copies = InForce.Voters.Select(voter => world.Nodes.Find(other => other.Self == voter)?.Decisions?.Store?.store);
+        var copies = InForce.Voters.Select(voter => world.Nodes.Find(other => other.Self == voter)?.Decisions?.Store.store);
         if (name is "" || !copies.All(copy => copy?.IsMarked(name) == true && copy.Holes.Count == 0))
             return;
         world.Marks.Hit(StoreMarks.Rotted);

@@ -49,7 +49,7 @@ internal sealed class OfStoreLearner(StoreLearner learner, MemoryChosenStore sto
         {
             world.Marks.Hit(source != page.Source || position > page.End, StoreMarks.Inferred);
             var origin = world.Nodes.Find(node => node.Self == source)!;
-            if (!origin.IsOldCopy && !store.Contents.Covers(origin.Decisions!.Store!.Contents, position))
+            if (!origin.IsOldCopy && !store.Contents.Covers(origin.Decisions!.Store.Contents, position))
                 world.Invariants.Break(LogInvariant.Prefix, $"after {page}, a store lacks one of the first {position} rows of {source.Id}");
         }
     }

@@ -1,5 +1,3 @@
-using Paxos.Protocol.Log;
-
 namespace Paxos.TestKit.Simulation;
 
 /// <summary>An app that makes the calls of a <see cref="KeySetHistory"/>, one at a time.</summary>
@@ -13,7 +11,7 @@ internal sealed class KeySetCaller(LogSimulation world)
     {
         if (world.IsCalm)
             return;
-        var up = world.Nodes.FindAll(node => node.Front is not null && !node.IsPaused && node.Logs[0].Replica?.Rules >= LogRules.Oldest);
+        var up = world.Nodes.FindAll(node => node.Front is not null && !node.IsPaused);
         if (up.Count == 0)
         {
             Begin();

@@ -7,8 +7,7 @@ using Paxos.Protocol.Registers;
 namespace Paxos.TestKit.Simulation;
 
 /// <summary>Two state machines on one log: the registers, and a <see cref="Bank"/> behind the adapter for apps.</summary>
-/// <param name="mayLackCodec">Returns false under older log rules, with which a missing codec makes replicas differ.</param>
-internal sealed class TwoMachines(NodeId node, SimulatedGroup group, Release release, Func<bool> mayLackCodec) : IStateMachine
+internal sealed class TwoMachines(NodeId node, SimulatedGroup group, Release release) : IStateMachine
 {
     // The first byte of each command to the bank. No register command begins with it.
     private const byte OfBank = 0xFF;
@@ -39,7 +38,7 @@ internal sealed class TwoMachines(NodeId node, SimulatedGroup group, Release rel
             registers.Apply(context, command, output);
             return;
         }
-        if (release.LacksCodec && context.Index % 4 == 0 && mayLackCodec())
+        if (release.LacksCodec && context.Index % 4 == 0)
             throw new UndecodableCommandException(new FormatException("This release does not know the command."));
         var heard = new Heard(output);
         bank.Apply(context, inner, heard);

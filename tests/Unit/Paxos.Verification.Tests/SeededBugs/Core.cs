@@ -68,7 +68,7 @@ internal sealed class Core : IDisposable
         {
             "plain" => nameof(SimulationOptions.Draw),
             "with leases" => nameof(SimulationOptions.DrawWithLeases),
-            "with a store" => nameof(SimulationOptions.DrawWithStore),
+            "with old data" => nameof(SimulationOptions.DrawWithOldData),
             _ => throw new InvalidDataException($"The simulator has no runs '{runs}'."),
         };
         return Call(typeof(LogSimulation), nameof(LogSimulation.Run), seed, Call(typeof(SimulationOptions), draw, seed));

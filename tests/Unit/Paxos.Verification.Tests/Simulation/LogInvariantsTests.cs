@@ -237,15 +237,15 @@ public sealed class LogInvariantsTests
     {
         var put = new RegisterCommand.Put("key", Value.FromUtf8("1 by 1")).Encode();
         machines.Asked("1 by 1");
-        machines.Begin(firstProposedMs: 0, used: 1);
+        machines.Begin(firstProposedMs: 0);
         machines.Applying(put, index: 4);
         schedule.Step(9_000_000);
         machines.Asked("1 by 1");
-        machines.Begin(firstProposedMs: 9_000, used: 1);
+        machines.Begin(firstProposedMs: 9_000);
         machines.Applying(put, index: 5);
         Assert.Null(invariants.Broken);
         machines.Asked("1 by 1");
-        machines.Begin(firstProposedMs: 100, used: 1);
+        machines.Begin(firstProposedMs: 100);
         machines.Applying(put, index: 6);
         AssertBroken(LogInvariant.ExactlyOnce);
     }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Paxos.Protocol.Log;
 using Paxos.TestKit.Simulation;
 using Xunit.Abstractions;
 
@@ -17,7 +16,7 @@ public sealed class LogSimulationTests(ITestOutputHelper output)
     [Fact]
     public void The_invariants_hold_in_any_weather_and_everything_rare_has_happened()
     {
-        var sometimes = LogSimulation.RareThings.Except(LeaseMarks.All).Except(StoreMarks.All).ToDictionary(what => what, _ => 0);
+        var sometimes = LogSimulation.RareThings.Except(LeaseMarks.All).ToDictionary(what => what, _ => 0);
         var broken = new List<SimulationResult>();
         for (var seed = Seeds.First; seed <= Seeds.Last; seed++)
         {
@@ -33,23 +32,14 @@ public sealed class LogSimulationTests(ITestOutputHelper output)
         Assert.DoesNotContain(sometimes, mark => mark.Value == 0);
     }
 
-    [Fact]
-    public void A_change_may_be_reported_as_done_when_the_voters_of_the_next_one_have_committed_a_slot()
-    {
-        const int Seed = 87798994;
-        var result = LogSimulation.Run(Seed, SimulationOptions.DrawAny(Seed) with { Protocol = "raft" });
-        Assert.True(result.Broken is null, result.ToString());
-    }
-
     [Theory]
     [InlineData("paxos")]
     [InlineData("raft")]
-    public void No_command_precedes_the_rules_that_the_founders_have_agreed_on(string protocol) => Assert.All(
+    public void A_cluster_with_old_data_raises_its_rules_before_any_new_command(string protocol) => Assert.All(
         Enumerable.Range(Seeds.First, (Seeds.Last - Seeds.First) / 20 + 1),
         seed =>
         {
-            var options = SimulationOptions.Draw(seed) with { Protocol = protocol, NewVersionFrom = TimeSpan.Zero, FirstRules = LogRules.Newest };
-            var result = LogSimulation.Run(seed, options);
+            var result = LogSimulation.Run(seed, SimulationOptions.DrawWithOldData(seed) with { Protocol = protocol });
             Assert.True(result.Broken is null, result.ToString());
             Assert.True(result.Sometimes[LogMarks.RulesUsed] > 0);
         });

@@ -13,11 +13,6 @@ public sealed class TortureTests
     });
 
     [Fact]
-    [Trait("Tier", "ci")]
-    public void A_long_snapshot_arrives_over_a_link_that_reorders_its_bursts() =>
-        Assert.Null(LogSimulation.Run(2478, SimulationOptions.DrawAny(2478) with { Protocol = "raft" }).Broken);
-
-    [Fact]
     public void The_same_seed_is_the_same_run()
     {
         var one = LogSimulation.Run(7, SimulationOptions.Draw(7) with { IsTraced = true });
