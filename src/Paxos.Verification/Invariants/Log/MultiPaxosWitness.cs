@@ -35,6 +35,9 @@ internal sealed class MultiPaxosWitness(LogInvariants invariants, Marks marks) :
     private readonly Dictionary<ulong, SortedDictionary<Ballot, HashSet<Member>>> acceptors = [];
     private readonly Dictionary<ulong, SortedDictionary<Ballot, Entry>> accepts = [];
 
+    // For each ballot, the slots that its last mark has covered. Each later mark covers most of them again.
+    private readonly Dictionary<Ballot, (ulong First, ulong Through)> checkedMarks = [];
+
     // The node that the last leader asked to take over, until a leader proposes something.
     private NodeId successor;
 
@@ -199,7 +202,9 @@ internal sealed class MultiPaxosWitness(LogInvariants invariants, Marks marks) :
     private void CheckMark(Place from, Ballot ballot, ulong first, ulong through)
     {
         invariants.CheckChosenThrough(from, through);
-        for (var slot = Math.Max(first, 1); slot <= through; slot++)
+        var isContinued = checkedMarks.TryGetValue(ballot, out var done) && done.First <= first;
+        checkedMarks[ballot] = (first, through);
+        for (var slot = Math.Max(first, isContinued ? done.Through + 1 : 1UL); slot <= through; slot++)
         {
             if (proposals.TryGetValue((slot, ballot), out var entry))
                 invariants.CheckLearned($"{from} at {ballot}", slot, entry);

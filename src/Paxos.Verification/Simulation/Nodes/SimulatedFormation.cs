@@ -154,6 +154,7 @@ internal sealed class SimulatedFormation
             writing = @event;
             node.At(world.Schedule.NowUs + node.Disk.DrawWriteUs(), () => Written(its, @event));
         }
+        var (known, peers) = ((First, Current, Newest), listened);
         First = its.Genesis;
         Current = its.Current;
         Newest = its.Newest;
@@ -164,7 +165,8 @@ internal sealed class SimulatedFormation
             world.Invariants.Break(LogInvariant.RefusesRightly, $"{node.Id} has an old copy of its disk, and listens to {heeded}");
         if (its.Reason is { } reason)
             node.Refuse(reason);
-        else
+        // Most Hellos change nothing.
+        else if (node.Front is null || known != (First, Current, Newest) || !peers.SequenceEqual(listened))
             node.TakePart();
     }
 
