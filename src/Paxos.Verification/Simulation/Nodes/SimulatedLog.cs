@@ -182,6 +182,7 @@ internal sealed class SimulatedLog
     {
         Promotes = Group.Number == 0 && world.Options.Log.Promotes,
         Group = Group.Id,
+        PreambleRules = LogRules.Oldest,
         Settings = new ReplicatedSettings(node.Release.Settings),
     };
 
