@@ -9,6 +9,7 @@ using Paxos.Actors.Exceptions;
 using Paxos.Actors.Leases;
 using Paxos.Actors.Log;
 using Paxos.Actors.Members;
+using Paxos.Actors.Migrations;
 using Paxos.Actors.Monitoring;
 using Paxos.Actors.Monitoring.Reports;
 using Paxos.Actors.Platforms;
@@ -81,7 +82,7 @@ public sealed class PaxosExtension : IPaxos, ILeaseSource, IExtension
         leases = hosted.GetValueOrDefault(LeaseGroup.Name)?.Client as IMachineCalls;
         var groups = new LogGroups([.. registers, .. hosted.Values.Select(machine => machine.Group)]);
         node.Board.PublishGroups(groups);
-        endpoint = system.ActorOf(EndpointActor.Props(node, directory, groups), EndpointName);
+        endpoint = system.ActorOf(EndpointActor.Props(node, directory, groups, ImportActor.PropsIfNeeded), EndpointName);
         decisions = new DecisionCalls(node, endpoint);
         lists = new DecisionLists(node, endpoint, ReadDecisionAsync);
         Members = new MemberCalls(system, endpoint, Settings, node.Board);

@@ -5,7 +5,6 @@ using Paxos.Actors.Registers;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Actors.Storage;
-using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 
@@ -18,9 +17,6 @@ namespace Paxos.Actors.Offline;
 /// </remarks>
 internal static class ClusterRecovery
 {
-    // The records that are written in one transaction have at least this many bytes.
-    private const int CommitBytes = 4 * 1024 * 1024;
-
     /// <summary>Returns what the new cluster has.</summary>
     /// <param name="survivor">The data directory of the old node. It does not change.</param>
     /// <param name="directory">The data directory of the new node. It does not exist or is empty, and stays so if an exception is thrown.</param>
@@ -90,9 +86,7 @@ internal static class ClusterRecovery
         {
             (identity, journal) = (data.Identity, data.JournalFile);
         }
-        SqliteFiles.Prepare(journal, mayCreate: true);
-        SqliteFiles.MakeJournal(journal);
-        using var table = JournalTable.Open(SqliteFiles.ConnectionString(journal), mayInitialize: false, platform);
+        using var records = new NewJournal(journal, platform);
         foreach (var log in old.Logs)
         {
             ct.ThrowIfCancellationRequested();
@@ -106,7 +100,7 @@ internal static class ClusterRecovery
             };
             var protocol = log.Protocol;
             var events = protocol.Begin(log.Snapshot?.Slot ?? 0, log.Snapshot?.State!.Ballot ?? Ballot.None, first, Entries(log, old.Members, first));
-            Write(table, PersistenceId.Of(cluster, log.Group.ToString(), identity.Member, RoleNames.OfLog(protocol.Storing)), events, platform.Time);
+            records.Write(PersistenceId.Of(cluster, log.Group.ToString(), identity.Member, RoleNames.OfLog(protocol.Storing)), events);
         }
     }
 
@@ -137,24 +131,6 @@ internal static class ClusterRecovery
             yield return new StoredEntry(slot, ballot, entry.Kind == EntryKind.Configuration ? Entry.NoOp : entry);
         }
         yield return new StoredEntry(log.Through + 1, ballot, Entry.Of(first.After(members)));
-    }
-
-    private static void Write(JournalTable table, string persistenceId, IEnumerable<Event> events, TimeProvider time)
-    {
-        var (number, now, write) = (0L, time.GetUtcNow().UtcTicks, new PendingWrite());
-        foreach (var @event in events)
-        {
-            var stored = EventFormat.Encode(persistenceId, @event);
-            write.Rows.Add(new JournalRow(
-                persistenceId, ++number, stored.Bytes, PaxosSerializer.EventPrefix + stored.Manifest, PaxosSerializer.Id, now, Tags: "", Writer: ""));
-            write.Bytes += stored.Bytes.Length;
-            if (write.Bytes < CommitBytes)
-                continue;
-            table.Insert([write]);
-            write = new PendingWrite();
-        }
-        if (write.Rows.Count > 0)
-            table.Insert([write]);
     }
 
     // All groups of the registers have the same protocol.

@@ -1,5 +1,5 @@
+using Paxos.Actors.Migrations;
 using Paxos.Actors.Roles;
-using Paxos.Actors.SingleDecree;
 using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;

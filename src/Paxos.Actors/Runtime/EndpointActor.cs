@@ -19,7 +19,9 @@ using Paxos.Remoting;
 namespace Paxos.Actors;
 
 /// <summary>The actor /user/paxos. It starts the node's other actors, and routes messages to them.</summary>
-internal sealed class EndpointActor(NodeContext node, DataDirectory directory, LogGroups logs) : UntypedActor
+/// <param name="import">Returns the actor that imports the decisions of an earlier release, or null if the node has none.</param>
+internal sealed class EndpointActor(NodeContext node, DataDirectory directory, LogGroups logs, Func<GroupContext, Props?> import)
+    : UntypedActor
 {
     private readonly ILoggingAdapter log = Context.GetLogger();
     private GroupHost groups = null!;
@@ -121,13 +123,10 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
             case Decision.Request or Relayed or LongCall or CallCanceled:
                 decisions.Forward(message);
                 break;
-            case CollectNames collect when Admission.Decisions is null:
-                collect.Done.TrySetException(NotStarted());
-                break;
             case FindNames find when Admission.Decisions is null:
                 find.Done.TrySetException(NotStarted());
                 break;
-            case CollectNames or FindNames or StoreAnnounced or StoreIsOlder:
+            case FindNames or StoreAnnounced or StoreIsOlder:
                 roles.Tell(message);
                 break;
             case Formed { Genesis: not null } formed when groups.Roster is null || !isAudited:
@@ -241,8 +240,7 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         else if (formed.Genesis is { } genesis && Open.Count == 0 && node.Board.State is not (NodeState.Refused or NodeState.Failed))
         {
             var group = Admission.Decisions = new GroupContext(node, GroupId.Default, genesis);
-            node.Board.Decisions.PublishHadStore(directory.HasStore);
-            roles = Context.ActorOf(RoleSupervisor.Props(group, directory), "roles");
+            roles = Context.ActorOf(RoleSupervisor.Props(group, directory, import(group)), "roles");
             decisions.Tell(new GroupOpened(group, roles));
             OpenLogs(genesis);
             node.Board.PublishPhase(new(NodeState.Running, Reason: null, genesis.Lineage));
@@ -373,6 +371,6 @@ internal sealed class EndpointActor(NodeContext node, DataDirectory directory, L
         roles = ActorRefs.Nobody;
     }
 
-    public static Props Props(NodeContext node, DataDirectory directory, LogGroups logs) =>
-        LocalProps.Create(() => new EndpointActor(node, directory, logs));
+    public static Props Props(NodeContext node, DataDirectory directory, LogGroups logs, Func<GroupContext, Props?> import) =>
+        LocalProps.Create(() => new EndpointActor(node, directory, logs, import));
 }

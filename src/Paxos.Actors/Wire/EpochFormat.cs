@@ -12,7 +12,14 @@ internal static class EpochFormat
         switch (message)
         {
             case Copy m:
-                proto.Copy = new Proto.Copy { Epoch = m.Epoch, After = m.After, IsPreceded = m.IsPreceded, HasStore = m.HasStore };
+                proto.Copy = new Proto.Copy
+                {
+                    Epoch = m.Epoch,
+                    After = m.After,
+                    IsPreceded = m.IsPreceded,
+                    HasStore = m.HasStore,
+                    ReadsStore = !m.IgnoresStore,
+                };
                 break;
             case Copies m:
                 proto.Copies = new Proto.Copies
@@ -30,7 +37,8 @@ internal static class EpochFormat
         }
     }
 
-    public static Copy FromProto(Proto.Copy m) => new(m.Epoch, m.After, m.IsPreceded) { HasStore = m.HasStore };
+    public static Copy FromProto(Proto.Copy m) =>
+        new(m.Epoch, m.After, m.IsPreceded) { HasStore = m.HasStore, IgnoresStore = !m.HasStore && !m.ReadsStore };
 
     public static Copies FromProto(Proto.Copies m) => new(
         m.Epoch,
@@ -48,9 +56,9 @@ internal static class EpochFormat
     {
         ValueCopied e => ("value-copied", new Proto.ValueCopied { Ballot = e.Ballot.ToProto(), Value = e.Value.ToProto() }),
         EpochSealed e => ("epoch-sealed", new Proto.EpochSealed { Epoch = e.Epoch }),
-        // An earlier version stops at the unknown manifest. So it does not vote even if somebody puts back the old identity file.
+        // A release that would vote in this epoch without the store stops at the unknown manifest. It would lack the copied votes.
         EpochOpened e => (
-            e.Configuration.HasStore ? "store-epoch-opened" : "epoch-opened",
+            e.Configuration.HasStore ? "store-epoch-opened" : "epoch-passed",
             new Proto.EpochOpened { Configuration = e.Configuration.Encode().ToProto() }),
         InstanceNamed e => ("instance-named", new Proto.InstanceNamed { Name = e.Name }),
         _ => throw new ArgumentException($"{@event.GetType()} is no event of a change of voters.", nameof(@event)),
@@ -65,7 +73,7 @@ internal static class EpochFormat
                 return new ValueCopied(copied.Ballot.FromProto(), copied.Value.FromProto());
             case "epoch-sealed":
                 return new EpochSealed(Proto.EpochSealed.Parser.ParseFrom(bytes).Epoch);
-            case "epoch-opened" or "store-epoch-opened":
+            case "epoch-opened" or "epoch-passed" or "store-epoch-opened":
                 return new EpochOpened(Configuration.Decode(Proto.EpochOpened.Parser.ParseFrom(bytes).Configuration.FromProto()));
             default:
                 return Proto.InstanceNamed.Parser.ParseFrom(bytes).Name is { Length: > 0 } name

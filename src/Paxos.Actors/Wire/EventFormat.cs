@@ -48,7 +48,7 @@ internal static class EventFormat
                 "promised" => new Promised(Proto.Promised.Parser.ParseFrom(bytes).Ballot.FromProto()),
                 "value-accepted" => FromProto(Proto.ValueAccepted.Parser.ParseFrom(bytes)),
                 "value-chosen" => new ValueChosen(Proto.ValueChosen.Parser.ParseFrom(bytes).Value.FromProto()),
-                "value-copied" or "epoch-sealed" or "epoch-opened" or "store-epoch-opened" or "instance-named" =>
+                "value-copied" or "epoch-sealed" or "epoch-opened" or "epoch-passed" or "store-epoch-opened" or "instance-named" =>
                     EpochFormat.FromProto(stored.Manifest, bytes),
                 "acceptor-batch" => StoreFormat.FromProto(Proto.AcceptorBatch.Parser.ParseFrom(bytes)),
                 "store-marked" => new StoreMarked(Proto.StoreMarked.Parser.ParseFrom(bytes).Through),
@@ -94,7 +94,7 @@ internal static class EventFormat
     private static ValueAccepted FromProto(Proto.ValueAccepted e) => new(e.Ballot.FromProto(), e.Value.FromProto());
 }
 
-/// <summary>A change of the voters finds the instances of this node's acceptors by these names.</summary>
+/// <summary>In the old format of the decisions, this name has an acceptor with a journal of its own.</summary>
 internal sealed record InstanceNamed(string Name) : Event;
 
 /// <summary>

@@ -58,7 +58,7 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
     private readonly List<Request> requests = [];
     private ulong lastId = firstId;
 
-    /// <param name="changed">The node that is to be added, removed, promoted or replaced.</param>
+    /// <param name="changed">The node that is to be added, removed, promoted or replaced. Default: the members stay.</param>
     /// <param name="next">
     /// Returns the next configuration, or throws an <see cref="ArgumentException"/> with the reason why not. Called again if another change
     /// came first, and for a while after a <see cref="NodeUnheardException"/>.
@@ -195,7 +195,8 @@ internal sealed class MemberChanges(NodeId self, IMembershipView view, ulong fir
     /// <summary>Returns false if the change must wait, or cannot be made.</summary>
     private bool Prepare(Request request, Configuration inForce, Now now, Effects effects)
     {
-        if (!request.IsPause && view.Groups.FirstOrDefault(group => !Allows(group, inForce, request.Node)) is { } lagging)
+        // A change that keeps the members waits for no other group.
+        if (request.Node != default && view.Groups.FirstOrDefault(group => !Allows(group, inForce, request.Node)) is { } lagging)
         {
             Wait(request, $"Group {lagging.Group} has not adopted configuration {inForce.Epoch} yet. Try again when it has.", now, effects);
             return false;

@@ -161,7 +161,8 @@ internal sealed class Epochs
         // This node has already opened a later epoch, so the sender can skip its own.
         if (OpenEpoch > copy.Epoch)
             effects.Send(from, new Copies(copy.Epoch, self, opened, copy.After, 0, false, default));
-        if (OpenEpoch > copy.Epoch)
+        // A page has only the open instances, so a sender that ignores the store would take it for all decisions.
+        if (OpenEpoch > copy.Epoch || copy.IgnoresStore)
             return;
         // Before it answers, this node must promise never to vote below that epoch again.
         if (OpenEpoch < copy.Epoch && sealedThrough + 1 < copy.Epoch)

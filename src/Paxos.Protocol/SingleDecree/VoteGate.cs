@@ -16,6 +16,7 @@ internal enum VoteVerdict
 /// <remarks>
 /// An epoch is the time between two changes of the voters, and each ballot belongs to one. Invariant: a node votes only in an epoch that it
 /// has durably opened and has not sealed (see <see cref="Epochs"/>), and only if its acceptor knows all of the node's earlier votes.
+/// It never votes in an epoch without a store, because no import can find all promises that it has made there.
 /// </remarks>
 internal sealed class VoteGate
 {
@@ -34,8 +35,6 @@ internal sealed class VoteGate
     /// <summary>The epoch that is open, in either format, or 0.</summary>
     public uint OpenEpoch => open.Epoch;
 
-    public bool IsOpenWithStore => open.HasStore;
-
     /// <summary>The epoch in which the acceptor votes, or 0.</summary>
     public uint VotingEpoch => open.HasStore && !HasOldRecords && IsStoreChecked ? open.Epoch : 0;
 
@@ -48,24 +47,21 @@ internal sealed class VoteGate
         _ => null,
     };
 
-    /// <summary>
-    /// The rule for an acceptor without a store, which holds no requests. A request for a vote in another epoch becomes a
-    /// <see cref="Learn"/>, which is answered only with a chosen value.
-    /// </summary>
+    /// <summary>Turns a request for a vote in another epoch into a <see cref="Learn"/>.</summary>
     public static Message Admit(Message message, uint votingEpoch) =>
-        EpochOf(message) is { } epoch && !VotesOn(epoch, votingEpoch) ? new Learn() : message;
+        EpochOf(message) is { } epoch && (epoch != votingEpoch || epoch == 0) ? new Learn() : message;
 
     /// <param name="epoch">The epoch of the request.</param>
     /// <param name="newestEpoch">The newest epoch that the node knows of.</param>
     public VoteVerdict Judge(uint epoch, uint newestEpoch)
     {
-        if (VotesOn(epoch, VotingEpoch))
+        if (epoch == VotingEpoch && epoch != 0)
             return VoteVerdict.Vote;
         return epoch >= Math.Max(open.Epoch, newestEpoch) ? VoteVerdict.Hold : VoteVerdict.Refuse;
     }
 
     /// <summary>Call it when the record that opens the epoch is durable.</summary>
-    /// <param name="hasStore">False if the epoch has the old format.</param>
+    /// <param name="hasStore">False for an epoch of an earlier release, which the node only passes through.</param>
     public void Open(uint epoch, bool hasStore)
     {
         Holds(epoch >= lastEpoch, "The node votes in an epoch that it has left.");
@@ -86,8 +82,6 @@ internal sealed class VoteGate
         Holds(open.Epoch == 0 || open.Epoch >= epoch, "A page is read before the seal, and may miss a vote.");
         Holds(!HasOldRecords, "A page is read before the import has ended, and may miss a vote.");
     }
-
-    private static bool VotesOn(uint epoch, uint votingEpoch) => epoch == votingEpoch && votingEpoch != 0;
 
     private static void Holds(bool condition, string otherwise) => Assertion.Holds(condition, Assertion.ChosenStaysChosen, otherwise);
 }

@@ -354,6 +354,9 @@ public sealed class SimulatedCluster : IAsyncDisposable
     public Task RecoverAsync(string survivor, string node, RestoreOptions? options = null) =>
         RecoverAndReportAsync(survivor, node, options);
 
+    /// <summary>Fills the empty directories of all nodes.</summary>
+    internal void Install(OldCluster old) => old.WriteTo(cluster);
+
     /// <summary>Recovers like <see cref="RecoverAsync"/>, and returns what the new cluster has.</summary>
     internal Task<OfflineNode> RecoverAndReportAsync(
         string survivor, string node, RestoreOptions? options = null, bool leavesUndecided = false, bool isPartial = false) =>

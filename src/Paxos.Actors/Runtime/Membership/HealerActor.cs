@@ -96,7 +96,7 @@ internal sealed class HealerActor(NodeContext node, HealingPolicy policy, IActor
             return null;
         if (node.Board.Peers.LastOf(learner) is not { IsLagging: false, Groups: var hosted })
             return $"Learner {learner.Id} cannot get a vote before it has caught up in all groups.";
-        if (node.Board.Decisions.HasStore && node.Board.Hearing.LacksDecisions(learner.Id))
+        if (node.Board.Hearing.LacksDecisions(learner.Id))
             return $"Learner {learner.Id} cannot get a vote before it has copied the decisions.";
         // A group that has never had an entry may be known to this node alone.
         var needed = node.Board.Logs.Open.Where(log => log.Board.Chosen > 0).Select(log => log.Group.ToString());

@@ -49,13 +49,6 @@ internal abstract record MemberChange(NodeId Node)
         protected override Configuration Change(Configuration current, StatusBoard board) => current.After(Old);
     }
 
-    /// <summary>Keeps the members, and ends the old format of the decisions.</summary>
-    public sealed record UseStore() : MemberChange(default(NodeId))
-    {
-        protected override Configuration Change(Configuration current, StatusBoard board) =>
-            current.HasStore ? throw new ArgumentException("The decisions are in the store already.") : current.UseStore();
-    }
-
     public sealed record Heal(HealingStep Step) : MemberChange(Step.Node)
     {
         protected override Configuration Change(Configuration current, StatusBoard board) => Step.After(current);

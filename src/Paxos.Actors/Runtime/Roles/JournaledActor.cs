@@ -53,7 +53,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
     /// <summary>False if the actor only adds events.</summary>
     protected virtual bool ReadsBack => true;
 
-    /// <summary>True if the supervisor always starts a new actor after a failure.</summary>
+    /// <summary>False if no new actor takes the place of a failed one. Such an actor must not write.</summary>
     protected virtual bool IsPermanent => true;
 
     private StorageHealth Health => Node.Board.Storage;
@@ -216,10 +216,7 @@ internal abstract class JournaledActor : UntypedPersistentActor, IWithTimers
             "{0} could not write record {1} to the journal {2}; it restarts and recovers from the journal. {3}",
             PersistenceId, sequenceNr, JournalName, Explain(cause));
         Context.System.EventStream.Publish(new JournalFailed(JournalName, cause));
-        if (IsPermanent)
-            Health.OnWriteFailed(PersistenceId, TroubleOf(cause, "written"), Log, GroupOfLog);
-        else
-            Node.LeaveToWriteTest(TroubleOf(cause, "written"), Context.System, Log);
+        Health.OnWriteFailed(PersistenceId, TroubleOf(cause, "written"), Log, GroupOfLog);
     }
 
     private string TroubleOf(Exception cause, string verb) => StorageFault.IsDiskFull(cause)

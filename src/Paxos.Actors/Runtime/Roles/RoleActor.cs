@@ -11,7 +11,6 @@ namespace Paxos.Actors.Roles;
 internal abstract class RoleActor(NodeContext node, string persistenceId) : JournaledActor(node, persistenceId)
 {
     private readonly Outbox outbox = new();
-    private bool lettingGo;
 
     protected abstract void Handle(object message);
 
@@ -29,7 +28,6 @@ internal abstract class RoleActor(NodeContext node, string persistenceId) : Jour
         if (@event is not JournalKept)
             outbox.Persisted();
         Noted(@event);
-        LetGoWhenIdle();
     }
 
     /// <summary>The event is durable, and the messages that waited for it are sent.</summary>
@@ -37,22 +35,8 @@ internal abstract class RoleActor(NodeContext node, string persistenceId) : Jour
 
     protected sealed override void OnCommand(object message)
     {
-        if (message is LetGo)
-        {
-            lettingGo = true;
-            LetGoWhenIdle();
-        }
-        else
-        {
-            if (message is DeleteMessagesSuccess or DeleteMessagesFailure)
-                OnDeletionEnded((message as DeleteMessagesFailure)?.Cause);
-            Handle(message);
-        }
-    }
-
-    private void LetGoWhenIdle()
-    {
-        if (lettingGo && !outbox.IsWaiting)
-            Context.Stop(Self);
+        if (message is DeleteMessagesSuccess or DeleteMessagesFailure)
+            OnDeletionEnded((message as DeleteMessagesFailure)?.Cause);
+        Handle(message);
     }
 }

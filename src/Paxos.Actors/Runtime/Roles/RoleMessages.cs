@@ -21,12 +21,6 @@ internal sealed record Call(ulong Id, TimeSpan Timeout, Decision.Request Request
 
 internal sealed record CallEnded(ulong Id, Decision.Response Response, bool IsFromProposer = false) : INoSerializationVerificationNeeded;
 
-/// <summary>Asks a role to stop when none of its writes is in progress.</summary>
-internal sealed record LetGo : INoSerializationVerificationNeeded
-{
-    public static readonly LetGo Instance = new();
-}
-
 /// <summary>Asks a role to write its state again, so that its earlier records are deleted. One of them is damaged.</summary>
 internal sealed record RenewRecords(PersistenceId Of) : INoSerializationVerificationNeeded;
 

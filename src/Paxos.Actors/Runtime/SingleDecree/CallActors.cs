@@ -42,10 +42,6 @@ internal sealed class CallActors(GroupContext group, IActorContext context)
             case FindNames find:
                 errands.Add(context.Watch(context.ActorOf(NameLister.Props(group, find))));
                 break;
-            // Only the old format answers this request with names.
-            case CollectNames collect:
-                collect.Done.TrySetResult(null);
-                break;
             case Terminated terminated:
                 errands.Remove(terminated.ActorRef);
                 break;

@@ -7,8 +7,8 @@ namespace Paxos.Actors.SingleDecree;
 
 // Messages between the actors of one node's decisions.
 
-/// <summary>The node votes in this epoch from now on. 0: it does not vote.</summary>
-/// <param name="HasStore">False: the epoch has the old format.</param>
+/// <summary>The node has opened this epoch. 0: it has sealed its epoch.</summary>
+/// <param name="HasStore">False: the node does not vote there, see <see cref="VoteGate"/>.</param>
 internal sealed record VotesIn(uint Epoch, bool HasStore = false) : INoSerializationVerificationNeeded;
 
 /// <summary>Takes a call from the proposer, because its deadline has passed or another role has answered it.</summary>
@@ -22,6 +22,9 @@ internal sealed record Relayed(Effect.Told Told) : INoSerializationVerificationN
 
 /// <summary>Gives instances to the acceptor, or chosen ones to the learner. The sender gets it back when they are durable.</summary>
 internal sealed record TakeInstances(Role By, IReadOnlyList<InstanceCopy> Items) : INoSerializationVerificationNeeded;
+
+/// <summary>The acceptor and the learner have all decisions that an earlier release has left on this node.</summary>
+internal sealed record Imported : INoSerializationVerificationNeeded;
 
 /// <summary>Sent when all earlier writes of the role are durable.</summary>
 internal sealed record Answered(IActorRef To, object Answer) : Effect.Told;

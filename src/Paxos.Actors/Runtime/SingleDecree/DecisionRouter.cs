@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Paxos.Actors.Decisions;
+using Paxos.Actors.Members;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
 using Paxos.Actors.State;
@@ -27,21 +28,8 @@ internal sealed class DecisionRouter(
     // All configurations from the log, in order, because EpochsActor needs each one after a restart.
     private readonly List<ConfigurationInForce> configurations = [];
 
-    // It is null unless the node has records of the old format that it has not imported yet.
-    private OldFormat? old;
-
-    public bool NeedsStore => old?.NeedsStore != false;
-
     /// <summary>Returns true for an acceptor's reply. It needs no gate, so the endpoint gives it straight to the proposer.</summary>
     public static bool IsOnlyForProposer(Message message) => message is Promise or Accepted or Nack or Report;
-
-    public void Start()
-    {
-        if (group.Configuration.HasStore)
-            gate.OnImported();
-        else
-            old = new OldFormat(group, known, context);
-    }
 
     public void OnStarted(SupervisedRole role)
     {
@@ -60,8 +48,6 @@ internal sealed class DecisionRouter(
 
     public void Route(object message)
     {
-        if (old?.Takes(message, context.Sender, isAcceptor: roles.Epochs is not null) == true)
-            return;
         switch (message)
         {
             case Delivery delivery:
@@ -90,18 +76,14 @@ internal sealed class DecisionRouter(
                 gate.Open(opened.Epoch, opened.HasStore);
                 OnProgress();
                 break;
-            case OldFormatProgress { IsImported: true }:
-                old = null;
+            case Imported:
                 gate.OnImported();
-                OnProgress();
-                break;
-            case OldFormatProgress:
                 OnProgress();
                 break;
             case ConfigurationInForce next when next.Configuration.Epoch > group.Configuration.Epoch:
                 OnConfiguration(next);
                 break;
-            case Fatal:
+            case Fatal or ChangeCall:
                 context.Parent.Forward(message);
                 break;
             default:
@@ -117,7 +99,7 @@ internal sealed class DecisionRouter(
         else if (call.IsForProposer)
             context.Sender.Tell(new CallEnded(call.Id, Unavailable(call), IsFromProposer: true));
         var proposesAndVotes = call.IsForProposer && roles.Epochs is not null;
-        if (group.Configuration.HasStore && group.Node.Settings.Self.Roles.HasFlag(NodeRoles.Learner) && !proposesAndVotes)
+        if (group.Node.Settings.Self.Roles.HasFlag(NodeRoles.Learner) && !proposesAndVotes)
             calls.On(call);
     }
 
@@ -195,11 +177,11 @@ internal sealed class DecisionRouter(
                 gate.OnStoreChecked();
                 OnProgress();
                 break;
-            case PageWanted { HasStore: true } page:
+            case PageWanted page when !gate.HasOldRecords:
                 gate.AssertClosedBelow(page.Epoch);
                 roles.Acceptor?.Child?.Tell(relayed);
                 break;
-            case RowsMarked or CopiesArrived { HasStore: true }:
+            case RowsMarked or CopiesArrived:
                 roles.Acceptor?.Child?.Tell(relayed);
                 break;
             case InstancesTaken:
@@ -236,7 +218,7 @@ internal sealed class DecisionRouter(
     private void OnProgress()
     {
         onProgress();
-        if (gate.IsOpenWithStore)
+        if (gate.VotingEpoch != 0)
             held.TakeAll().ForEach(OnDelivery);
     }
 

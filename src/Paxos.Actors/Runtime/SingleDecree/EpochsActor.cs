@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Roles;
-using Paxos.Actors.Storage;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
@@ -12,7 +11,7 @@ namespace Paxos.Actors.SingleDecree;
 /// Voting ends at once, but begins only when the record of the new epoch is durable. The acceptors do not vote before this actor has read
 /// its journal.
 /// </remarks>
-internal sealed class EpochsActor(GroupContext group, DataDirectory directory)
+internal sealed class EpochsActor(GroupContext group)
     : RoleActor(group.Node, group.PersistenceId(RoleNames.Epochs, "")), IHost
 {
     private readonly Epochs epochs = new(group.Node.Self, group.Configuration, group.Node.Settings.Retry);
@@ -32,7 +31,7 @@ internal sealed class EpochsActor(GroupContext group, DataDirectory directory)
     {
         // If this node votes, the board learns the epoch later, when the record of the epoch is durable.
         if (epochs.VotingEpoch == 0)
-            group.Node.Board.Decisions.PublishEpoch(epochs.OpenEpoch, epochs.HasStore);
+            group.Node.Board.Decisions.PublishEpoch(epochs.OpenEpoch);
         epochs.Start(Effects);
         Done();
     }
@@ -83,13 +82,7 @@ internal sealed class EpochsActor(GroupContext group, DataDirectory directory)
         Context.Parent.Tell(new VotesIn(epoch, HasStore: epoch != 0 && epochs.HasStore));
     }
 
-    void IHost.Persist(Event @event)
-    {
-        // An earlier version would vote in this epoch without the store.
-        if (@event is EpochOpened { Configuration.HasStore: true })
-            directory.MarkStore();
-        Write(@event);
-    }
+    void IHost.Persist(Event @event) => Write(@event);
 
     void IHost.Send(NodeId to, Message message) => group.Send(to, "", message);
 
@@ -110,16 +103,16 @@ internal sealed class EpochsActor(GroupContext group, DataDirectory directory)
                 Context.Parent.Tell(new Relayed(effect));
                 break;
             case EpochIsOpen open:
-                Log.Info("Decisions: this node votes in epoch {0}.", open.Epoch);
+                if (epochs.HasStore)
+                    Log.Info("Decisions: this node votes in epoch {0}.", open.Epoch);
                 // The epoch may have been sealed again.
                 if (epochs.VotingEpoch == open.Epoch)
                     Tell(open.Epoch);
                 // The supervisor is told first, so that the acceptors answer when the board names the epoch.
-                group.Node.Board.Decisions.PublishEpoch(open.Epoch, epochs.HasStore);
+                group.Node.Board.Decisions.PublishEpoch(open.Epoch);
                 break;
         }
     }
 
-    public static Props Props(GroupContext group, DataDirectory directory) =>
-        JournaledProps.Create(() => new EpochsActor(group, directory));
+    public static Props Props(GroupContext group) => JournaledProps.Create(() => new EpochsActor(group));
 }

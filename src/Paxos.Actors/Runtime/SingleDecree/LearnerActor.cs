@@ -99,8 +99,8 @@ internal sealed class LearnerActor : JournaledActor, IHost
                 learner.Await(taken.Page, effects);
                 break;
             case TakeInstances imported:
-                learner.Learn([.. imported.Items.Select(copy => new ChosenRow(copy.Name, copy.Chosen!.Value))], effects);
-                effects.Tell(new Answered(Sender, imported));
+                if (intake.TryImport([.. imported.Items.Select(copy => new ChosenRow(copy.Name, copy.Chosen!.Value))], effects))
+                    effects.Tell(new Answered(Sender, imported));
                 break;
             case RenewRecords:
                 isRenewing = true;

@@ -115,8 +115,7 @@ internal sealed class ProposerActor : JournaledActor
     private void OnDurable(Event reservation)
     {
         outbox.Persisted();
-        if (group.Configuration.HasStore)
-            compaction.KeepLastEvent();
+        compaction.KeepLastEvent();
     }
 
     private void OnOutcome(Attempt attempt, Effect.Told outcome)

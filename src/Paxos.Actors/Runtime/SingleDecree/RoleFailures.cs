@@ -12,7 +12,7 @@ internal sealed class RoleFailures(KnownValues known, ILoggingAdapter log) : One
 {
     protected override Directive Handle(IActorRef child, Exception exception)
     {
-        if (child.Path.Name is not (RoleNames.Proposer or RoleNames.Acceptor or RoleNames.Learner or RoleNames.Epochs))
+        if (child.Path.Name is not (RoleNames.Proposer or RoleNames.Acceptor or RoleNames.Learner or RoleNames.Epochs or RoleNames.Import))
         {
             log.Error(exception, "A message could not be handled, and was dropped.");
             return Directive.Resume;

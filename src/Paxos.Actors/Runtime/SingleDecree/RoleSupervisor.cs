@@ -21,6 +21,8 @@ internal sealed class DecisionRoles
     public SupervisedRole? Learner { get; set; }
 
     public SupervisedRole? Epochs { get; set; }
+
+    public SupervisedRole? Import { get; set; }
 }
 
 /// <summary>
@@ -40,10 +42,12 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     private readonly DecisionRoles roles = new();
     private readonly VoteGate gate = new();
     private readonly DecisionRouter router;
+    private readonly Props? import;
 
-    public RoleSupervisor(GroupContext group, DataDirectory directory)
+    /// <param name="import">The actor that sends <see cref="Imported"/>. Null: the node has nothing to import.</param>
+    public RoleSupervisor(GroupContext group, DataDirectory directory, Props? import)
     {
-        (this.group, this.directory) = (group, directory);
+        (this.group, this.directory, this.import) = (group, directory, import);
         var loadedBytes = Settings.Buffers.DecisionsLoaded;
         var batchBytes = Math.Clamp(loadedBytes / 4, 1, MaxBatchBytes);
         var self = Self;
@@ -64,12 +68,16 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
 
     private KnownValues? Checked => gate.IsStoreChecked ? known : null;
 
-    public static Props Props(GroupContext group, DataDirectory directory) =>
-        LocalProps.Create(() => new RoleSupervisor(group, directory));
+    public static Props Props(GroupContext group, DataDirectory directory, Props? import) =>
+        LocalProps.Create(() => new RoleSupervisor(group, directory, import));
 
     protected override void PreStart()
     {
-        router.Start();
+        if (import is null)
+            gate.OnImported();
+        else
+            Start(roles.Import = new(RoleNames.Import, import, Settings));
+        Start(roles.Learner = new(RoleNames.Learner, LearnerActor.Props(group, directory, store, known), Settings));
         StartRoles();
     }
 
@@ -119,13 +127,12 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
 
     private void StartRoles()
     {
-        Board.PublishRoles(new(Checked, group.Configuration.HasStore, gate.HasOldRecords));
-        if (roles.Learner is null && (router.NeedsStore || directory.HasStore))
-            Start(roles.Learner = new(RoleNames.Learner, LearnerActor.Props(group, directory, store, known), Settings));
+        var isVoter = group.Configuration.IndexOfVoter(group.Node.Self.Id) >= 0;
+        Board.PublishRoles(new(Checked, gate.HasOldRecords, AwaitsStore: !group.Configuration.HasStore, isVoter));
         // The settings or the configuration make a node an acceptor. It stays one until it restarts.
-        var isAcceptor = Settings.Self.Roles.HasFlag(NodeRoles.Acceptor) || group.Configuration.IndexOfVoter(group.Node.Self.Id) >= 0;
+        var isAcceptor = Settings.Self.Roles.HasFlag(NodeRoles.Acceptor) || isVoter;
         if (roles.Epochs is null && isAcceptor)
-            Start(roles.Epochs = new(RoleNames.Epochs, EpochsActor.Props(group, directory), Settings));
+            Start(roles.Epochs = new(RoleNames.Epochs, EpochsActor.Props(group), Settings));
         if (roles is { Acceptor: null, Epochs: not null } && gate.MayStartAcceptor)
             Start(roles.Acceptor = new(RoleNames.Acceptor, AcceptorActor.Props(group, known), Settings));
     }
@@ -155,5 +162,5 @@ internal sealed class RoleSupervisor : UntypedActor, IWithTimers
     }
 
     private SupervisedRole? RoleOf(IActorRef child) =>
-        Array.Find([roles.Proposer, roles.Acceptor, roles.Learner, roles.Epochs], role => child.Equals(role?.Child));
+        Array.Find([roles.Proposer, roles.Acceptor, roles.Learner, roles.Epochs, roles.Import], role => child.Equals(role?.Child));
 }

@@ -7,11 +7,9 @@ namespace Paxos.Actors.State;
 /// <inheritdoc cref="StatusBoard" path="/remarks"/>
 internal sealed class DecisionBoard
 {
-    private volatile RoleFacts roles = new(Known: null, HasStore: false, HasOldRecords: true);
+    private volatile RoleFacts roles = new(Known: null, HasOldRecords: true, AwaitsStore: false, IsVoter: false);
     private volatile StoreFacts store = new();
-    private volatile OpenedEpoch opened = new(0, HasStore: false);
-    private volatile bool isMostlyImported;
-    private volatile bool hadStore;
+    private volatile uint opened;
     private volatile IActorRef? callReceiver;
     private volatile IActorRef? proposer;
     private long openBytes;
@@ -20,7 +18,7 @@ internal sealed class DecisionBoard
 
     /// <summary>RoleSupervisor writes it.</summary>
     /// <remarks>
-    /// Each part changes only once. A reader with a stale value asks the voters instead of the store, or waits for its next timer.
+    /// A reader with a stale value asks the voters instead of the store, or waits for its next timer.
     /// </remarks>
     public RoleFacts Roles => roles;
 
@@ -38,24 +36,24 @@ internal sealed class DecisionBoard
 
     public KnownValues? Known => roles.Known;
 
-    public bool HasStore => roles.HasStore;
-
-    /// <summary>True until nearly all decisions of the old format are in the store. ImportActor ends it.</summary>
-    /// <remarks>It never becomes true again. A stale true delays the switch to the store.</remarks>
-    public bool IsImporting => roles.HasOldRecords && !isMostlyImported;
+    /// <summary>True until the node has imported the decisions of an earlier release, and the cluster has an epoch with a store.</summary>
+    public bool IsMigrating => roles is { HasOldRecords: true } or { AwaitsStore: true };
 
     /// <summary>The last epoch that this node has durably opened, or 0 while it waits for the import. EpochsActor writes it.</summary>
     /// <remarks>
     /// The epoch only rises, and the old records never come back. So a stale value is too low, which delays the next change of the voters.
     /// </remarks>
-    public uint OpenEpoch => opened is var last && IsDelayed(last) ? 0 : last.Epoch;
+    public uint OpenEpoch => roles.HasOldRecords ? 0 : opened;
 
-    /// <summary>True if the node has opened its epoch, but cannot vote before its import has ended.</summary>
-    public bool IsVoteDelayed => IsDelayed(opened);
-
-    /// <summary>Why the store cannot serve, or null. A node with such a reason is not ready, and is not handed a leadership.</summary>
+    /// <summary>Why the node cannot decide, or null. A node with such a reason is not ready, and is not handed a leadership.</summary>
     /// <remarks>A stale value delays a handover, or lets one pass. The log does not depend on the store, so both are safe.</remarks>
-    public string? WhyNotReady => hadStore && Known is null ? "This node is opening its store of decisions." : null;
+    public string? WhyNotReady => roles switch
+    {
+        { Known: null } => "This node is opening its store of decisions.",
+        { IsVoter: true, HasOldRecords: true } => "This node is importing the decisions of an earlier release.",
+        { IsVoter: true, AwaitsStore: true } => "This node waits until a majority of the voters has imported its decisions.",
+        _ => null,
+    };
 
     /// <summary>The node's DecisionsActor. EndpointActor writes it, and forwards the calls of readers that still see null.</summary>
     public IActorRef? CallReceiver => callReceiver;
@@ -68,29 +66,19 @@ internal sealed class DecisionBoard
 
     public void PublishProposer(IActorRef? actor) => proposer = actor;
 
-    /// <summary>EndpointActor says whether the data directory has a store, before the node begins to run.</summary>
-    public void PublishHadStore(bool value) => hadStore = value;
-
     public void PublishRoles(RoleFacts facts) => roles = facts;
 
     public void PublishStore(StoreFacts facts) => store = facts;
 
-    public void PublishEpoch(uint epoch, bool hasStore) => opened = new OpenedEpoch(epoch, hasStore);
-
-    public void PublishMostlyImported() => isMostlyImported = true;
+    public void PublishEpoch(uint epoch) => opened = epoch;
 
     public void PublishOpenBytes(long bytes) => Volatile.Write(ref openBytes, bytes);
 
     /// <inheritdoc cref="Pong.LacksDecisions"/>
-    public bool Lacks(Configuration current, NodeId self) =>
-        !(current.HasStore && current.IndexOfVoter(self) >= 0) && (IsImporting || store.Lags);
-
-    private bool IsDelayed(OpenedEpoch epoch) => epoch.HasStore && roles.HasOldRecords;
+    public bool Lacks(Configuration current, NodeId self) => current.IndexOfVoter(self) < 0 && (roles.HasOldRecords || store.Lags);
 
     /// <param name="Known">Null until the learner has checked the store against its last mark.</param>
-    /// <param name="HasStore">See <see cref="Configuration.HasStore"/>.</param>
     /// <param name="HasOldRecords">True until the import of the old format has ended.</param>
-    public sealed record RoleFacts(KnownValues? Known, bool HasStore, bool HasOldRecords);
-
-    private sealed record OpenedEpoch(uint Epoch, bool HasStore);
+    /// <param name="AwaitsStore">True while the configuration in force has no store, so that nobody votes.</param>
+    public sealed record RoleFacts(KnownValues? Known, bool HasOldRecords, bool AwaitsStore, bool IsVoter);
 }

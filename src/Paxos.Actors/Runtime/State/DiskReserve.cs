@@ -16,8 +16,6 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
     public const string WayOut =
         "Enlarge the volume, free some space, or lower paxos.decisions.disk-reserve-bytes. 'paxos retire' deletes old decisions.";
 
-    public const string MigrationWaits = $"The migration of the decisions waits, because the disk is near its reserve. {WayOut}";
-
     private const long MinAutoBytes = 256L * 1024 * 1024;
     private const long MaxAutoBytes = 1024L * 1024 * 1024;
 
@@ -29,7 +27,6 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
     private long admittedBytes;
     private long reusableBytes;
     private Level level;
-    private string? importWait;
     private string? copyWait;
 
     private enum Level
@@ -61,9 +58,6 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
     /// <summary>True while the store takes no commits until there is room to rewrite it. The node then counts as full.</summary>
     public bool AwaitsRoom { get; set; }
 
-    /// <summary>True if the room that is left must be kept for new decisions.</summary>
-    public bool IsNear => LevelOf(RoomBytes) != Level.Ample;
-
     private string Figures => $"With less than {Bytes / (1024 * 1024)} MiB of free space, new decisions need a quorum of other voters.";
 
     /// <summary>Measures the free space, and updates the notice if it has passed a threshold.</summary>
@@ -84,16 +78,6 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
                 Publish(log, isImproving: level < before);
             if (level == Level.Ample && before != Level.Ample)
                 log.Info("The disk has room for decisions again.");
-        }
-    }
-
-    /// <summary>Sets whether the import of the old format waits for room.</summary>
-    public void SetImportWaits(bool waits, ILoggingAdapter log)
-    {
-        lock (gate)
-        {
-            importWait = waits ? MigrationWaits : null;
-            Publish(log);
         }
     }
 
@@ -153,7 +137,7 @@ internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> 
     // The status has one notice, because all have the same remedy.
     private void Publish(ILoggingAdapter log, bool isImproving = false)
     {
-        List<Notice> all = (importWait ?? copyWait) is { } wait ? [new Notice(wait)] : [];
+        List<Notice> all = copyWait is { } wait ? [new Notice(wait)] : [];
         if (level != Level.Ample)
         {
             var text = $"The disk of node {self} {(level == Level.Near ? "is near" : "has reached")} its reserve. {Figures} {WayOut}";

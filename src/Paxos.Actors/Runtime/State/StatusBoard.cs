@@ -137,7 +137,7 @@ internal sealed class StatusBoard(PaxosSettings settings, TimeProvider time, Not
     public bool StoreTakesPages => !Storage.IsStoreFailing && Decisions.Store is { IsFull: false, Damage: null, CopyWait: null };
 
     /// <inheritdoc cref="StoreCondition.Obstacle"/>
-    public string? StoreObstacle => Decisions.HasStore ? Decisions.Store.Obstacle(Storage.TroubleOf(StorageHealth.Store)) : null;
+    public string? StoreObstacle => Decisions.Store.Obstacle(Storage.TroubleOf(StorageHealth.Store));
 
     /// <summary>Returns null if the member has no recent heartbeat.</summary>
     public StoreCondition? ConditionOf(Member member) =>

@@ -229,7 +229,7 @@ internal sealed class LeaderService(LeaderContext context, ProgressTracker progr
     private bool HasCaughtUp(NodeId node, ulong chosenThrough) =>
         group.Hears(node)
         && progress.Knows(node, chosenThrough - Math.Min(chosenThrough, (ulong)options.PromoteWithin))
-        && !(group.Configuration.HasStore && group.Connectivity.LacksDecisions(node))
+        && !group.Connectivity.LacksDecisions(node)
         && upgrades.AreSupportedBy(node);
 
     public void Write(CanonicalWriter writer)

@@ -27,8 +27,11 @@ internal sealed class NodeEpochs
     {
         if (message is EpochMessage)
             epochs.On(from, message, effects);
+        else if (VoteGate.EpochOf(message) is not { } epoch || (epoch == epochs.VotingEpoch && epoch != 0))
+            acceptor.On(from, message, effects);
+        // A request of another epoch is answered only with a chosen value, which is no vote.
         else
-            acceptor.On(from, VoteGate.Admit(message, epochs.VotingEpoch), effects);
+            acceptor.On(from, new Learn(), effects);
         CarryOut(yields);
     }
 

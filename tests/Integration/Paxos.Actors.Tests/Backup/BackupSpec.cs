@@ -12,25 +12,17 @@ public sealed class BackupSpec : IDisposable
 
     public void Dispose() => File.Delete(file);
 
-    // The first limit keeps no instance loaded. With the second one, the backup also keeps no value of the voters' pages.
-    [Theory]
-    [InlineData("paxos.decisions.max-loaded = 1")]
-    [InlineData("paxos.decisions.max-loaded-bytes = 1")]
+    [Fact]
     [Trait("Tier", "ci")]
-    public Task A_backup_has_the_decisions_that_are_only_in_the_journals(string limit) => VirtualTime.RunAsync(async () =>
+    public Task A_backup_has_the_decisions_that_an_earlier_release_left_in_the_journals() => VirtualTime.RunAsync(async () =>
     {
-        await using (var old = await Simulated.StartAsync($"{Simulated.OldFormat}\n{limit}\npaxos.decisions.page-names = 7"))
-        {
-            for (var i = 0; i < 20; i++)
-                await old["a"].DecideAsync($"name/{i}", $"value {i}");
-            await old.RestartTogetherAsync();
-            var reads = old.Network.Watch<Protocol.SingleDecree.Query>(from: "b");
-            await BackUpAsync(old["b"]);
-            Assert.Equal(limit.Contains("bytes", StringComparison.Ordinal), reads.Fired > 10);
-        }
+        await using var cluster = Simulated.Create("paxos.decisions.page-names = 7");
+        var names = cluster.InstallOld(count: 20);
+        await cluster.StartAllAsync();
+        await BackUpAsync(cluster["b"]);
         using var archive = File.OpenRead(file);
         using var backup = Backups.BackupFile.Open(archive);
-        Assert.Equal(Enumerable.Range(0, 20).Select(i => ($"name/{i}", $"value {i}")).Order(), backup.ReadDecisions().Order());
+        Assert.Equal(names.Select(name => (name, name)).Order(), backup.ReadDecisions().Order());
     });
 
     [Theory]

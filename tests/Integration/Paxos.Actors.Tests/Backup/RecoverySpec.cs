@@ -134,11 +134,10 @@ public sealed class RecoverySpec
         Assert.Empty((await recovered["a"].Registers.RangeAsync("")).Items);
     });
 
-    [Theory]
-    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
-    public Task A_value_that_the_node_has_only_accepted_counts_as_decided(string format) => VirtualTime.RunAsync(async () =>
+    [Fact]
+    public Task A_value_that_the_node_has_only_accepted_counts_as_decided() => VirtualTime.RunAsync(async () =>
     {
-        await using var old = await Simulated.StartAsync(format);
+        await using var old = await Simulated.StartAsync();
         var names = await old.DecideManyAsync(3, "learned");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
         old.Network.Lose(envelope => envelope.Message is Protocol.SingleDecree.Chosen or Protocol.SingleDecree.Rows);
@@ -146,12 +145,11 @@ public sealed class RecoverySpec
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
         await Task.WhenAll(old.Up.Select(old.CrashAsync));
 
-        await using var recovered = Simulated.Create(format);
+        await using var recovered = Simulated.Create();
         var had = await recovered.RecoverAndReportAsync(old.DirectoryOf("b"), "a");
         Assert.Equal((5, 2), (had.Decisions!.Count, had.Decisions.Open.Count));
         await recovered.Start("a").ReadyAsync();
         await recovered.AssertDecidedAsync("a", names);
-        Assert.Equal(format != Simulated.OldFormat, File.Exists(recovered.StoreOf("a")));
     });
 
     [Theory]

@@ -22,11 +22,10 @@ public sealed class ChangeOfVotersSpec
         paxos.decisions.page-names = 3
         """;
 
-    [Theory]
-    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
-    public Task What_one_voter_alone_remembers_is_known_to_the_new_ones(string format) => VirtualTime.RunAsync(async () =>
+    [Fact]
+    public Task What_one_voter_alone_remembers_is_known_to_the_new_ones() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync(format);
+        await using var cluster = await FourAsync();
         var names = await DecideWithoutBAsync(cluster);
         // d copies from a and b. Only a knows the decisions.
         await cluster.CrashAsync("c");
@@ -41,11 +40,10 @@ public sealed class ChangeOfVotersSpec
         Assert.Null(await cluster["d"].ReadDecisionAsync("never"));
     });
 
-    [Theory]
-    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
-    public Task Who_proposes_while_the_voters_change_gets_one_answer(string format) => VirtualTime.RunAsync(async () =>
+    [Fact]
+    public Task Who_proposes_while_the_voters_change_gets_one_answer() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync(format);
+        await using var cluster = await FourAsync();
         var doubled = cluster.Network.Duplicate<Copies>();
         var calls = new List<(string Name, Task<string> Decided)>();
         for (var i = 0; i < 40; i++)
@@ -66,11 +64,10 @@ public sealed class ChangeOfVotersSpec
             Assert.Equal(await decided, await cluster["d"].ReadDecisionAsync(name));
     });
 
-    [Theory]
-    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
-    public Task Who_crashes_in_the_middle_begins_again(string format) => VirtualTime.RunAsync(async () =>
+    [Fact]
+    public Task Who_crashes_in_the_middle_begins_again() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync(format);
+        await using var cluster = await FourAsync();
         var names = await DecideWithoutBAsync(cluster);
         await cluster.CrashAsync("c");
         var rest = cluster.Network.Lose<Copy>(from: "d", to: "a");
@@ -87,17 +84,13 @@ public sealed class ChangeOfVotersSpec
             Assert.Equal(name, await cluster["d"].ReadDecisionAsync(name));
     });
 
-    [Theory]
-    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
-    public Task A_new_voter_votes_only_when_all_that_it_takes_over_is_written_down(string format) => VirtualTime.RunAsync(async () =>
+    [Fact]
+    public Task A_new_voter_votes_only_when_all_that_it_takes_over_is_written_down() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync($"{format}\n{FailingWrites.OnTestJournal}");
-        var unwritten = await (format == Simulated.OldFormat
-            ? FailingWrites.BeginAsync(cluster, "d", "value-chosen", "/acceptor/name/7")
-            : FailingWrites.BeginAsync(cluster, "d", "store-marked"));
+        await using var cluster = await FourAsync(FailingWrites.OnTestJournal);
+        var unwritten = await FailingWrites.BeginAsync(cluster, "d", "store-marked");
         var names = await DecideWithoutBAsync(cluster);
-        if (format != Simulated.OldFormat)
-            await cluster.StoresHaveAsync(names.Count, "a", "b");
+        await cluster.StoresHaveAsync(names.Count, "a", "b");
         await cluster.CrashAsync("c");
         var opened = Opened(cluster, "d");
         var heartbeats = cluster.Network.Watch<Heartbeat>(from: "d");
@@ -112,11 +105,10 @@ public sealed class ChangeOfVotersSpec
         Assert.Equal(names[7], await cluster["d"].ReadDecisionAsync(names[7]));
     });
 
-    [Theory]
-    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
-    public Task A_node_that_sealed_does_not_vote_again_after_a_restart(string format) => VirtualTime.RunAsync(async () =>
+    [Fact]
+    public Task A_node_that_sealed_does_not_vote_again_after_a_restart() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync(format);
+        await using var cluster = await FourAsync();
         var lost = cluster.Network.Lose<Copies>();
         Change(cluster, "b", "c", "d");
         await lost.FiredAsync(2);
@@ -128,11 +120,10 @@ public sealed class ChangeOfVotersSpec
         Assert.Equal("green", await cluster["d"].DecideAsync("color", "green"));
     });
 
-    [Theory]
-    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
-    public Task Decisions_with_long_names_and_restarts_move_too(string format) => VirtualTime.RunAsync(async () =>
+    [Fact]
+    public Task Decisions_with_long_names_and_restarts_move_too() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await FourAsync(format);
+        await using var cluster = await FourAsync();
         var name = string.Concat(Enumerable.Repeat("ü", 256));
         Assert.Equal("blue", await cluster["a"].DecideAsync(name, "blue"));
         await cluster.RestartTogetherAsync();
@@ -147,7 +138,7 @@ public sealed class ChangeOfVotersSpec
         Assert.Equal("blue", await cluster["d"].DecideAsync(name, "red"));
     });
 
-    private static Task<SimulatedCluster> FourAsync(string more) => Simulated.StartAsync($"{DDoesNotVote}\n{more}", nodes: 4);
+    private static Task<SimulatedCluster> FourAsync(string more = "") => Simulated.StartAsync($"{DDoesNotVote}\n{more}", nodes: 4);
 
     // b learns none of these twenty decisions.
     private static async Task<List<string>> DecideWithoutBAsync(SimulatedCluster cluster)
@@ -173,7 +164,7 @@ public sealed class ChangeOfVotersSpec
     private static void Change(SimulatedCluster cluster, params string[] told)
     {
         var voters = ((string[])["b", "c", "d"]).Select(id => new Member(new NodeId(id), IncarnationOf(id)));
-        var next = new Configuration(2, voters, []) { HasStore = cluster[told[0]].DecisionBoard.HasStore };
+        var next = new Configuration(2, voters, []) { HasStore = true };
         foreach (var node in told)
             cluster.System(node).ActorSelection("/user/paxos").Tell(new ConfigurationInForce(next), ActorRefs.NoSender);
 

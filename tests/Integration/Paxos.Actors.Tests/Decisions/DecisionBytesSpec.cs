@@ -25,22 +25,4 @@ public sealed class DecisionBytesSpec
         Assert.Equal(Large, await first);
         Assert.Equal(Large, await cluster["a"].DecideAsync("two", Large));
     });
-
-    [Fact]
-    public Task Instances_with_large_values_leave_the_memory_and_keep_their_values() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync(
-            Simulated.OldFormat + "\npaxos.decisions { max-loaded-bytes = 100000, idle-after = 1h }", nodes: 1);
-        string[] names = ["one", "two", "three"];
-        foreach (var name in names)
-            await cluster["a"].DecideAsync(name, name + Large);
-        await Eventually.HoldsAsync(() => Loaded() == 1, () => $"{Loaded()} are in memory");
-
-        // Instances that come from the journal count too.
-        foreach (var name in names)
-            Assert.Equal(name + Large, await cluster["a"].ReadDecisionAsync(name));
-        await Eventually.HoldsAsync(() => Loaded() == 1, () => $"{Loaded()} are in memory");
-
-        int Loaded() => UserActors.CountRole(cluster.System("a"), "acceptor");
-    });
 }

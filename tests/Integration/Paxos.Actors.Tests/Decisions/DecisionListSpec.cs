@@ -21,9 +21,7 @@ public sealed class DecisionListSpec
         await cluster.CrashAsync("a");
         await cluster.Start("c").ReadyAsync();
 
-        // In the old format, the undecided name causes an empty page.
-        var singlePages = journal == Simulated.OldFormat ? 13 : 12;
-        foreach (var (paxos, limit, pages) in ((IPaxos, int, int)[])[(cluster["c"], 1, singlePages), (cluster.StartApp(), 100, 2)])
+        foreach (var (paxos, limit, pages) in ((IPaxos, int, int)[])[(cluster["c"], 1, 12), (cluster.StartApp(), 100, 2)])
         {
             List<Decisions.DecisionPage> all = [await paxos.ListDecisionsAsync("d/", limit: limit)];
             while (all[^1].Next is { } after)
@@ -38,7 +36,6 @@ public sealed class DecisionListSpec
     [Theory]
     [InlineData(SpecJournal.Sqlite)]
     [InlineData(SpecJournal.Sql)]
-    [InlineData(Simulated.OldFormat)]
     [Trait("Tier", "ci")]
     public Task A_node_that_missed_the_decisions_lists_them_page_by_page_but_no_undecided_name_in_more_cases(string journal) =>
         A_node_that_missed_the_decisions_lists_them_page_by_page_but_no_undecided_name(journal);

@@ -39,10 +39,10 @@ public sealed class HandedOnCallsSpec
     [InlineData("\"learner\"")]
     public Task A_learner_that_is_down_does_not_end_a_call_that_a_proposer_has(string roles) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\npaxos.members.d.roles = [{roles}]", nodes: 4);
+        await using var cluster = await Simulated.StartAsync($"paxos.members.d.roles = [{roles}]", nodes: 4);
         Assert.Null(await cluster["d"].ReadDecisionAsync("color"));
         // The learner stops, as after a journal failure, and restarts after the backoff.
-        cluster.System("d").ActorSelection("/user/paxos/roles/old-format/learner-*").Tell(PoisonPill.Instance);
+        cluster.System("d").ActorSelection("/user/paxos/roles/learner").Tell(PoisonPill.Instance);
         await Eventually.HoldsAsync(() => !HasLearner(cluster), () => "the learner of d did not stop");
         Assert.Equal("blue", await cluster["d"].DecideAsync("color", "blue"));
         Assert.False(HasLearner(cluster));
@@ -77,5 +77,6 @@ public sealed class HandedOnCallsSpec
         }
     }
 
-    private static bool HasLearner(SimulatedCluster cluster) => UserActors.CountRole(cluster.System("d"), "learner") > 0;
+    private static bool HasLearner(SimulatedCluster cluster) =>
+        UserActors.Find(cluster.System("d"), "paxos", "roles").Children.Any(child => child.Path.Name == "learner");
 }

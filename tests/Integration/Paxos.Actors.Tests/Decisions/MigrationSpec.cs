@@ -1,103 +1,174 @@
+using System.Text;
+using Paxos.Actors.Exceptions;
+using Paxos.Actors.Monitoring;
 using Paxos.Actors.Storage;
+using Paxos.Actors.Wire;
+using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 using Paxos.TestKit.Clusters;
+using Paxos.TestKit.Network;
 using Paxos.TestKit.Runtime;
 
 namespace Paxos.Actors.Tests;
 
-/// <summary>Decisions move from a journal for each name to the store when all members support log rules 8.</summary>
+/// <summary>A node imports the decisions that have a journal for each name, and votes only afterwards, in a new epoch.</summary>
 public sealed class MigrationSpec
 {
-    private const string Old = Simulated.OldFormat + "\npaxos.decisions.page-names = 4";
-    private const string Upgraded = "paxos.log.newest-rules = 8";
+    private const string SmallPages = "paxos.decisions.page-names = 4";
+    private const string NoRoom = "because its disk has no room";
+
+    // Such names are hashed in the ids of their journals.
+    private static readonly string Long = new('n', 400);
 
     [Theory]
-    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
+    [MemberData(nameof(Simulated.SqlJournals), MemberType = typeof(Simulated))]
     [Trait("Tier", "ci")]
-    public Task No_node_changes_its_format_before_all_are_upgraded(string journal) => VirtualTime.RunAsync(async () =>
+    public Task Old_data_opens_whole_on_all_nodes_and_is_imported_once(string journal) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync($"{Old}\n{journal}");
-        var names = await cluster.DecideManyAsync(10, new string('n', 400));
-        await UpgradeAsync(cluster, "a", "b");
-        names.AddRange(await cluster.DecideManyAsync(10));
-        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(3));
-        Assert.DoesNotContain(cluster.Names, node => IsMarked(cluster, node) || File.Exists(cluster.StoreOf(node)));
-
-        await UpgradeAsync(cluster, "c");
-        while (!cluster.Names.All(node => HasMigrated(cluster, node)))
+        await using var cluster = Simulated.Create($"{SmallPages}\n{journal}");
+        var names = cluster.InstallOld(count: 12, Long);
+        var oldVotes = Votes(cluster, epoch: 1);
+        await cluster.StartAllAsync();
+        foreach (var node in cluster.Names)
         {
-            names.AddRange(await cluster.DecideManyAsync(1, $"during/{names.Count}"));
-            await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(30));
+            await cluster.AssertDecidedAsync(node, names);
+            Assert.Equal(OldData.Lamp, Encoding.UTF8.GetString((await cluster[node].Registers.ReadAsync("lamp"))!.Value.Span));
+            Assert.True(IdentityFile.HasStore(File.ReadAllBytes(Path.Combine(cluster.DirectoryOf(node), "identity"))));
         }
+        names.AddRange(await cluster.DecideManyAsync(1, "after"));
         await cluster.StoresHaveAsync(names.Count, "a", "b", "c");
-        Assert.All(cluster.Names, node => Assert.True(IsMarked(cluster, node)));
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+
         await cluster.RestartTogetherAsync();
-        await cluster.AssertDecidedAsync("b", [.. names, .. await cluster.DecideManyAsync(1, "after")]);
+        await cluster.AssertDecidedAsync("b", names);
+        Assert.All(cluster.Names, node => Assert.Equal(1, Imports(cluster, node)));
+        Assert.Equal(0, oldVotes.Fired);
     });
 
     [Fact]
-    public Task A_decision_that_no_acceptor_has_learned_is_imported_after_the_seal() => VirtualTime.RunAsync(async () =>
+    public Task A_decision_that_no_acceptor_has_learned_is_imported() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(Old);
-        var (names, untold) = (await cluster.DecideManyAsync(10, "before"), cluster.Network.Lose<Chosen>());
-        names.AddRange(await cluster.DecideManyAsync(30));
-        await untold.FiredAsync(90);
-        untold.Stop();
-        names.AddRange(await cluster.DecideManyAsync(10, "then"));
-        var sealing = cluster.Network.Watch(envelope => envelope.Message is Copy { HasStore: true });
-        foreach (var node in cluster.Names)
-            cluster.DiskOf(node).Slow(TimeSpan.FromMilliseconds(5));
-        await UpgradeAsync(cluster, "a", "b", "c");
-        await sealing.FiredAsync();
+        await using var cluster = Simulated.Create(SmallPages);
+        var names = cluster.InstallOld(count: 12);
+        cluster.Start("a");
+        cluster.Start("b");
+        await cluster.ReadyAsync(except: "c");
         await cluster.AssertDecidedAsync("b", names);
     });
 
     [Fact]
-    public Task A_single_voter_does_not_vote_before_its_import_has_ended() => VirtualTime.RunAsync(async () =>
+    public Task Nobody_votes_in_the_old_epoch_after_the_import() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(Old, nodes: 1);
-        var names = await DecideHalfUnlearnedAsync(cluster);
-        await UpgradeAsync(cluster, "a");
-        cluster.DiskOf("a").Slow(TimeSpan.FromMilliseconds(100));
-        await cluster.UntilAsync(() => cluster["a"].DecisionBoard.HasStore, "the new epoch has begun");
-        Assert.False(HasMigrated(cluster, "a"));
-        var calls = cluster.AssertDecidedAsync("a", names);
+        await using var cluster = Simulated.Create();
+        var names = cluster.InstallOld(count: 2);
+        var (noLeader, oldVotes) = (cluster.Network.Lose(it => LogTraffic.Includes(it.Message)), Votes(cluster, epoch: 1));
+        cluster.Names.ToList().ForEach(node => cluster.Start(node));
+        await cluster.UntilAsync(() => cluster.Names.All(node => Imports(cluster, node) == 1), "all have imported");
+        var prepares = cluster.Network.Watch<Prepare>();
+        await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].DecideAsync("color", "blue"));
+        Assert.True(prepares.Fired > 0 && oldVotes.Fired == 0, $"{prepares.Fired} requests got {oldVotes.Fired} votes");
+        Assert.Contains("a majority of the voters has imported", cluster["a"].DecisionBoard.WhyNotReady, StringComparison.Ordinal);
 
-        // The slow disk lets the calls arrive during the import. If it stayed slow, the import could outlast their timeout.
-        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
-        cluster.DiskOf("a").Heal();
-        await calls;
-    });
-
-    [Fact]
-    public Task The_switch_is_not_settled_before_the_import_has_ended() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync(Old, nodes: 1);
-        await DecideHalfUnlearnedAsync(cluster);
-        await UpgradeAsync(cluster, "a");
-        cluster.DiskOf("a").Slow(TimeSpan.FromMilliseconds(100));
-        await cluster.UntilAsync(() => cluster["a"].DecisionBoard.IsVoteDelayed, "the new epoch waits for the import");
-        await cluster.UntilAsync(() => cluster["a"].Status.HasSettled, "the switch has settled");
-        Assert.True(HasMigrated(cluster, "a"));
-    });
-
-    [Fact]
-    public Task After_the_seal_the_last_decisions_may_use_the_reserve() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync(Old, nodes: 1);
-        var names = await DecideHalfUnlearnedAsync(cluster);
-        await UpgradeAsync(cluster, "a");
-        cluster.DiskOf("a").Slow(TimeSpan.FromMilliseconds(100));
-        await cluster.UntilAsync(() => cluster["a"].DecisionBoard.HasStore, "the new epoch has begun");
-        VirtualDisk.Of(cluster.DirectoryOf("a"))!.Space = new(1000L << 20, TotalBytes: 1L << 40);
-        await cluster.UntilAsync(() => HasMigrated(cluster, "a"), "the migration ends");
-        Assert.Equal(1, cluster.CountLines("a", "has reached its reserve"));
+        // Release 0.4.0 would vote in this epoch, so a restart must not skip the import.
+        await cluster.RestartAsync("a");
+        await cluster.UntilAsync(() => Imports(cluster, "a") == 2, "a has imported again");
+        noLeader.Stop();
+        await cluster.ReadyAsync();
         await cluster.AssertDecidedAsync("a", names);
     });
 
     [Fact]
+    public Task A_voter_that_imports_late_sends_no_vote_and_no_page_before() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create($"{SmallPages}\n{StoredDecisions.SmallReserve}");
+        var names = await StartWithFullNodeAsync(cluster, "c");
+        var answers = cluster.Network.Watch(it => $"{it.From.Id}" == "c" && it.Message is (Promise or Accepted or Report or Copies));
+        await cluster.ReadyAsync(except: "c");
+        var later = await cluster.DecideManyAsync(3, "later");
+        Assert.Contains("is importing", cluster["c"].Status.Missing, StringComparison.Ordinal);
+        Assert.Equal(0U, cluster["c"].DecisionBoard.OpenEpoch);
+
+        await cluster.CrashAsync("b");
+        await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].DecideAsync("color", "blue"));
+        Assert.Equal(0, answers.Fired);
+
+        await cluster.SetFreeSpaceAsync("c", mebibytes: 10_000);
+        await cluster.ReadyAsync(except: "b");
+        await cluster.AssertDecidedAsync("c", [.. names, .. later]);
+        Assert.Empty(cluster["c"].Status.Notices);
+    });
+
+    [Fact]
+    public Task A_voter_that_has_opened_the_new_epoch_does_not_vote_before_its_import_has_ended() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create(SmallPages);
+        var names = cluster.InstallOld(count: 200);
+        cluster.Start("a");
+        cluster.Start("b");
+        await cluster.ReadyAsync(except: "c");
+        cluster.DiskOf("c").Slow(TimeSpan.FromMilliseconds(100));
+        var votes = Votes(cluster, epoch: 2, from: "c");
+        cluster.Start("c", "paxos.decisions.page-names = 1");
+        await cluster.UntilAsync(() => cluster.CountLines("c", "votes in epoch 2") > 0, "c has opened the epoch");
+        await cluster.DecideManyAsync(3, "later");
+        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(2));
+        Assert.Equal((0, 0, 0U), (Imports(cluster, "c"), votes.Fired, cluster["c"].DecisionBoard.OpenEpoch));
+
+        cluster.DiskOf("c").Heal();
+        await cluster.CrashAsync("a");
+        await cluster.ReadyAsync(except: "a");
+        await cluster.AssertDecidedAsync("c", names);
+    });
+
+    [Fact]
     [Trait("Tier", "ci")]
-    public async Task A_power_loss_at_any_sync_of_the_migration_loses_nothing()
+    public Task A_voter_that_returns_after_further_changes_revives_nothing() => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create(SmallPages);
+        var old = new OldCluster(OldData.Protocol, groups: 1);
+        old.Accept("color", "outvoted", round: 9, ["c"]);
+        var names = cluster.InstallOld(count: 9, old: old);
+        cluster.Start("a");
+        cluster.Start("b");
+        await cluster.ReadyAsync(except: "c");
+        Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
+        await cluster["a"].RetireDecisionsAsync("order/", below: names[4], force: true);
+        cluster.Join("d");
+        await cluster["a"].Members.AddAsync(new("d"));
+        await cluster.UntilAsync(() => cluster["a"].Status is { HasSettled: true, Groups: [{ Voters.Count: 4 }] }, "d votes");
+
+        await cluster.Start("c").ReadyAsync();
+        await cluster.CrashAsync("a");
+        Assert.Equal("blue", await cluster["c"].DecideAsync("color", "red"));
+        await cluster.AssertDecidedAsync("c", names[4..]);
+        foreach (var retired in names[..4])
+            await Assert.ThrowsAsync<DecisionRetiredException>(() => cluster["c"].DecideAsync(retired, "again"));
+    });
+
+    [Theory]
+    [InlineData("promote")]
+    [InlineData("remove")]
+    [Trait("Tier", "ci")]
+    public Task An_unfinished_change_of_the_voters_is_finished(string change) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create(SmallPages, nodes: 4);
+        var names = cluster.InstallOld(count: 12, old: new OldCluster(OldData.Protocol, groups: 1)
+        {
+            Learners = ["d"],
+            Change = first => change is "promote" ? first.Promote(new("d")) : first.Remove(new("a")),
+        });
+        var oldVotes = Votes(cluster, epoch: 2);
+        cluster.Others("a").ToList().ForEach(node => cluster.Start(node));
+        await cluster.ReadyAsync(except: "a");
+        await cluster.AssertDecidedAsync("d", names);
+        Assert.Equal((3U, 0), (cluster["b"].DecisionBoard.OpenEpoch, oldVotes.Fired));
+    });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [Trait("Tier", "ci")]
+    public async Task A_power_loss_at_any_sync_of_the_migration_loses_nothing(int nodes)
     {
         var (syncs, isCut) = (0, true);
         while (isCut)
@@ -105,109 +176,123 @@ public sealed class MigrationSpec
             var left = ++syncs;
             await VirtualTime.RunAsync(async () =>
             {
-                await using var cluster = await Simulated.StartAsync(Old, nodes: 1);
-                var names = await DecideHalfUnlearnedAsync(cluster);
-                await cluster.RestartAsync("a", more: Upgraded);
+                await using var cluster = Simulated.Create(SmallPages, nodes);
+                var names = cluster.InstallOld(count: 6);
+                // Only a majority runs, so each decision needs what the nodes have imported.
+                var up = cluster.Names.Take(2).ToList();
+                up.ForEach(node => cluster.Start(node));
                 VirtualDisk.Of(cluster.DirectoryOf("a"))!.FailsSync = _ => --left <= 0;
-                await cluster.UntilAsync(() => left <= 0 || HasMigrated(cluster, "a"), "the disk fails, or the migration ends");
-                isCut = !HasMigrated(cluster, "a");
-                await cluster.LosePowerAsync("a");
+                var end = VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
+                await cluster.UntilAsync(() => left <= 0 || end.IsCompleted, "the disk fails, or the migration is long over");
+                isCut = left <= 0;
+                Assert.True(isCut || cluster["a"].DecisionBoard.OpenEpoch == 2);
+                await Task.WhenAll(up.Select(cluster.LosePowerAsync));
                 cluster.DiskOf("a").Heal();
-                await cluster.Start("a", Upgraded).ReadyAsync();
-                await cluster.UntilAsync(() => cluster["a"].DecisionBoard is { HasStore: true, IsImporting: false }, "the migration ends");
+                up.ForEach(node => cluster.Start(node));
+                await cluster.ReadyAsync(except: nodes > 1 ? "c" : null);
                 await cluster.AssertDecidedAsync("a", names);
             });
         }
-        Assert.InRange(syncs, 20, 100);
+        Assert.InRange(syncs, 15, 100);
     }
 
     [Fact]
-    public Task A_migration_without_room_waits_and_says_so() => VirtualTime.RunAsync(async () =>
+    public Task A_small_import_may_use_the_reserve() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(Old);
-        var names = await cluster.DecideManyAsync(10);
-        await cluster.SetFreeSpaceAsync("c", mebibytes: 1200);
-        await UpgradeAsync(cluster, "a", "b", "c");
-        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
-        Assert.Contains("migration of the decisions waits", Assert.Single(cluster["c"].Status.Notices), StringComparison.Ordinal);
-        Assert.Equal((false, 0UL), (cluster["a"].DecisionBoard.HasStore, cluster["c"].DecisionBoard.Known!.Marked));
-        await cluster.AssertDecidedAsync("c", [.. names, .. await cluster.DecideManyAsync(1, "meanwhile")]);
-
-        await cluster.SetFreeSpaceAsync("c", mebibytes: 10_000);
-        await cluster.UntilAsync(() => HasMigrated(cluster, "c"), "the migration ends");
-        await cluster.StoresHaveAsync(11, "c");
-        Assert.Empty(cluster["c"].Status.Notices);
-    });
-
-    [Fact]
-    public Task A_voter_without_room_says_so_even_if_it_has_nothing_to_import() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync(Old);
-        var ignorant = cluster.KeepIgnorant("c");
-        await cluster.DecideManyAsync(10);
-        // Node a delays the switch, after which c would take so few rows.
-        await cluster.SetFreeSpaceAsync("a", mebibytes: 1200);
-        await cluster.SetFreeSpaceAsync("c", mebibytes: 1200);
-        ignorant.Stop();
-        await UpgradeAsync(cluster, "a", "b", "c");
-        await cluster.Network.Watch<Rows>(to: "c").FiredAsync(6);
-        Assert.Contains("migration of the decisions waits", Assert.Single(cluster["c"].Status.Notices), StringComparison.Ordinal);
+        await using var cluster = Simulated.Create(SmallPages, nodes: 1);
+        var names = cluster.InstallOld(count: 12);
+        VirtualDisk.Of(cluster.DirectoryOf("a"))!.Space = new(100L << 20, TotalBytes: 1L << 40);
+        await cluster.StartAllAsync();
+        Assert.Equal(1, cluster.CountLines("a", "has reached its reserve"));
+        await cluster.AssertDecidedAsync("a", names);
     });
 
     [Fact]
     [Trait("Tier", "ci")]
-    public Task A_voter_that_has_missed_the_switch_waits_for_room_too() => VirtualTime.RunAsync(async () =>
+    public Task The_new_epoch_waits_for_the_import_of_a_majority_while_the_registers_serve() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync($"{Old}\n{StoredDecisions.SmallReserve}");
-        var names = await cluster.DecideManyAsync(150, new string('n', 400));
-        VirtualDisk.Of(cluster.DirectoryOf("c"))!.Space = new(1200 << 10, TotalBytes: 1L << 40);
-        await UpgradeAsync(cluster, "a", "b", "c");
-        await cluster.NoticedAsync("c", "migration of the decisions waits");
-        await cluster.CrashAsync("c");
-        await cluster.UntilAsync(() => HasMigrated(cluster, "a") && HasMigrated(cluster, "b"), "a and b have switched");
-        await cluster.Start("c", Upgraded).ReadyAsync();
+        await using var cluster = Simulated.Create($"{SmallPages}\n{StoredDecisions.SmallReserve}", nodes: 1);
+        var names = await StartWithFullNodeAsync(cluster, "a");
+        await cluster["a"].Register<int>("count").WriteAsync(1);
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
-        Assert.InRange(cluster["c"].DecisionBoard.Known!.Marked, 0UL, 100UL);
-        Assert.Contains("migration of the decisions waits", Assert.Single(cluster["c"].Status.Notices), StringComparison.Ordinal);
+        Assert.Equal((Configuration.FirstEpoch, 1), (cluster["a"].Status.Groups[0].Epoch, cluster.CountLines("a", "cannot begin yet")));
+        await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].ReadDecisionAsync(names[^1]));
+        await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].RetireDecisionsAsync("order/", below: null, force: true));
+        await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].BackupAsync(Stream.Null));
 
-        await cluster.SetFreeSpaceAsync("c", mebibytes: 10_000);
-        await cluster.UntilAsync(() => HasMigrated(cluster, "c"), "the migration ends");
-        await cluster.StoresHaveAsync(names.Count, "c");
+        VirtualDisk.Of(cluster.DirectoryOf("a"))!.Space = new(10_000L << 20, TotalBytes: 1L << 40);
+        await cluster.ReadyAsync();
+        await cluster.AssertDecidedAsync("a", names);
     });
 
-    [Fact]
-    public Task A_partial_recovery_uses_the_old_records_if_the_store_is_lost() => VirtualTime.RunAsync(async () =>
+    [Theory]
+    [InlineData("UPDATE journal SET message = @bytes", "acceptor/order/5", 1)]
+    [InlineData("UPDATE journal SET manifest = 'event/other'", "acceptor/order/5", 2)]
+    [InlineData("UPDATE journal SET message = (SELECT message FROM journal WHERE persistence_id LIKE '%/order/2')", "acceptor/order/5", 1)]
+    [InlineData("DELETE FROM journal", "acceptor/order/5", 1)]
+    [InlineData("DELETE FROM journal", "acceptor/order/5", 2)]
+    [InlineData("UPDATE journal SET message = @bytes", "names", 6)]
+    [InlineData("DELETE FROM journal", "names", 1)]
+    [InlineData("DELETE FROM journal", "names", 4)]
+    [InlineData("DELETE FROM journal", "names", 5)]
+    [InlineData("DELETE FROM journal", "names", 6)]
+    [Trait("Tier", "ci")]
+    public Task A_damaged_old_record_stops_only_its_node(string damage, string of, int record) => VirtualTime.RunAsync(async () =>
+    {
+        await using var cluster = Simulated.Create($"{SmallPages}\n{SpecJournal.Sqlite}");
+        var names = cluster.InstallOld(count: 9);
+        cluster.Alter("c", $"{damage} WHERE persistence_id LIKE '%/{of}' AND sequence_number = {record}");
+        var votes = Votes(cluster, epoch: 2, from: "c");
+        cluster.Start("c");
+        await cluster.UntilAsync(() => cluster["c"].Status.State == NodeState.Failed, "c has failed");
+        Assert.Contains(of, cluster["c"].Status.Reason, StringComparison.Ordinal);
+        Assert.Contains(cluster.JournalFileOf("c"), cluster["c"].Status.Reason, StringComparison.Ordinal);
+
+        cluster.Start("a");
+        cluster.Start("b");
+        await cluster.ReadyAsync(except: "c");
+        await cluster.AssertDecidedAsync("a", names);
+        Assert.Equal(0, votes.Fired);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_recovery_reads_the_old_records_before_the_import_or_without_the_store(bool isImported) => VirtualTime.RunAsync(async () =>
     {
         using var scratch = new TemporaryDirectory();
-        await using var cluster = await Simulated.StartAsync(Old, nodes: 1);
-        var names = await cluster.DecideManyAsync(5);
-        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(50));
-        await UpgradeAsync(cluster, "a");
-        await cluster.UntilAsync(() => HasMigrated(cluster, "a"), "the migration ends");
-        await cluster.StopAsync("a");
-        File.Delete(cluster.StoreOf("a"));
+        await using var cluster = Simulated.Create(nodes: 1);
+        var old = new OldCluster(OldData.Protocol, groups: 1);
+        old.Learn("color", "blue", ["a"]);
+        cluster.InstallOld(count: 0, old: old);
+        if (isImported)
+        {
+            await cluster.StartAllAsync();
+            await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
+            await cluster.StopAsync("a");
+            File.Delete(cluster.StoreOf("a"));
+        }
         using var node = Offline.OfflineNode.Open(cluster.DirectoryOf("a"), scratch.Path);
-        Assert.NotNull(Assert.Single(node.Problems).Loses);
-        Assert.Equal(names, node.Decisions!.Read().Select(decision => decision.Value).Order());
+        Assert.Equal(isImported ? 1 : 0, node.Problems.Count(problem => problem.Loses is not null));
+        Assert.Equal([("color", "blue")], node.Decisions!.Read());
     });
 
-    private static async Task<List<string>> DecideHalfUnlearnedAsync(SimulatedCluster cluster)
+    private static async Task<List<string>> StartWithFullNodeAsync(SimulatedCluster cluster, string full)
     {
-        var untold = cluster.Network.Lose<Chosen>(times: 6);
-        var names = await cluster.DecideManyAsync(12);
-        await untold.FiredAsync(6);
-        await VirtualTime.DelayAsync(TimeSpan.FromMilliseconds(50));
-        return names;
+        var old = new OldCluster(OldData.Protocol, groups: 1);
+        List<string> large = [.. Enumerable.Range(100, 60).Select(i => $"{Long}/{i}")];
+        large.ForEach(name => old.Learn(name, name, cluster.Names));
+        var names = cluster.InstallOld(count: 12, old: old);
+        VirtualDisk.Of(cluster.DirectoryOf(full))!.Space = new(400 << 10, TotalBytes: 1L << 40);
+        cluster.Names.ToList().ForEach(node => cluster.Start(node));
+        await cluster.NoticedAsync(full, NoRoom);
+        return [.. large, .. names];
     }
 
-    private static async Task UpgradeAsync(SimulatedCluster cluster, params string[] nodes)
-    {
-        foreach (var node in nodes)
-            await (await cluster.RestartAsync(node, more: Upgraded)).ReadyAsync();
-    }
+    private static Fault Votes(SimulatedCluster cluster, uint epoch, string? from = null) => cluster.Network.Watch(envelope =>
+        (from is null || $"{envelope.From.Id}" == from)
+        && ((envelope.Message as Promise)?.Ballot ?? (envelope.Message as Accepted)?.Ballot ?? (envelope.Message as Report)?.Ballot) is { } at
+        && Epoch.Of(at) == epoch);
 
-    private static bool HasMigrated(SimulatedCluster cluster, string node) => cluster.CountLines(node, "the migration has ended") > 0;
-
-    private static bool IsMarked(SimulatedCluster cluster, string node) =>
-        IdentityFile.HasStore(File.ReadAllBytes(Path.Combine(cluster.DirectoryOf(node), "identity")));
+    private static int Imports(SimulatedCluster cluster, string node) => cluster.CountLines(node, "the migration has ended");
 }

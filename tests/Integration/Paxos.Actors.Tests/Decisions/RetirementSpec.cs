@@ -265,15 +265,6 @@ public sealed class RetirementSpec
     });
 
     [Fact]
-    public Task A_cluster_with_earlier_rules_retires_nothing() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await StartAsync("paxos.log.newest-rules = 9");
-        var refused = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].RetireDecisionsAsync(Prefix, Bound));
-        Assert.Contains("log rules 11", refused.Message, StringComparison.Ordinal);
-        await cluster.AssertDecidedAsync("a", Names);
-    });
-
-    [Fact]
     [Trait("Tier", "ci")]
     public Task The_guard_of_a_node_that_is_far_behind_knows_the_newest_names() => VirtualTime.RunAsync(async () =>
     {

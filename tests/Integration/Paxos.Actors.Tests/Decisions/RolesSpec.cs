@@ -25,12 +25,11 @@ public sealed class RolesSpec
         Assert.Null(await cluster["b"].ReadDecisionAsync("size"));
     });
 
-    [Theory]
-    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
+    [Fact]
     [Trait("Tier", "ci")]
-    public Task The_voters_propose_when_the_only_proposer_is_removed(string format) => VirtualTime.RunAsync(async () =>
+    public Task The_voters_propose_when_the_only_proposer_is_removed() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync($"{Mixed}\n{format}", nodes: 4);
+        await using var cluster = await Simulated.StartAsync(Mixed, nodes: 4);
         await cluster["b"].Members.RemoveAsync(new("a"));
         await cluster.CrashAsync("a");
         await cluster.AllAppliedAsync(except: "a");
@@ -67,29 +66,18 @@ public sealed class RolesSpec
         Assert.Equal("blue", await cluster["d"].ReadDecisionAsync("color"));
     });
 
-    [Fact]
+    [Theory]
+    [InlineData("paxos.decisions.max-loaded = 3")]
+    [InlineData("paxos.decisions.max-loaded-bytes = 100")]
     [Trait("Tier", "ci")]
-    public Task Instances_are_let_go_and_come_back_as_they_were() => VirtualTime.RunAsync(async () =>
+    public Task Instances_leave_the_memory_at_a_limit_and_keep_their_values(string limit) => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(Simulated.OldFormat + "\npaxos.decisions.max-loaded = 3");
-        var names = Enumerable.Range(0, 30).Select(i => $"name/{i}").ToArray();
-        foreach (var name in names)
-            Assert.Equal(name, await cluster["a"].DecideAsync(name, name));
-        await Eventually.HoldsAsync(() => Loaded(cluster, "b") <= 4, () => $"{Loaded(cluster, "b")} are in memory");
-        foreach (var name in names)
-            Assert.Equal(name, await cluster["b"].DecideAsync(name, "other"));
-    });
-
-    [Fact]
-    [Trait("Tier", "ci")]
-    public Task Idle_instances_are_let_go() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync(Simulated.OldFormat);
-        Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
-        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(29));
-        Assert.Equal(1, Loaded(cluster, "a"));
-        await Eventually.HoldsAsync(() => Loaded(cluster, "a") == 0, () => $"{Loaded(cluster, "a")} are in memory");
-        Assert.Equal("blue", await cluster["a"].ReadDecisionAsync("color"));
+        await using var cluster = await Simulated.StartAsync($"{limit}\npaxos.decisions.idle-after = 1h");
+        var untold = cluster.Network.Lose<Chosen>(times: 90);
+        var names = await cluster.DecideManyAsync(30);
+        await untold.FiredAsync(90);
+        await cluster.UntilAsync(() => cluster["b"].DecisionBoard is { OpenBytes: <= 300, Known.Marked: >= 27 }, "b has stored them");
+        await cluster.AssertDecidedAsync("b", names);
     });
 
     [Fact]
@@ -141,8 +129,6 @@ public sealed class RolesSpec
         cluster.Network.Release(held);
         Assert.Equal(("1", "2"), (await first, await second));
     });
-
-    private static int Loaded(SimulatedCluster cluster, string node) => UserActors.CountRole(cluster.System(node), "acceptor");
 
     [Fact]
     public Task A_promoted_learner_votes_after_a_restart_of_all_nodes() => VirtualTime.RunAsync(async () =>

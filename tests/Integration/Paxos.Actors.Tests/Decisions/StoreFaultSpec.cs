@@ -218,12 +218,11 @@ public sealed class StoreFaultSpec
         await cluster.StoresHaveAsync(3, "b");
     });
 
-    [Theory]
-    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
+    [Fact]
     [Trait("Tier", "ci")]
-    public Task Without_a_quorum_with_room_only_new_decisions_are_refused(string format) => VirtualTime.RunAsync(async () =>
+    public Task Without_a_quorum_with_room_only_new_decisions_are_refused() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync(format);
+        await using var cluster = await Simulated.StartAsync();
         await cluster.SetFreeSpaceAsync("c", mebibytes: 1500);
         Assert.Equal(1, cluster.CountLines("c", "is near its reserve"));
         var rows = cluster.Network.Lose<Rows>(to: "b");

@@ -14,7 +14,7 @@ public sealed class WaitForDecisionSpec
 
     public static IEnumerable<object[]> Troubles =>
         from at in (string[])["c", "app"]
-        from trouble in (string[])["none", "lost Chosen", "dead proposer", "full disk", "no quorum", "old format", "restart", "pause"]
+        from trouble in (string[])["none", "lost Chosen", "dead proposer", "full disk", "no quorum", "restart", "pause"]
         where at is "app" || trouble is not ("restart" or "pause")
         select new object[] { at, trouble };
 
@@ -23,8 +23,7 @@ public sealed class WaitForDecisionSpec
     [Trait("Tier", "ci")]
     public Task A_wait_gets_the_value_and_proposes_none(string at, string trouble) => VirtualTime.RunAsync(async () =>
     {
-        var rules = trouble is "old format" ? "paxos.log.newest-rules = 7\n" : "";
-        await using var cluster = await Simulated.StartAsync(rules + StoredDecisions.SmallReserve);
+        await using var cluster = await Simulated.StartAsync(StoredDecisions.SmallReserve);
         var waiter = CallerAt(cluster, at);
         if (trouble is "full disk")
         {

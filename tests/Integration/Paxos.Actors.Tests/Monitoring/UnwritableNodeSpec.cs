@@ -151,21 +151,6 @@ public sealed class UnwritableNodeSpec
 
     [Fact]
     [Trait("Tier", "ci")]
-    public Task A_node_is_ready_again_after_the_failure_of_a_role_that_does_not_return() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{FailingWrites.OnTestJournal}");
-        var failing = await FailingWrites.BeginAsync(cluster, "b");
-        await cluster["a"].DecideAsync("color", "blue");
-        await failing.FiredAsync();
-        await VirtualTime.DelayAsync(TimeSpan.FromSeconds(20));
-        Assert.False(cluster["b"].Status.IsReady);
-
-        await failing.StopAsync();
-        await cluster.ReadyAsync();
-    });
-
-    [Fact]
-    [Trait("Tier", "ci")]
     public Task An_idle_node_without_free_space_is_ready_only_while_a_large_write_succeeds() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync();

@@ -11,18 +11,6 @@ namespace Paxos.Actors.Tests;
 public sealed class DamageDuringRunSpec
 {
     [Fact]
-    public Task A_node_that_cannot_list_its_decisions_because_of_damage_stops_voting() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{MalformedJournal.Settings}", nodes: 1);
-        await cluster["a"].DecideAsync("color", "blue");
-        MalformedJournal.Begin(cluster);
-        await cluster.UntilAsync(
-            async () => await Record.ExceptionAsync(() => cluster["a"].ListDecisionsAsync()) is not null && HasFailed(cluster),
-            "the node fails");
-        Assert.Contains(MalformedJournal.Cause, cluster["a"].Status.Reason, StringComparison.Ordinal);
-    });
-
-    [Fact]
     public Task A_node_that_cannot_delete_old_records_because_of_damage_stops_voting() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = await Simulated.StartAsync(MalformedJournal.Settings, nodes: 1);
@@ -37,7 +25,7 @@ public sealed class DamageDuringRunSpec
     private static bool HasFailed(SimulatedCluster cluster) => cluster["a"].Status.State == NodeState.Failed;
 }
 
-/// <summary>A journal in memory whose deletions and reads of names fail as SQLite's do in a damaged file.</summary>
+/// <summary>A journal in memory whose deletions fail as SQLite's do in a damaged file.</summary>
 public sealed class MalformedJournal : MemoryJournal
 {
     public const string Cause = "database disk image is malformed";
@@ -55,17 +43,6 @@ public sealed class MalformedJournal : MemoryJournal
 
     public static void Begin(SimulatedCluster cluster) =>
         Persistence.Instance.Apply(cluster.System("a")).JournalFor(Path).Tell(new Malform(), ActorRefs.NoSender);
-
-    public override Task ReplayMessagesAsync(
-        IActorContext context,
-        string persistenceId,
-        long fromSequenceNr,
-        long toSequenceNr,
-        long max,
-        Action<IPersistentRepresentation> recoveryCallback) =>
-        isMalformed && persistenceId.EndsWith("/names", StringComparison.Ordinal)
-            ? Task.FromException(new SqliteException(Cause, SqliteCorrupt))
-            : base.ReplayMessagesAsync(context, persistenceId, fromSequenceNr, toSequenceNr, max, recoveryCallback);
 
     protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>
         isMalformed

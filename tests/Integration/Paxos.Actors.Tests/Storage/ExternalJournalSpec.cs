@@ -22,11 +22,10 @@ public sealed class ExternalJournalSpec : IDisposable
 
     public void Dispose() => elsewhere.Dispose();
 
-    [Theory]
-    [MemberData(nameof(Simulated.Formats), MemberType = typeof(Simulated))]
-    public Task A_journal_without_its_last_record_is_refused_until_that_is_back(string format) => VirtualTime.RunAsync(async () =>
+    [Fact]
+    public Task A_journal_without_its_last_record_is_refused_until_that_is_back() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync($"{Settings}\n{format}", nodes: 1);
+        await using var cluster = await Simulated.StartAsync(Settings, nodes: 1);
         await cluster["a"].DecideAsync("color", "blue");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(1));
         await cluster.CrashAsync("a");
@@ -59,18 +58,18 @@ public sealed class ExternalJournalSpec : IDisposable
     });
 
     [Fact]
-    public Task A_lost_record_of_one_decision_is_not_hidden_by_the_next_decision() => VirtualTime.RunAsync(async () =>
+    public Task A_lost_record_of_one_decision_is_not_hidden_by_the_records_of_other_roles() => VirtualTime.RunAsync(async () =>
     {
-        await using var cluster = await Simulated.StartAsync($"{Settings}\n{Simulated.OldFormat}", nodes: 1);
+        await using var cluster = await Simulated.StartAsync(Settings, nodes: 1);
         await cluster["a"].DecideAsync("color", "blue");
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(3.5));
         LoseLastRecord();
-        await cluster["a"].DecideAsync("size", "large");
+        await cluster["a"].Register<int>("count").WriteAsync(1);
         await HasStoppedAsync(cluster, NodeState.Failed);
 
         await cluster.RestartAsync("a");
         await HasStoppedAsync(cluster, NodeState.Refused);
-        Assert.Contains("/color", cluster["a"].Status.Reason);
+        Assert.Contains("/learner", cluster["a"].Status.Reason);
     });
 
     [Fact]

@@ -8,6 +8,14 @@ namespace Paxos.Actors.Tests;
 
 public sealed class JournalFailureSpec
 {
+    private const string FirstVote = "persistence_id LIKE '%/acceptor' AND sequence_number = 1";
+    private const string Damaged = $"UPDATE journal SET message = @bytes WHERE {FirstVote}";
+    private const string Missing = $"DELETE FROM journal WHERE {FirstVote}";
+    private const string Foreign = $"""
+        UPDATE journal SET (message, manifest) = (SELECT message, manifest FROM journal WHERE persistence_id LIKE '%/epochs')
+        WHERE {FirstVote}
+        """;
+
     [Theory]
     [InlineData("fail")]
     [InlineData("reject")]
@@ -74,29 +82,6 @@ public sealed class JournalFailureSpec
     });
 
     [Fact]
-    public Task An_acceptor_accepts_nothing_before_the_name_of_the_instance_is_written_down() => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{FailingWrites.OnTestJournal}");
-        var accepteds = cluster.Network.Watch<Accepted>(from: "c");
-        var promised = cluster.Network.Watch<Promise>(from: "c", to: "b");
-        var untold = cluster.Network.Lose<Chosen>(from: "a");
-        var unnamed = await FailingWrites.BeginAsync(cluster, "c", "instance-named");
-        Assert.Equal("blue", await cluster["a"].DecideAsync("color", "blue"));
-        await unnamed.FiredAsync();
-        // c answers a message that follows the Accept of a, so it has received the Accept.
-        Assert.Equal("blue", await cluster["b"].DecideAsync("color", "red"));
-        await Task.WhenAll(untold.FiredAsync(), promised.FiredAsync());
-        Assert.Equal(0, accepteds.Fired);
-        untold.Stop();
-        await unnamed.StopAsync();
-        // Now c is needed.
-        await cluster.CrashAsync("a");
-        Assert.Equal("blue", await cluster["b"].DecideAsync("color", "red"));
-        Assert.Equal("large", await cluster["b"].DecideAsync("size", "large"));
-        Assert.True(accepteds.Fired > 0);
-    });
-
-    [Fact]
     public Task A_node_whose_journal_fails_while_the_cluster_forms_takes_part_when_it_can_write_again() => VirtualTime.RunAsync(async () =>
     {
         await using var cluster = Simulated.Create(FailingWrites.OnTestJournal);
@@ -155,35 +140,17 @@ public sealed class JournalFailureSpec
         await promises.FiredAsync();
     });
 
-    [Theory]
-    [InlineData(SpecJournal.Segments)]
-    public Task A_damaged_record_stops_the_node_and_names_the_file(string journal) => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{journal}");
-        await DecidedAsync(cluster, "color", "blue");
-        await cluster.CrashAsync("c");
-        cluster.Alter("c", "UPDATE journal SET message = @bytes WHERE persistence_id LIKE '%/acceptor/color' AND sequence_number = 1");
-        await IsFailedAsync(cluster);
-    });
+    [Fact]
+    public Task A_damaged_record_stops_the_node_and_names_the_file() => IsFailedAfterAsync(SpecJournal.Sqlite, Damaged);
 
     [Theory]
-    [InlineData(SpecJournal.Sqlite)]
-    [InlineData(SpecJournal.Sql)]
+    [InlineData(SpecJournal.Sql, Damaged)]
+    [InlineData(SpecJournal.Sqlite, Missing)]
+    [InlineData(SpecJournal.Sql, Missing)]
+    [InlineData(SpecJournal.Sqlite, Foreign)]
+    [InlineData(SpecJournal.Sql, Foreign)]
     [Trait("Tier", "ci")]
-    public Task A_damaged_record_stops_the_node_and_names_the_file_in_more_cases(string journal) =>
-        A_damaged_record_stops_the_node_and_names_the_file(journal);
-
-    [Theory]
-    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
-    [Trait("Tier", "ci")]
-    public Task A_missing_record_stops_the_node(string journal) => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{journal}");
-        await DecidedAsync(cluster, "color", "blue");
-        await cluster.CrashAsync("c");
-        cluster.Alter("c", "DELETE FROM journal WHERE persistence_id LIKE '%/acceptor/color' AND sequence_number = 1");
-        await IsFailedAsync(cluster);
-    });
+    public Task A_damaged_missing_or_foreign_record_stops_the_node(string journal, string damage) => IsFailedAfterAsync(journal, damage);
 
     [Fact]
     [Trait("Protocol", "paxos")]
@@ -197,20 +164,6 @@ public sealed class JournalFailureSpec
         await hidden;
         await cluster["a"].Register<int>("size").WriteAsync(5);
         Assert.Equal(5, (await cluster["a"].Register<int>("size").ReadAsync())?.Value);
-    });
-
-    [Theory]
-    [MemberData(nameof(Simulated.Journals), MemberType = typeof(Simulated))]
-    [Trait("Tier", "ci")]
-    public Task A_record_of_another_instance_stops_the_node(string journal) => VirtualTime.RunAsync(async () =>
-    {
-        await using var cluster = await Simulated.StartAsync($"{Simulated.OldFormat}\n{journal}");
-        await DecidedAsync(cluster, "color", "blue");
-        await DecidedAsync(cluster, "size", "large");
-        await cluster.CrashAsync("c");
-        cluster.Alter("c", "DELETE FROM journal WHERE persistence_id LIKE '%/acceptor/color'");
-        cluster.Alter("c", "UPDATE journal SET persistence_id = replace(persistence_id, 'size', 'color') WHERE persistence_id LIKE '%/acceptor/size'");
-        await IsFailedAsync(cluster);
     });
 
     [Theory]
@@ -236,19 +189,22 @@ public sealed class JournalFailureSpec
     }
 
     // c must take no part, and a and b must go on.
-    private static async Task IsFailedAsync(SimulatedCluster cluster)
+    private static Task IsFailedAfterAsync(string journal, string damage) => VirtualTime.RunAsync(async () =>
     {
-        cluster.Start("c");
-        await cluster.ReadyAsync();
+        await using var cluster = await Simulated.StartAsync(journal);
+        await DecidedAsync(cluster, "color", "blue");
+        await DecidedAsync(cluster, "size", "large");
+        await cluster.CrashAsync("c");
+        cluster.Alter("c", damage);
         var accepteds = cluster.Network.Watch<Accepted>(from: "c");
-        _ = cluster["c"].DecideAsync("color", "red").ContinueWith(_ => { }, TaskScheduler.Default);
+        cluster.Start("c");
         await Eventually.HoldsAsync(() => cluster["c"].Status.State == NodeState.Failed, () => cluster["c"].Status.ToString());
-        Assert.Contains("acceptor/color", cluster["c"].Status.Reason, StringComparison.Ordinal);
+        Assert.Contains("/acceptor", cluster["c"].Status.Reason, StringComparison.Ordinal);
         Assert.Contains(cluster.JournalFileOf("c"), cluster["c"].Status.Reason, StringComparison.Ordinal);
         Assert.Equal("cotton", await cluster["a"].DecideAsync("material", "cotton"));
         Assert.Equal("blue", await cluster["b"].ReadDecisionAsync("color"));
         Assert.Equal(0, accepteds.Fired);
         var failed = await Assert.ThrowsAsync<NotAppliedException>(() => cluster["c"].DecideAsync("fit", "slim"));
         Assert.Equal(NotAppliedReason.NotMember, failed.Reason);
-    }
+    });
 }

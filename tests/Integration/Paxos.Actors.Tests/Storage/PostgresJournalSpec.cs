@@ -13,7 +13,7 @@ namespace Paxos.Actors.Tests;
 public sealed class PostgresJournalSpec
 {
     private const string Trimming = "paxos.log { snapshot-every-slots = 5, retain-slots = 2 }";
-    private const string Color = "persistence_id LIKE '%/acceptor/color'";
+    private const string Votes = "persistence_id LIKE '%/acceptor'";
     private const string Log = "persistence_id LIKE '%/log-acceptor' AND NOT deleted";
 
     [PostgresTheory]
@@ -89,24 +89,21 @@ public sealed class PostgresJournalSpec
     }
 
     [PostgresTheory]
-    [InlineData($"UPDATE journal SET message = @bytes WHERE {Color} AND sequence_number = 1")]
-    [InlineData($"DELETE FROM journal WHERE {Color} AND sequence_number = 1")]
+    [InlineData($"UPDATE journal SET message = @bytes WHERE {Votes} AND sequence_number = 1")]
+    [InlineData($"DELETE FROM journal WHERE {Votes} AND sequence_number = 1")]
     [InlineData($"""
-        UPDATE journal AS color SET message = (
-          SELECT message FROM journal WHERE persistence_id LIKE '%/acceptor/size' AND sequence_number = color.sequence_number)
-        WHERE {Color}
+        UPDATE journal SET (message, manifest) = (SELECT message, manifest FROM journal WHERE persistence_id LIKE '%/epochs')
+        WHERE {Votes} AND sequence_number = 1
         """)]
     public async Task A_damaged_missing_or_foreign_record_of_a_decision_stops_the_node_and_names_the_schema(string damage)
     {
-        await using var cluster = await PostgresSchemas.StartClusterAsync(nodes: 1, Simulated.OldFormat);
+        await using var cluster = await PostgresSchemas.StartClusterAsync(nodes: 1);
         await cluster["a"].DecideAsync("color", "blue");
         await cluster["a"].DecideAsync("size", "large");
         // The last record is not among the damaged ones.
         await cluster["a"].Register<int>("count").WriteAsync(1);
         await DamageAsync(cluster, damage);
-        await cluster.ReadyAsync();
-        _ = cluster["a"].DecideAsync("color", "red");
-        await IsFailedAsync(cluster, "acceptor/color");
+        await IsFailedAsync(cluster, "/acceptor");
     }
 
     [PostgresFact]

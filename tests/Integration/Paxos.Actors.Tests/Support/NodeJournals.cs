@@ -14,9 +14,7 @@ internal static class NodeJournals
     public static async Task RestartTogetherAsync(this SimulatedCluster cluster)
     {
         await Task.WhenAll(cluster.Up.Select(cluster.CrashAsync));
-        foreach (var node in cluster.Names)
-            cluster.Start(node);
-        await cluster.ReadyAsync();
+        await cluster.StartAllAsync();
     }
 
     /// <summary>Returns the first value of the result.</summary>

@@ -10,9 +10,6 @@ public static class Simulated
 
     public const string Joins = "paxos.bootstrap = off\npaxos.join = on\n";
 
-    /// <summary>Decisions have an acceptor and a journal for each name.</summary>
-    public const string OldFormat = "paxos.log.newest-rules = 6";
-
     private static readonly string Common = $$"""
         {{SpecJournal.Default}}
         akka.actor.serialize-messages = on
@@ -27,9 +24,6 @@ public static class Simulated
 
     // For specs that read or damage the log with SQL.
     public static readonly TheoryData<string> SqlJournals = [SpecJournal.Sqlite, SpecJournal.Sql];
-
-    // Specs with this data must pass with both formats of the decisions.
-    public static readonly TheoryData<string> Formats = ["", OldFormat];
 
     // Specs with this data must pass with both protocols. All others use the one in the environment variable PAXOS_PROTOCOL.
     public static readonly TheoryData<string> Protocols = ["paxos.protocol = paxos", "paxos.protocol = raft"];

@@ -44,7 +44,7 @@ internal sealed class NameLister(GroupContext group, FindNames request) : Untype
     protected override void PostStop() => request.Done.TrySetException(new NotAppliedException(
         NotAppliedReason.NoQuorum,
         "No majority of the voters has listed its decisions in time. "
-        + "These voters are down, are still loading the names of their decisions, or are in a membership change: "
+        + "These voters are down, are still loading their decisions, or are in a membership change: "
         + $"{string.Join(", ", silent)}."));
 
     protected override void OnReceive(object message)

@@ -46,8 +46,8 @@ internal sealed class WaitsActor(GroupContext group, IActorRef decisions) : Unty
 
     private DecisionBoard Board => group.Node.Board.Decisions;
 
-    // In these cases, no page brings a value whose Chosen was lost.
-    private bool StoresNothing => Board is not { HasStore: true, IsImporting: false } || !group.Node.Board.StoreTakesPages;
+    // Then no page brings a value whose Chosen was lost.
+    private bool StoresNothing => !group.Node.Board.StoreTakesPages;
 
     public static Props Props(GroupContext group, IActorRef decisions) => LocalProps.Create(() => new WaitsActor(group, decisions));
 
@@ -182,8 +182,6 @@ internal sealed class WaitsActor(GroupContext group, IActorRef decisions) : Unty
             turn = turn + ReadsAtOnce < byName.Count ? turn + ReadsAtOnce : 0;
             unread.UnionWith(byName.Keys.Skip(turn).Take(ReadsAtOnce));
         }
-        if (!Board.HasStore)
-            return;
         question = (ulong)group.Node.Platform.Random.NextInt64();
         var list = new ListNames(question, group.Configuration.VoterEpoch, new NameRange("", "", NameRange.MaxLimit)) { OnlyOpen = true };
         foreach (var (voter, _) in group.Configuration.Voters)

@@ -4,7 +4,6 @@ using Paxos.Actors.Decisions;
 using Paxos.Actors.Roles;
 using Paxos.Actors.State;
 using Paxos.Protocol;
-using Paxos.Protocol.Log;
 using Paxos.Protocol.SingleDecree;
 using Paxos.Remoting;
 
@@ -43,15 +42,8 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
     protected override void PreStart()
     {
         call.IsTaken = true;
-        if (Node.Board.Logs.Membership.Board.Rules < LogRules.Oldest || !group.Configuration.HasStore)
-        {
-            Fail(
-                Decision.Failure.Forming,
-                $"Nothing was retired, because that needs log rules {LogRules.Oldest}. They take effect once the "
-                + "leader has confirmed that every member runs a version that supports them, unless paxos.log.newest-rules is lower.");
-        }
         // A node that lags, for example on a full disk, lacks the newest names. Without them, the guard would refuse a correct bound.
-        else if (Node.Board is { Decisions.Store.Lags: true, StoreTakesPages: false } or { Decisions.Store.IsFarBehind: true }
+        if (Node.Board is { Decisions.Store.Lags: true, StoreTakesPages: false } or { Decisions.Store.IsFarBehind: true }
             && request is { Force: false, Range: (var prefix, { } below) })
         {
             var find = new FindNames(new NameRange(prefix, below, NameRange.MaxLimit), new());
@@ -105,7 +97,7 @@ internal sealed class RetirerActor(GroupContext group, Decision.Retire request, 
 
     private void BeginSurvey(IReadOnlyList<string> ofVoters)
     {
-        if (Node.Board.Decisions is not { Known: { } known, IsImporting: false })
+        if (Node.Board.Decisions is not { Known: { } known, IsMigrating: false })
         {
             Fail(Decision.Failure.Forming, "Nothing was retired, because this node is still loading its decisions. Ask another node.");
             return;

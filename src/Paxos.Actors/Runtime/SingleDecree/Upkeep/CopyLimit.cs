@@ -16,31 +16,31 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
     private long excessBytes;
 
     /// <summary>Beyond its limit, a voter still takes a small rest, because each change of the members needs that.</summary>
-    public bool HasRoom => !IsReached || (group.Configuration.HasStore && NeedsAll && excessBytes <= Disk.RestBytes);
+    public bool HasRoom => !IsReached || (NeedsAll && excessBytes <= Disk.RestBytes);
 
     /// <summary>Why the last page was not stored, or null.</summary>
     public string? Wait { get; private set; } = group.Node.Board.Decisions.Store.CopyWait;
 
     private DiskReserve Disk => group.Node.Board.Disk;
 
-    private DecisionBoard Board => group.Node.Board.Decisions;
-
-    private bool IsMigrating => !group.Configuration.HasStore || Board.IsImporting;
-
     private bool NeedsAll =>
         group.Configuration.IndexOfVoter(group.Node.Self.Id) >= 0 || group.Configuration.Joining.Contains(group.Node.Self.Id);
 
     // A voter may use half of its reserve, so that a volume of the same size can replace one that has reached the reserve.
-    private bool IsReached => IsMigrating ? Disk.IsNear : Disk.RoomBytes <= (NeedsAll ? -Disk.Bytes / 2 : 0);
+    private bool IsReached => Disk.RoomBytes <= (NeedsAll ? -Disk.Bytes / 2 : 0);
 
     /// <summary>Returns true if a page of another store may be stored. If not, the log and the status say so.</summary>
     /// <param name="count">The number of rows in this node's store.</param>
-    public bool AdmitsPage(Rows page, ulong count)
+    public bool AdmitsPage(Rows page, ulong count) => Admits(MissingBytes(page, count));
+
+    /// <summary>Returns true if more rows may be stored. If not, the log and the status say so.</summary>
+    /// <param name="missingBytes">The size of all rows that the store is known to lack.</param>
+    public bool Admits(double missingBytes)
     {
         Disk.Measure(log);
         // The count of the excess begins anew at each start, so a node that is far behind must not use it.
-        var fits = HasRoom && (!IsReached || MissingBytes(page, count) <= Disk.RestBytes);
-        Wait = fits ? null : IsMigrating ? DiskReserve.MigrationWaits : NoRoom;
+        var fits = HasRoom && (!IsReached || missingBytes <= Disk.RestBytes);
+        Wait = fits ? null : NoRoom;
         Disk.SetCopyWait(Wait, log);
         return fits;
     }

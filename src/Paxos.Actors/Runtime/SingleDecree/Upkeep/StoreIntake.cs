@@ -36,6 +36,16 @@ internal sealed class StoreIntake(
         known.Remove(rows);
     }
 
+    /// <summary>Stores values from this node's own records. Returns false if they must be offered again.</summary>
+    public bool TryImport(List<ChosenRow> rows, Effects effects)
+    {
+        if (store.Damage is not null || !limit.Admits(missingBytes: 0))
+            return false;
+        learner.Learn(rows, effects);
+        limit.Count(rows.Sum(row => row.Bytes));
+        return true;
+    }
+
     /// <summary>Asks a voter for rows if its heartbeat has announced some that this store lacks.</summary>
     public void FetchMissing(Cursor announced, Effects effects)
     {

@@ -3,7 +3,7 @@ using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
-namespace Paxos.Actors.SingleDecree;
+namespace Paxos.Actors.Migrations;
 
 /// <summary>Reads the decisions that have a journal for each name, from a node that is not running.</summary>
 internal sealed class OldFormatDecisions
