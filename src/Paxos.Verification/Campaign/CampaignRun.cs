@@ -45,7 +45,11 @@ internal static class CampaignRun
         var fleet = world.Plan.Heals ? new Fleet(world, site) : null;
         var founders = fleet is not null ? Fleet.Settings : Site.MembersSetting(Site.NodeNames[..world.Plan.Founders].Select(name => $"{name}")) + "paxos.bootstrap = on\n";
         for (var i = 0; i < world.Plan.Founders; i++)
-            await site.StartAsync(site.AddNode(founders));
+            site.AddNode(founders);
+        if (world.Plan.Migrates)
+            workloads.Inherit([.. site.Nodes.Select(node => node.Name)]).WriteTo(cluster);
+        foreach (var founder in site.Nodes)
+            await site.StartAsync(founder);
         site.StartApp("x");
         world.Spawn(run.Loop.Outside, () => WatchMembersAsync(world, site));
 

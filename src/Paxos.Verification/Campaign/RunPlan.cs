@@ -22,6 +22,8 @@ internal enum LateGroup
 /// <param name="ForgetsKeys">True: the log keeps so few idempotency keys that a client must not repeat a call itself.</param>
 internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups, LateGroup Late, Disaster Disaster, bool ForgetsKeys, string Settings)
 {
+    public const int GroupSegments = 3;
+
     // The logs are then compacted early and get full, and the learners pause. The explicit sizes keep the results of commands as they are.
     private const string LittleMemory = """
         paxos.memory-bytes = 200000
@@ -36,7 +38,7 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
     /// <summary>True: all nodes have the same settings, and only self-healing changes the members.</summary>
     public bool Heals { get; private init; }
 
-    /// <summary>True: the decisions begin in the old format, and the operator upgrades the nodes.</summary>
+    /// <summary>True: the founders begin with the data of an earlier release.</summary>
     public bool Migrates { get; private init; }
 
     /// <summary>True: the clients retire decisions, and wait for them.</summary>
@@ -53,7 +55,7 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
         var settings = $"""
             paxos.protocol = {protocol ?? drawn}
             paxos.registers.groups = {groups}
-            paxos.registers.group-segments = 3
+            paxos.registers.group-segments = {GroupSegments}
             paxos.election.spread-leaders = {random.Pick(["on", "off"])}
             paxos.log.snapshot-every-slots = {snapshotEvery}
             paxos.log.snapshot-soonest-slots = {snapshotEvery}
@@ -80,7 +82,7 @@ internal sealed record RunPlan(string Protocol, int Founders, int RegisterGroups
         var all = string.Join('\n', settings, journal, memory, decisions);
         return new RunPlan(protocol ?? drawn, founders, groups, late, disaster, forgetsKeys, all)
         {
-            Migrates = random.Chance(0.25),
+            Migrates = random.Chance(0.12),
             Retires = snapshotEvery is 12 or 100,
         };
     }

@@ -56,9 +56,6 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
     /// <summary>True from the moment when the operator begins to add the late group.</summary>
     public bool HasLateGroup { get; set; } = world.Plan.Late == LateGroup.None;
 
-    /// <summary>False: nodes start with the last log rules of the old format of decisions.</summary>
-    public bool IsUpgraded { get; set; } = !world.Plan.Migrates;
-
     public static string MembersSetting(IEnumerable<string> names) =>
         string.Concat(names.Select(name => $"paxos.members.{name}.address = \"{VirtualCluster.AddressOf(name)}\"\n"));
 
@@ -90,11 +87,9 @@ internal sealed class Site(World world, VirtualCluster cluster, Workloads worklo
     {
         var (hasLedger, hasLeases) = (node.HasLateGroup || world.Plan.Late != LateGroup.Ledger, node.HasLateGroup || world.Plan.Late != LateGroup.Leases);
         var settings = $"{world.Plan.Settings}\n{node.Settings}\npaxos.address = \"{VirtualCluster.AddressOf(node.Name)}\"\npaxos.leases = {(hasLeases ? "on" : "off")}";
-        // Older log rules need equal settings until the cluster has formed.
+        // Old entries need equal settings at the first start of the founders.
         if (Members.Any(member => member.Machine.Node?.Status.IsReady == true))
             settings += $"\n{world.Plan.DrawChangedSettings(world.Random)}";
-        if (!IsUpgraded)
-            settings += $"\npaxos.log.newest-rules = {Protocol.Configuration.LowestStoreRules - 1}";
         var setup = hasLedger ? PaxosSetup.Empty.WithMachine(Ledger.Name, () => new Ledger()) : PaxosSetup.Empty;
         await node.Machine.Ended;
         while (node.Machine.Running is null)

@@ -2,6 +2,7 @@ using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Protocol.SingleDecree;
 using Paxos.TestKit.Protocols;
+using Paxos.TestKit.Runtime;
 
 namespace Paxos.TestKit.Campaign;
 
@@ -23,6 +24,21 @@ internal sealed class Decisions(World world)
     private RetiredRanges retiring;
 
     private int Newest => (int)world.Now.TotalSeconds / SecondsOfAName;
+
+    /// <summary>Adds old votes for the names that the clients use first, and for some that they never use.</summary>
+    public void Inherit(OldCluster old, IReadOnlyList<string> voters)
+    {
+        foreach (var name in Enumerable.Range(0, 12).Select(number => number < 3 ? $"decision/{number}" : $"old/{number}"))
+        {
+            var (order, majority) = (voters.OrderBy(_ => world.Random.Next(1000)).ToList(), (voters.Count / 2) + 1);
+            old.Accept(name, $"{name} by a minority", round: 1, order.Skip(majority));
+            if (world.Random.Chance(0.2))
+                continue;
+            decided[name] = ($"{name} by a majority", TimeSpan.Zero);
+            old.Accept(name, decided[name].Value, round: 2, order.Take(majority));
+            old.Learn(name, decided[name].Value, voters.Where(_ => world.Random.Chance(0.3)));
+        }
+    }
 
     public async Task CallAsync(Client client)
     {

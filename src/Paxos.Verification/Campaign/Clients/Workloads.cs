@@ -3,6 +3,7 @@ using Paxos.Actors;
 using Paxos.Actors.Exceptions;
 using Paxos.Actors.Registers;
 using Paxos.TestKit.Protocols;
+using Paxos.TestKit.Runtime;
 using Paxos.TestKit.Simulation;
 
 namespace Paxos.TestKit.Campaign;
@@ -35,6 +36,14 @@ internal sealed class Workloads
         order = new SenderOrder(world);
         locks = new Locks(world, holders);
         readiness = new ReadinessProbe(world);
+    }
+
+    /// <summary>Returns data of an earlier release for these voters, and expects to find its decisions later.</summary>
+    public OldCluster Inherit(IReadOnlyList<string> voters)
+    {
+        var old = new OldCluster(world.Plan.Protocol, new(world.Plan.RegisterGroups, RunPlan.GroupSegments));
+        decisions.Inherit(old, voters);
+        return old;
     }
 
     public void Start(Client client)

@@ -14,12 +14,6 @@ internal sealed class Operator(World world, Site site, Disasters disasters, Dama
     public async Task RunAsync()
     {
         await MaintainAsync(world.Random.Pick([0, 0, 1, 2, 4]));
-        if (!site.IsUpgraded)
-        {
-            site.IsUpgraded = true;
-            await RollAsync();
-            await MaintainAsync(site.Nodes.Count < MaxMembers ? world.Random.Next(3) : 0);
-        }
         await damage.RunAsync(replace: node => LeaveAsync(node, changes.ReplaceAsync));
         if (!site.HasLateGroup && world.Random.Chance(0.7))
             await AddLateGroupAsync();
