@@ -6,7 +6,7 @@ namespace Paxos.Verification.Tests.SeededBugs;
 /// <summary>A mistake that was made on purpose. Each one is a file in tests/Mutation/SeededBugs, with a description and edits.</summary>
 /// <param name="Breaks">The invariant that the mistake breaks first.</param>
 /// <param name="Options">The bounds within which the exhaustive check finds the mistake.</param>
-/// <param name="Simulator">The runs of the simulator that find it: "plain", "with leases" or "with a store".</param>
+/// <param name="Simulator">The runs of the simulator that find it: "plain", "with leases" or "with old data".</param>
 /// <param name="Spec">The spec that finds it, as CLASS.METHOD.</param>
 /// <param name="Scenario">The built-in scenario that finds it.</param>
 /// <param name="Source">Who has made this mistake before, or the rule that it violates.</param>
