@@ -20,10 +20,11 @@ public sealed class RecordedClusterTests : IDisposable
     private const string MariaDb = "mariadb";
     private const string Later = "later";
 
+    // These have each release and each stage of the import.
     private static readonly string[] ByDay =
     [
-        "aca5d01/replacing.paxos.sqlite-journal", "16777b7/steady.paxos.sqlite-journal", "1b2f68b/importing.raft.sqlite-journal",
-        "1b2f68b/sealed.paxos.sqlite-journal", "2ca5c5a/switched.raft.segment-journal",
+        "aca5d01/replacing.paxos.sqlite-journal", "16777b7/steady.paxos.sqlite-journal", "aab5db6/replacing.raft.segment-journal",
+        "1b2f68b/sealed.paxos.sqlite-journal", "982eab7/importing.paxos.segment-journal", "2ca5c5a/switched.raft.segment-journal",
     ];
 
     private static readonly Lazy<Task<PostgresServer>> PostgresStarted = new(PostgresServer.StartedAsync);
@@ -78,7 +79,7 @@ public sealed class RecordedClusterTests : IDisposable
     [Theory]
     [MemberData(nameof(LateNodes))]
     [Trait("Tier", "nightly")]
-    public Task A_cluster_of_a_release_opens_whole_if_a_node_starts_much_later(string fixture, string late) =>
+    public Task A_cluster_of_a_release_opens_whole_if_a_node_starts_after_the_others(string fixture, string late) =>
         CheckInFilesAsync(fixture, late);
 
     [PostgresTheory]
