@@ -21,6 +21,7 @@ public sealed class StoredClusterTests : IDisposable
     [Theory]
     [InlineData("38da1c0")]
     [InlineData("e9e3bb9")]
+    [InlineData("2ca5c5a")]
     public async Task The_refusal_of_an_older_copy_by_a_release_lasts_until_the_newest_data_is_back(string release)
     {
         await Releases.ExtractAsync($"{release}/old-copy.tgz", scratch.Path);
@@ -43,10 +44,12 @@ public sealed class StoredClusterTests : IDisposable
         });
     }
 
-    [Fact]
-    public async Task The_peer_stores_of_a_release_reveal_an_older_copy_that_has_overtaken_its_newest_data()
+    [Theory]
+    [InlineData("e9e3bb9")]
+    [InlineData("2ca5c5a")]
+    public async Task The_peer_stores_of_a_release_reveal_an_older_copy_that_has_overtaken_its_newest_data(string release)
     {
-        await Releases.ExtractAsync("e9e3bb9/peer-stores.tgz", scratch.Path);
+        await Releases.ExtractAsync($"{release}/peer-stores.tgz", scratch.Path);
         Assert.True(File.Exists(Path.Combine(Copies, "c", "peer-stores")));
         await VirtualTime.RunAsync(async () =>
         {
@@ -65,10 +68,12 @@ public sealed class StoredClusterTests : IDisposable
         });
     }
 
-    [Fact]
-    public async Task The_peer_stores_of_a_release_admit_the_newest_data()
+    [Theory]
+    [InlineData("e9e3bb9")]
+    [InlineData("2ca5c5a")]
+    public async Task The_peer_stores_of_a_release_admit_the_newest_data(string release)
     {
-        await Releases.ExtractAsync("e9e3bb9/peer-stores.tgz", scratch.Path);
+        await Releases.ExtractAsync($"{release}/peer-stores.tgz", scratch.Path);
         Assert.Equal((ulong)SamplePeerStores.All, new PeerStoresFile(Path.Combine(Copies, "c")).Of(new NodeId("b"))?.Position);
         await VirtualTime.RunAsync(async () =>
         {
@@ -89,11 +94,11 @@ public sealed class StoredClusterTests : IDisposable
     }
 
     [Theory]
-    [InlineData(SampleKeptState.Differs)]
-    [InlineData(SampleKeptState.Aside)]
-    public async Task The_outvoted_state_of_a_release_is_kept_aside_and_can_be_read(string stage)
+    [InlineData("2ca5c5a", SampleKeptState.Differs)]
+    [InlineData("2ca5c5a", SampleKeptState.Aside)]
+    public async Task The_outvoted_state_of_a_release_is_kept_aside_and_can_be_read(string release, string stage)
     {
-        await Releases.ExtractAsync("e9e3bb9/kept-state.tgz", scratch.Path);
+        await Releases.ExtractAsync($"{release}/kept-state.tgz", scratch.Path);
         var recorded = Assert.Single(StatesIn(Path.Combine(Copies, stage, "a")));
         Assert.EndsWith($".snapshot.{stage}", recorded);
         var doctor = await CommandLineRun.Of("doctor", Path.Combine(Copies, stage, "a"));
@@ -120,6 +125,13 @@ public sealed class StoredClusterTests : IDisposable
             Assert.Empty(KeptStates.In(cluster.DirectoryOf("a"), name));
         });
     }
+
+    [Theory]
+    [InlineData("e9e3bb9", SampleKeptState.Differs)]
+    [InlineData("e9e3bb9", SampleKeptState.Aside)]
+    [Trait("Tier", "nightly")]
+    public Task The_outvoted_state_of_a_further_release_is_kept_too(string release, string stage) =>
+        The_outvoted_state_of_a_release_is_kept_aside_and_can_be_read(release, stage);
 
     // These are the steps of "A state that was kept aside" in docs/operations/troubleshooting.md.
     private async Task<string[]> ReadKeptStateAsync(SimulatedCluster cluster, string kept)

@@ -14,11 +14,12 @@ public sealed class StoredDataTests : IDisposable
     private const string Later = "later";
     private const string Outside = "outside";
     private const string OwnTable = "own-table";
+    private const string LongId = "long-id";
 
     private static readonly string[] Stages = [SampleApp.InSnapshot, SampleApp.InJournal];
 
-    // Commit ec831aa was not a release, and the fixtures of e9e3bb9 have the formats of 38da1c0, except for one.
-    private static readonly string[] OnlyAtNight = ["ec831aa", "38da1c0"];
+    // Commit ec831aa was not a release, and the fixtures of 2ca5c5a have the formats of 38da1c0 and e9e3bb9, except for one.
+    private static readonly string[] OnlyAtNight = ["ec831aa", "38da1c0", "e9e3bb9"];
 
     private readonly TemporaryDirectory scratch = new();
 
@@ -91,6 +92,24 @@ public sealed class StoredDataTests : IDisposable
         await CheckAsync($"e9e3bb9/paxos.{OwnTable}.tar.gz");
     }
 
+    [Fact]
+    public async Task A_node_of_a_release_with_a_long_id_keeps_the_table_with_a_hash()
+    {
+        await ExtractAsync($"2ca5c5a/paxos.{LongId}.tar.gz");
+        var table = Tables();
+        Assert.Matches("^paxos_journal_[a-z_]{36}_[0-9a-f]{8}$", table);
+        var last = LastRow();
+
+        await (await SampleApp.StartAsync(Data, $"paxos.protocol = paxos\n{SettingsOf(LongId)}", [])).DisposeAsync();
+
+        Assert.Equal(table, Tables());
+        Assert.True(LastRow() > last, "The node has written nothing to its table.");
+
+        string Tables() => (string)Ask("SELECT group_concat(name) FROM sqlite_master WHERE type = 'table' AND name LIKE '%journal%'");
+        long LastRow() => (long)Ask($"SELECT MAX(ordering) FROM {table}");
+        object Ask(string sql) => SqliteFiles.With(OutsideFile, connection => SqliteFiles.Ask(connection, sql))!;
+    }
+
     [Theory]
     [InlineData("aca5d01/paxos.journal.tar.gz", "segments")]
     [InlineData("16777b7/raft.sqlite-journal.tar.gz", "segments")]
@@ -160,9 +179,12 @@ public sealed class StoredDataTests : IDisposable
     }
 
     // The setting own-table stays off, because the file of that name decides for an existing node.
-    private string SettingsOf(string journal) => journal is Outside or OwnTable
-        ? $"paxos.journal.connection-string = \"Data Source={HoconPath.Of(OutsideFile)}\""
-        : $"paxos.journal-plugin = \"paxos.{journal}\"";
+    private string SettingsOf(string journal) => journal switch
+    {
+        Outside or OwnTable => $"paxos.journal.connection-string = \"Data Source={HoconPath.Of(OutsideFile)}\"",
+        LongId => $"{SettingsOf(OwnTable)}\npaxos.node = paxos-0-of-a-stateful-set-with-a-very-long-name-in-a-namespace",
+        _ => $"paxos.journal-plugin = \"paxos.{journal}\"",
+    };
 
     private async Task CheckAsync(string fixture, string moreSettings = "")
     {
