@@ -83,6 +83,8 @@ Assert.False(traffic.IsLearned(Unlearned) || traffic.IsLearned(Minority), "A pro
 #if RULES
 Assert.True(traffic.HasProposedRules(Paxos.Protocol.Log.LogRules.Newest), "The log lacks the newest rules of the release.");
 #endif
+// Pooled connections of Akka.Persistence.Sql keep the write-ahead logs, which would make the fixture ten times as large.
+Microsoft.Data.Sqlite.SqliteConnection.ClearAllPools();
 foreach (var node in Nodes)
 {
     Folders.Copy(cluster.DirectoryOf(node), Path.Combine(folder, node));
