@@ -17,11 +17,11 @@ jobs:
       matrix:
         include:
           - name: quick
-            steps: audit first-tier lint runner alerts format structure recorded-bugs protocol models simulators
+            steps: audit first-tier lint runner alerts format structure recorded-bugs protocol models simulators released-examples
           - name: specs
             steps: actors coordination hosting testkit testkit-cluster dotnet-11 zookeeper quick-specs-on-raft main-specs-on-sql
           - name: processes
-            steps: node public-api security generated-clients zookeeper-clients web-ui
+            steps: node security generated-clients zookeeper-clients web-ui
           - name: apps
             steps: manual packages samples fixed-campaign
     uses: ./.github/workflows/tier.yml

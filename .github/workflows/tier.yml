@@ -30,7 +30,7 @@ jobs:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git libicu72 python3
       - uses: actions/checkout@v4
         with:
-          # The compatibility gate and the upgrade tests build earlier releases.
+          # The compatibility gate builds the last release, and reads its pages.
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-dotnet@v4

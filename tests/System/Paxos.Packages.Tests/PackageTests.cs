@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
 using Paxos.Postgres;
+using Paxos.Released;
 
 namespace Paxos.Packages.Tests;
 
@@ -159,10 +160,21 @@ public sealed class PackageTests(Packages packages)
     }
 
     [Fact]
-    public async Task The_example_in_FSharp_runs_with_the_packages()
+    public Task The_example_in_FSharp_runs_with_the_packages() => RunFSharpAsync(Repository.Root, "prices");
+
+    [Fact]
+    [Trait("Tier", "nightly")]
+    public async Task The_example_in_FSharp_of_the_last_release_runs_with_the_packages()
     {
-        var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, "prices")).FullName;
-        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "guide", "actors.md"));
+        using var released = new ReleasedManual();
+        await released.InitializeAsync();
+        await RunFSharpAsync(released.Root, "released-prices");
+    }
+
+    private async Task RunFSharpAsync(string root, string name)
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(packages.Folder, name)).FullName;
+        var page = await File.ReadAllTextAsync(Path.Combine(root, "docs", "guide", "actors.md"));
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.fs"), page.Split("```fsharp\n")[1].Split("```")[0] + """
             let cluster = Paxos.TestKit.Clusters.PaxosCluster.Create(1, "paxos.operation-timeout = 60s")
             let node = cluster.Start "a"

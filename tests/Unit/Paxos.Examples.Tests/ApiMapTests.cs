@@ -7,7 +7,7 @@ namespace Paxos.Examples.Tests;
 /// <summary>The map of the API has every option, and names only what exists.</summary>
 public sealed class ApiMapTests
 {
-    private static readonly string Page = Manual.Read("docs/reference/api.md");
+    private static readonly string Page = Manual.Today.Read("docs/reference/api.md");
 
     [Fact]
     public void Each_name_is_in_its_namespace_and_package()

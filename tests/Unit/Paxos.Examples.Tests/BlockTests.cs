@@ -17,12 +17,7 @@ public sealed partial class BlockTests
         }
         """;
 
-    public static TheoryData<string> Pages => [.. Manual.Pages.Where(page => Manual.Blocks(page).Length > 0)];
-
-    // As source, because its types are internal.
-    private static IEnumerable<string> OrderService => Manual.FilesIn("src/Samples/Orders", "*.cs")
-        .Where(file => Path.GetFileName(file) != "Program.cs")
-        .Select(Manual.Read);
+    public static TheoryData<string> Pages => [.. Manual.Today.PagesWithBlocks];
 
     // An excerpt of the product names its file in a comment.
     [GeneratedRegex(@" // (\w+\.cs)$", RegexOptions.Multiline)]
@@ -32,12 +27,8 @@ public sealed partial class BlockTests
     [MemberData(nameof(Pages))]
     public void Each_block_compiles(string page)
     {
-        var isExcerpt = Manual.Blocks(page).Except([ReadmeTests.GlobalUsings]).ToLookup(SourceOfExcerpt.IsMatch);
-        Assert.All(isExcerpt[true], AssertIsInItsFile);
-
-        var hasStatements = isExcerpt[false].Select(InClassIfSpec).ToLookup(HasStatements);
-        string[] context = [Compiler.WebUsings, ReadmeTests.GlobalUsings, Given, .. ContextOf(page), .. hasStatements[false]];
-        Assert.All(hasStatements[true].DefaultIfEmpty("return;"), statements => Compiler.AssertCompiles([statements, .. context]));
+        Assert.All(Manual.Today.Blocks(page).Where(block => SourceOfExcerpt.IsMatch(block)), AssertIsInItsFile);
+        AssertCompiles(Manual.Today, page);
     }
 
     [Theory]
@@ -52,20 +43,34 @@ public sealed partial class BlockTests
     public void A_block_is_found_whatever_its_fence_says(string markdown, bool isCSharp) =>
         Assert.Equal(isCSharp ? 1 : 0, Manual.BlocksIn(markdown).Length);
 
+    /// <summary>Compiles the blocks of a page, except the excerpts of the product.</summary>
+    internal static void AssertCompiles(Manual manual, string page)
+    {
+        var examples = manual.Blocks(page).Except([manual.GlobalUsings]).Where(block => !SourceOfExcerpt.IsMatch(block));
+        var hasStatements = examples.Select(InClassIfSpec).ToLookup(HasStatements);
+        string[] context = [Compiler.WebUsings, manual.GlobalUsings, Given, .. ContextOf(manual, page), .. hasStatements[false]];
+        Assert.All(hasStatements[true].DefaultIfEmpty("return;"), statements => Compiler.AssertCompiles([statements, .. context]));
+    }
+
     // The code that a page leaves to its reader, or to another page.
-    private static string[] ContextOf(string page) => page switch
+    private static string[] ContextOf(Manual manual, string page) => page switch
     {
         "README.md" => ["global using Xunit; global using Paxos.Protocol.SingleDecree; global using Paxos.TestKit.Clusters;"],
-        "docs/guide/hosting.md" or "docs/guide/app.md" => [Manual.Blocks("docs/guide/state-machines.md")[0]],
-        "docs/guide/changes.md" => ["global using Xunit;", Manual.Read("tests/Integration/Paxos.TestKit.Tests/Changes/Old/Stock.cs")],
-        "docs/guide/testkit.md" => ["global using Xunit;", .. OrderService],
+        "docs/guide/hosting.md" or "docs/guide/app.md" => [manual.Blocks("docs/guide/state-machines.md")[0]],
+        "docs/guide/changes.md" => ["global using Xunit;", manual.Read("tests/Integration/Paxos.TestKit.Tests/Changes/Old/Stock.cs")],
+        "docs/guide/testkit.md" => ["global using Xunit;", .. OrderService(manual)],
         "docs/guide/test-akka-cluster.md" or "src/Paxos.TestKit/README.md" => ["global using Xunit;"],
-        "docs/operations/app.md" => ["global using Paxos.Samples.Orders;", Manual.Read("src/Samples/Orders/OperatorToken.cs")],
-        "src/Paxos.TestKit.Hosting/README.md" => ["global using Paxos.Samples.Orders;", .. OrderService],
+        "docs/operations/app.md" => ["global using Paxos.Samples.Orders;", manual.Read("src/Samples/Orders/OperatorToken.cs")],
+        "src/Paxos.TestKit.Hosting/README.md" => ["global using Paxos.Samples.Orders;", .. OrderService(manual)],
         "src/Paxos.Coordination/README.md" =>
             ["partial class Program { static Task WriteReportsAsync(ulong token, CancellationToken lost) => Task.CompletedTask; }"],
         _ => [],
     };
+
+    // As source, because its types are internal.
+    private static IEnumerable<string> OrderService(Manual manual) => manual.FilesIn("src/Samples/Orders", "*.cs")
+        .Where(file => Path.GetFileName(file) != "Program.cs")
+        .Select(manual.Read);
 
     private static string InClassIfSpec(string block) =>
         block.StartsWith("[Fact]", StringComparison.Ordinal) ? $"public partial class Spec {{\n{block}\n}}" : block;
@@ -77,8 +82,8 @@ public sealed partial class BlockTests
     private static void AssertIsInItsFile(string excerpt)
     {
         Assert.Contains(
-            Manual.FilesIn("src", SourceOfExcerpt.Match(excerpt).Groups[1].Value),
-            file => Tokens(Manual.Read(file)).Contains(Tokens(excerpt), StringComparison.Ordinal));
+            Manual.Today.FilesIn("src", SourceOfExcerpt.Match(excerpt).Groups[1].Value),
+            file => Tokens(Manual.Today.Read(file)).Contains(Tokens(excerpt), StringComparison.Ordinal));
 
         static string Tokens(string code) => string.Join(' ', SyntaxFactory.ParseTokens(code)).TrimEnd();
     }

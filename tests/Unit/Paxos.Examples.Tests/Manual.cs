@@ -6,8 +6,11 @@ using Markdig.Syntax;
 namespace Paxos.Examples.Tests;
 
 /// <summary>Finds the C# blocks in the README, the docs, and the READMEs of the packages and samples.</summary>
-internal static partial class Manual
+/// <param name="root">The root of the repository, or a folder with the pages of a release.</param>
+internal sealed partial class Manual(string root)
 {
+    public static readonly Manual Today = new(Repository.Root);
+
     private static readonly string[] CSharp = ["csharp", "cs", "c#"];
 
     // Lines of these languages also end with a semicolon. The test kit's DocumentTests apply the diffs.
@@ -16,11 +19,15 @@ internal static partial class Manual
     [GeneratedRegex(@";\s*(//.*)?$", RegexOptions.Multiline)]
     private static partial Regex EndOfStatement { get; }
 
-    public static IEnumerable<string> Pages => ["README.md", .. FilesIn("docs", "*.md"), .. FilesIn("src", "*.md")];
+    public IEnumerable<string> PagesWithBlocks =>
+        FilesIn("docs", "*.md").Concat(FilesIn("src", "*.md")).Prepend("README.md").Where(page => Blocks(page).Length > 0);
 
-    public static string Read(string file) => File.ReadAllText(Path.Combine(Repository.Root, file));
+    public string GlobalUsings =>
+        Blocks("docs/guide/hosting.md").Single(block => block.StartsWith("global using", StringComparison.Ordinal));
 
-    public static string[] Blocks(string page) => BlocksIn(Read(page));
+    public string Read(string file) => File.ReadAllText(Path.Combine(root, file));
+
+    public string[] Blocks(string page) => BlocksIn(Read(page));
 
     public static string[] BlocksIn(string markdown) =>
     [
@@ -31,10 +38,10 @@ internal static partial class Manual
            select code,
     ];
 
-    /// <summary>Returns paths from the root of the repository, without the output of builds.</summary>
-    public static IEnumerable<string> FilesIn(string folder, string pattern) => new FileSystemEnumerable<string>(
-        Path.Combine(Repository.Root, folder),
-        (ref entry) => Path.GetRelativePath(Repository.Root, entry.ToFullPath()).Replace('\\', '/'),
+    /// <summary>Returns paths from the root, without the output of builds.</summary>
+    public IEnumerable<string> FilesIn(string folder, string pattern) => new FileSystemEnumerable<string>(
+        Path.Combine(root, folder),
+        (ref entry) => Path.GetRelativePath(root, entry.ToFullPath()).Replace('\\', '/'),
         new EnumerationOptions { RecurseSubdirectories = true })
     {
         ShouldIncludePredicate = (ref entry) => FileSystemName.MatchesSimpleExpression(pattern, entry.FileName),

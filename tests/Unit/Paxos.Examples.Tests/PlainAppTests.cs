@@ -45,7 +45,7 @@ public sealed class PlainAppTests
 
     private static Example Compile()
     {
-        var parts = Manual.Blocks("docs/operations/app.md")[1].Split("\n\n", 2);
+        var parts = Manual.Today.Blocks("docs/operations/app.md")[1].Split("\n\n", 2);
         var source = $$"""
             using Paxos.Samples.Orders;
             {{parts[0]}}
@@ -60,8 +60,8 @@ public sealed class PlainAppTests
             }
             """;
         using var image = new MemoryStream();
-        var policy = Manual.Read("src/Samples/Orders/OperatorToken.cs");
-        var result = Compiler.Compile(Compiler.WebUsings, ReadmeTests.GlobalUsings, policy, source).Emit(image);
+        var policy = Manual.Today.Read("src/Samples/Orders/OperatorToken.cs");
+        var result = Compiler.Compile(Compiler.WebUsings, Manual.Today.GlobalUsings, policy, source).Emit(image);
         Assert.True(result.Success, string.Join('\n', result.Diagnostics));
         return Assembly.Load(image.ToArray()).GetType("Example")!.GetMethod("RunAsync")!.CreateDelegate<Example>();
     }

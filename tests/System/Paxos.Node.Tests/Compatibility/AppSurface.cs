@@ -6,10 +6,7 @@ using Paxos.Node.Tests.Processes;
 
 namespace Paxos.Node.Tests.Compatibility;
 
-/// <summary>
-/// Lists the metrics of leases, which only an app has. An exporter derives the name for Prometheus from the name, the kind and the unit.
-/// tests/System/Compatibility/record.sh also compiles this file with earlier releases.
-/// </summary>
+/// <summary>Lists the instruments of leases and their tags, which only an app has.</summary>
 internal static class AppSurface
 {
     public static async Task<List<string>> ListAsync(string scratch)
@@ -37,8 +34,8 @@ internal static class AppSurface
         void Measured(Instrument instrument, ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {
             foreach (var tag in tags)
-                lines.Enqueue($"app metric {instrument.Name} has the label {tag.Key}");
-            lines.Enqueue($"app metric {instrument.Name} is a {instrument.GetType().Name.Split('`')[0]} of {instrument.Unit}");
+                lines.Enqueue($"metric {tag.Key}");
+            lines.Enqueue($"metric {instrument.Name}");
         }
     }
 }

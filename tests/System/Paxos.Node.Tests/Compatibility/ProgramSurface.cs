@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text.RegularExpressions;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
@@ -6,16 +5,13 @@ using Paxos.Node.Tests.Processes;
 
 namespace Paxos.Node.Tests.Compatibility;
 
-/// <summary>
-/// Lists the commands, flags and settings of the built program, one per line. tests/System/Compatibility/record.sh also compiles this file with
-/// earlier releases.
-/// </summary>
+/// <summary>Lists the commands, flags and settings of a program, one per line.</summary>
 internal static partial class ProgramSurface
 {
     /// <summary>Returns what <c>--help</c> shows for the command and all commands below it.</summary>
-    public static async Task<List<string>> CommandsAsync(params string[] command)
+    public static async Task<List<string>> CommandsAsync(string program, params string[] command)
     {
-        var (exitCode, help) = await RunAsync([.. command, "--help"]);
+        var (exitCode, help) = await RunAsync(program, [.. command, "--help"]);
         Assert.True(exitCode == 0, help);
         var name = string.Join(' ', ["paxos", .. command]);
         List<string> lines = [$"command {name}"];
@@ -32,26 +28,18 @@ internal static partial class ProgramSurface
             lines.AddRange(Aliases(option).Select(flag => $"flag {name} {flag}{value}"));
         }
         foreach (var below in Section(help, "Commands:").SelectMany(Aliases))
-            lines.AddRange(await CommandsAsync([.. command, below]));
+            lines.AddRange(await CommandsAsync(program, [.. command, below]));
         return lines;
     }
 
-    /// <summary>Returns the settings of all reference.conf files, and those that only a node's file or environment can have.</summary>
-    public static async Task<List<string>> SettingsAsync(string scratch)
+    public static IEnumerable<string> SettingsIn(string file) =>
+        Paths("paxos", ConfigurationFactory.ParseString(File.ReadAllText(file)).GetValue("paxos")).Select(path => $"setting {path}");
+
+    /// <summary>Returns the settings that only a node's file or environment can have.</summary>
+    public static async Task<List<string>> SettingsWithoutDefaultAsync(string program, string scratch)
     {
         List<string> lines = [];
-        foreach (var library in Directory.EnumerateFiles(AppContext.BaseDirectory, "Paxos.*.dll"))
-        {
-            var assembly = Assembly.Load(Path.GetFileNameWithoutExtension(library));
-            foreach (var resource in assembly.GetManifestResourceNames().Where(name => name.EndsWith("reference.conf", StringComparison.Ordinal)))
-            {
-                using var reader = new StreamReader(assembly.GetManifestResourceStream(resource)!);
-                var config = ConfigurationFactory.ParseString(await reader.ReadToEndAsync());
-                lines.AddRange(Paths("paxos", config.GetValue("paxos")).Select(path => $"setting {path}"));
-            }
-        }
-
-        // These have no default. A node that reads one refuses a wrong value by name. The wrong HTTP address ends any other node.
+        // A node that reads one refuses a wrong value by name. The wrong HTTP address ends any other node.
         const string Wrong = "no-such-value";
         var file = Path.Combine(scratch, "wrong.conf");
         foreach (var (setting, text) in ((string, string)[])[
@@ -60,22 +48,22 @@ internal static partial class ProgramSurface
             ("paxos.protocols.GROUP", $"paxos.protocols.default = {Wrong}")])
         {
             await File.WriteAllTextAsync(file, $"paxos.node = a\npaxos.members.a.address = \"127.0.0.1:1\"\npaxos.http-address = \"ftp://a\"\n{text}");
-            if ((await RunAsync(["node", "--config", file])).Printed.Contains(Wrong, StringComparison.Ordinal))
+            if ((await RunAsync(program, ["node", "--config", file])).Printed.Contains(Wrong, StringComparison.Ordinal))
                 lines.Add($"setting {setting}");
         }
         foreach (var (variable, given) in ((string, string)[])[
             ("PAXOS__MEMBERS", "PAXOS__MEMBERS"), ("PAXOS__SETTING", "PAXOS__NO_SUCH_SETTING"), ("AKKA__SETTING", "AKKA__NO_SUCH_SETTING")])
         {
-            if ((await RunAsync(["node"], $"{given}={Wrong}")).Printed.Contains(given, StringComparison.Ordinal))
+            if ((await RunAsync(program, ["node"], $"{given}={Wrong}")).Printed.Contains(given, StringComparison.Ordinal))
                 lines.Add($"variable {variable}");
         }
         return lines;
     }
 
     /// <param name="environment">More environment variables, as NAME=VALUE.</param>
-    public static async Task<(int ExitCode, string Printed)> RunAsync(string[] arguments, params string[] environment)
+    private static async Task<(int ExitCode, string Printed)> RunAsync(string program, string[] arguments, params string[] environment)
     {
-        await using var process = new NodeProcess(NodeProcess.Built, arguments, environment: environment);
+        await using var process = new NodeProcess(program, arguments, environment: environment);
         return (await process.ExitAsync(), process.Printed);
     }
 

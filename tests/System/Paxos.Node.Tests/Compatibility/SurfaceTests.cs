@@ -1,66 +1,91 @@
+using Paxos.Released;
+
 namespace Paxos.Node.Tests.Compatibility;
 
-/// <summary>The program has everything that an earlier release had. It may have more.</summary>
+/// <summary>This build has all that the last release has documented, unless an upgrade step removes it. It may have more.</summary>
 [Collection(Processes.OneClusterAtATime.Name)]
 [Trait("Tier", "ci")]
 [Trait("Gate", "compatibility")]
-public sealed class SurfaceTests : IDisposable
+public sealed class SurfaceTests(SurfaceTests.Release release) : IClassFixture<SurfaceTests.Release>
 {
-    // Metrics and labels of aca5d01 that 16777b7 has under another name. The list is closed, because a new name breaks dashboards.
-    private static readonly Dictionary<string, string> RenamedAfterAca5d01 = new()
+    [Fact]
+    public async Task Nothing_that_the_release_has_documented_is_gone_without_an_upgrade_step()
     {
-        ["paxos_log_calls_pending"] = "paxos_log_pending_calls",
-        ["paxos_messages_received_total"] = "paxos_node_received_messages_total",
-        ["paxos_messages_sent_total"] = "paxos_node_sent_messages_total",
-        ["paxos_snapshot_hold_longest_seconds"] = "paxos_snapshot_longest_hold_seconds",
-        ["group"] = "paxos_group",
-        ["outcome"] = "paxos_outcome",
-        ["role"] = "paxos_role",
-        ["stage"] = "paxos_stage",
-    };
+        using var scratch = new TemporaryDirectory();
+        using var manual = new ReleasedManual();
+        await manual.InitializeAsync();
 
-    private readonly TemporaryDirectory scratch = new();
+        var missing = Surface.Missing(release.Lines, await Surface.OfThisBuildAsync(scratch.Path), manual.Gone);
 
-    public void Dispose() => scratch.Dispose();
-
-    [Fact]
-    public async Task No_command_argument_or_flag_of_a_release_is_gone() => NothingIsGone("commands.txt", await ProgramSurface.CommandsAsync());
-
-    [Fact]
-    public async Task No_setting_of_a_release_is_gone() => NothingIsGone("settings.txt", await ProgramSurface.SettingsAsync(scratch.Path));
-
-    [Fact]
-    public async Task No_route_or_metric_of_a_release_s_node_is_gone()
-    {
-        var paths = Recorded("node.txt")
-            .Where(entry => entry.Line.StartsWith("route ", StringComparison.Ordinal))
-            .Select(entry => entry.Line.Split(' ')[2])
-            .Distinct();
-        NothingIsGone("node.txt", await NodeSurface.ListAsync(scratch.Path, paths));
+        Assert.True(
+            missing.Count == 0,
+            "The last release has documented the following, and this build lacks it. Restore it, or add an upgrade step as "
+            + $"tests/System/Compatibility/README.md says.\n{string.Join('\n', missing)}");
     }
 
-    [Fact]
-    public async Task No_metric_of_a_release_s_leases_is_gone() => NothingIsGone("app.txt", await AppSurface.ListAsync(scratch.Path));
-
-    private static void NothingIsGone(string list, List<string> present)
+    [Theory]
+    [InlineData("package", "Paxos.TestKit.Hosting")]
+    [InlineData("namespace", "Paxos.Actors.Members")]
+    [InlineData("type", "RetirementRefusedException")]
+    [InlineData("member", "WatchLocalAsync")]
+    [InlineData("member", "QuotaExceeded")]
+    [InlineData("member", "ExceptionType")]
+    [InlineData("command", "paxos journal move")]
+    [InlineData("flag", "--detailed-exit-codes")]
+    [InlineData("variable", "PAXOS_LOCK_TOKEN")]
+    [InlineData("setting", "paxos.hearing.patience")]
+    [InlineData("setting", "paxos.members.ID.roles")]
+    [InlineData("route", "DELETE /v1/fences")]
+    [InlineData("route", "ttl")]
+    [InlineData("metric", "paxos_log_chosen_slot")]
+    [InlineData("metric", "paxos_stage")]
+    [InlineData("metric", "paxos.lease.held")]
+    public async Task A_removed_name_fails_the_gate_unless_a_step_names_it(string kind, string name)
     {
-        var recorded = Recorded(list).ToList();
-        Assert.NotEmpty(recorded);
-        var gone = recorded
-            .Where(entry => !present.Contains(entry.Line))
-            .GroupBy(entry => entry.Line, entry => entry.Release)
-            .Select(line => $"  {line.Key}  (in {string.Join(", ", line)})")
-            .ToList();
-        if (gone.Count > 0)
-            Assert.Fail($"A release had the following, and this build does not. Restore it, see docs/internals/compatibility-gate.md.\n{string.Join('\n', gone)}");
+        using var manual = new ReleasedManual();
+        await manual.InitializeAsync($"[[step]]\nchangelog = 'Do without'\ngone = ['{name}']", $"- Do without `{name}`.");
+        var build = release.Lines.Where(line => !Surface.Names(line, name)).ToList();
+
+        Assert.Contains(Surface.Missing(release.Lines, build, gone: []), line => line.StartsWith($"{kind} ", StringComparison.Ordinal));
+        Assert.Empty(Surface.Missing(release.Lines, build, manual.Gone));
     }
 
-    private static IEnumerable<(string Release, string Line)> Recorded(string list) =>
-        from release in Releases.All
-        let file = Path.Combine(Releases.Folder, release, list)
-        where File.Exists(file)
-        from line in File.ReadLines(file)
-        select (release, release == "aca5d01" && line.StartsWith("metric ", StringComparison.Ordinal) ? Renamed(line) : line);
+    [Theory]
+    [InlineData("Paxos.Actors.Exceptions", "type RetirementRefusedException")]
+    [InlineData("CommandFailedException", "member ExceptionType")]
+    [InlineData("paxos.hearing", "setting paxos.hearing.patience")]
+    [InlineData("--detailed", "flag paxos set --detailed-exit-codes")]
+    public void A_step_covers_no_other_name(string gone, string removed) =>
+        Assert.Equal([removed], Surface.Missing(release.Lines, release.Lines.Except([removed]), [gone]));
 
-    private static string Renamed(string line) => string.Join(' ', line.Split(' ').Select(word => RenamedAfterAca5d01.GetValueOrDefault(word, word)));
+    [Theory]
+    [InlineData("CanonicalWriter")]
+    [InlineData("AssertAllFired")]
+    [InlineData("ProtocolNames")]
+    public void A_public_name_that_no_page_shows_may_go(string name)
+    {
+        Assert.Contains(ApiSurface.All(release.Root), line => Surface.Names(line, name));
+        Assert.DoesNotContain(release.Lines, line => Surface.Names(line, name));
+    }
+
+    /// <summary>The surface of the last release, from its pages as they were released.</summary>
+    public sealed class Release : IAsyncLifetime, IDisposable
+    {
+        private readonly ReleasedManual manual = new();
+
+        public string Root => manual.Root;
+
+        public IReadOnlySet<string> Lines { get; private set; } = new HashSet<string>();
+
+        public async Task InitializeAsync()
+        {
+            using var scratch = new TemporaryDirectory();
+            await manual.InitializeAsync(steps: "", entries: "");
+            Lines = await Surface.OfReleaseAsync(manual.Root, scratch.Path);
+        }
+
+        public Task DisposeAsync() => Task.CompletedTask;
+
+        public void Dispose() => manual.Dispose();
+    }
 }

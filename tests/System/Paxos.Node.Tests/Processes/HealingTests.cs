@@ -59,7 +59,7 @@ public sealed class HealingTests(ITestOutputHelper output) : IAsyncLifetime
     [Trait("Tier", "nightly")]
     public async Task Old_and_new_nodes_heal_in_one_cluster_and_a_late_volume_joins_again()
     {
-        programs["a"] = programs["b"] = await EarlierVersion.WithLogRules6.BuildAsync();
+        programs["a"] = programs["b"] = await LastRelease.ProgramAsync();
         foreach (var node in cluster.Ids)
             Start(node);
         await HealedAsync(losses: 0);

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using Paxos.Actors;
 using Xunit.Abstractions;
@@ -6,6 +7,8 @@ namespace Paxos.Node.Tests.Processes;
 
 [Collection(OneClusterAtATime.Name)]
 [Trait("Protocol", "paxos")]
+[Trait("Tier", "ci")]
+[Trait("Gate", "compatibility")]
 public sealed class UpgradeTests(ITestOutputHelper output)
 {
     // Replicas compare their digests often, and a node that was down needs a snapshot of the other version.
@@ -20,49 +23,22 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         """;
 
     [Fact]
-    [Trait("Tier", "ci")]
-    public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_from_the_release_node_by_node_and_back_and_again() =>
-        UpgradeAsync(EarlierVersion.Release);
-
-    [Fact]
-    [Trait("Tier", "nightly")]
-    public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_from_release_0_2_node_by_node_and_back_and_again() =>
-        UpgradeAsync(EarlierVersion.WithoutPeerStores);
-
-    [Fact]
-    [Trait("Tier", "nightly")]
-    public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_from_log_rules_11_node_by_node_and_back_and_again() =>
-        UpgradeAsync(EarlierVersion.WithLogRules11);
-
-    [Fact]
-    [Trait("Tier", "nightly")]
-    public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_from_log_rules_9_node_by_node_and_back_and_again() =>
-        UpgradeAsync(EarlierVersion.WithLogRules9);
-
-    [Fact]
-    [Trait("Tier", "nightly")]
-    public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_from_log_rules_6_node_by_node_and_back_and_again() =>
-        UpgradeAsync(EarlierVersion.WithLogRules6);
-
-    [Fact]
-    [Trait("Tier", "nightly")]
-    public Task Every_acknowledged_increment_is_there_once_after_an_upgrade_from_log_rules_4_node_by_node_and_back_and_again() =>
-        UpgradeAsync(EarlierVersion.WithLogRules4);
-
-    private async Task UpgradeAsync(EarlierVersion version)
+    public async Task Nothing_acknowledged_is_lost_in_an_upgrade_node_by_node_and_back_and_again()
     {
-        var earlier = await version.BuildAsync();
+        var (earlier, client) = (await LastRelease.ProgramAsync(), await LastRelease.ClientAsync());
         await using var cluster = new ProcessCluster(Settings) { Program = earlier };
         var file = cluster.DataOf("upgrade.conf");
         await cluster.InitializeAsync();
         await using var counters = new Counters(cluster, "upgraded");
+        await using var clients = new ReleasedClients(cluster, earlier, client);
         await counters.MoreAnswersAsync(50);
+        await clients.UseAsync("a");
 
-        await ReplaceAsync(NodeProcess.Built, $"paxos.log.newest-rules = {version.LogRules}");
+        await ReplaceAsync(NodeProcess.Built, $"paxos.log.newest-rules = {LastRelease.LogRules}");
         await ReplaceAsync(earlier, "");
         await ReplaceAsync(NodeProcess.Built, "");
 
-        if (PaxosExtension.DefaultConfig().GetInt("paxos.log.newest-rules") is var newest && version.LogRules < newest)
+        if (PaxosExtension.DefaultConfig().GetInt("paxos.log.newest-rules") is var newest && LastRelease.LogRules < newest)
         {
             // With the number, because a node that replays its log also prints the rules of the earlier version.
             var line = $"Group default uses log rules {newest} ";
@@ -73,6 +49,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         }
         await counters.StopAsync();
         await counters.CheckAsync();
+        await clients.CheckAsync();
         await NobodyDivergedAsync(cluster);
         output.WriteLine($"longest time without an acknowledged write: {counters.LongestPause.TotalSeconds:0.0} s");
 
@@ -89,8 +66,65 @@ public sealed class UpgradeTests(ITestOutputHelper output)
                 cluster.Start(id);
                 await cluster.ReadyAsync(id);
                 await counters.MoreAnswersAsync(50);
+                await clients.UseAsync(id);
                 await NobodyDivergedAsync(cluster);
             }
+        }
+    }
+
+    [Fact]
+    public async Task The_release_and_this_version_take_turns_with_one_store_also_after_a_rewrite()
+    {
+        var release = await LastRelease.ProgramAsync();
+        using var http = new HttpClient();
+        await using var cluster = new ProcessCluster("paxos.decisions.max-loaded-bytes = 4000") { Program = release };
+        await cluster.InitializeAsync();
+        var (names, turn) = (new List<string>(), 0);
+        await DecideAsync();
+
+        await RestartAsync(NodeProcess.Built);
+        await RestartAsync(release);
+        await RestartAsync(NodeProcess.Built, damage: "DELETE FROM chosen WHERE CAST(name AS TEXT) IN ('order-0', 'order-919')");
+        await cluster["a"].WaitForLineAsync("decisions.db is repaired");
+        await RestartAsync(release);
+        foreach (var name in names)
+            Assert.Equal((HttpStatusCode.OK, name), await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync("a", name, "other")));
+        for (var number = 0; number < names.Count; number++)
+        {
+            var (status, _) = await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync("a", Mixed(number), "other"));
+            Assert.Equal(HttpStatusCode.Gone, status);
+        }
+
+        // Each turn has a range of its own, whose rows lie between the kept ones.
+        static string Mixed(int number) => $"turn-{number / 50}/{number}";
+
+        async Task RestartAsync(string program, string damage = "SELECT 1")
+        {
+            await cluster.KillAsync("a");
+            Actors.Storage.SqliteFiles.With(
+                Path.Combine(cluster.DataOf("a"), "decisions.db"), connection => Actors.Storage.SqliteFiles.Ask(connection, damage));
+            cluster.Program = program;
+            cluster.Start("a");
+            await DecideAsync();
+        }
+
+        async Task DecideAsync()
+        {
+            await cluster.ReadyAsync(cluster.Ids);
+            for (var i = 0; i < 50; i++)
+            {
+                var name = $"order-{names.Count * 7919 % 1000}";
+                Assert.Equal((HttpStatusCode.OK, name), await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync("a", name, name)));
+                await ProcessCluster.AnsweredAsync(() => cluster.DecideAsync("a", Mixed(names.Count), "x"));
+                names.Add(name);
+            }
+            await ProcessCluster.AnsweredAsync(async () =>
+            {
+                using var answer = await http.DeleteAsync($"{cluster.Endpoint("a")}/v1/decisions?prefix=turn-{turn}/&force=true");
+                return (answer.StatusCode, "");
+            });
+            turn++;
+            await cluster["a"].WaitForLineAsync("The sweep of retired decisions has ended");
         }
     }
 

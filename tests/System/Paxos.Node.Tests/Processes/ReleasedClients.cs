@@ -1,0 +1,70 @@
+using System.Globalization;
+using System.Net;
+
+namespace Paxos.Node.Tests.Processes;
+
+/// <summary>An app and the CLI of the last release. They write registers and decisions, whose values are the ends of their names.</summary>
+internal sealed class ReleasedClients(ProcessCluster cluster, string cli, string client) : IAsyncDisposable
+{
+    private readonly RunningProgram app = new(["dotnet", "exec", client, .. cluster.Ids.Select(cluster.Remoting)])
+    {
+        ExitTimeout = Eventually.Bound,
+    };
+
+    private int commands;
+
+    private int Acknowledged => app.Output.Split('\n').Count(line => line.StartsWith("acknowledged ", StringComparison.Ordinal));
+
+    /// <summary>Waits until the app has made further calls, and lets the CLI write through this node.</summary>
+    public async Task UseAsync(string id)
+    {
+        var goal = Acknowledged + 2;
+        await Eventually.HoldsAsync(() => Task.FromResult(Acknowledged >= goal), () => $"The app is not served:\n{app.Printed}");
+        var value = (++commands).ToString(CultureInfo.InvariantCulture);
+        await RunAsync(id, "set", $"cli/{value}", value);
+        Assert.Equal(value, await RunAsync(id, "decide", $"cli/{value}", value));
+    }
+
+    /// <summary>Ends the app, and checks that each node has all that was acknowledged.</summary>
+    public async Task CheckAsync()
+    {
+        await app.WriteLineAsync("stop");
+        await app.SucceedAsync();
+        using var http = new HttpClient();
+        var written = Enumerable.Range(1, Acknowledged).Select(number => $"client/{number}")
+            .Concat(Enumerable.Range(1, commands).Select(number => $"cli/{number}"));
+        foreach (var (id, name) in written.SelectMany(name => cluster.Ids.Select(id => (id, name))))
+        {
+            var expected = (HttpStatusCode.OK, name.Split('/')[1]);
+            Assert.Equal(expected, await ProcessCluster.AnsweredAsync(() => cluster.ReadAsync(id, name)));
+            Assert.Equal(expected, await ProcessCluster.AnsweredAsync(async () =>
+            {
+                using var response = await http.GetAsync($"{cluster.Endpoint(id)}/v1/registers/{name}");
+                return (response.StatusCode, await response.Content.ReadAsStringAsync());
+            }));
+        }
+
+        Assert.Equal("1", await RunAsync("a", "get", "cli/1"));
+        Assert.Contains("cli/1", await RunAsync("b", "list", "decisions", "--prefix", "cli/"));
+        Assert.Contains(cluster.Remoting("c"), await RunAsync("c", "members"));
+        Assert.Contains("default", await RunAsync("a", "status", "--json"));
+    }
+
+    public ValueTask DisposeAsync() => app.DisposeAsync();
+
+    // Each of the commands is safe to repeat. A node may give up on a busy machine.
+    private async Task<string> RunAsync(string id, params string[] command)
+    {
+        var (output, printed) = ("", "");
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                await using var run = new NodeProcess(cli, [.. command, "--endpoints", cluster.Endpoint(id)]);
+                var exitCode = await run.ExitAsync();
+                (output, printed) = (run.Output, run.Printed);
+                return exitCode == 0;
+            },
+            () => $"paxos {string.Join(' ', command)} of the release fails:\n{printed}");
+        return output;
+    }
+}
