@@ -193,7 +193,7 @@ public sealed class RecordedClusterTests : IDisposable
         paxos.Status is { HasSettled: true } status
         && status.Groups.All(group => group.Voters.Count == Nodes.Length)
         && paxos.Logs.All.All(log => log.Board.Rules == LogRules.Newest)
-        && paxos.DecisionBoard is { HasStore: true, Known.Marked: > 0 };
+        && paxos.DecisionBoard is { IsMigrating: false, Known.Marked: > 0 };
 
     private async Task<SampleCluster> ExtractAsync(string fixture)
     {

@@ -209,7 +209,7 @@ public sealed class StoredDataTests : IDisposable
             var old = (await app.Paxos.Registers.RangeAsync($"{SampleApp.InJournal}/")).Items.Max(item => item.Version);
             Assert.True((await app.Paxos.Registers.ReadAsync($"{Later}/changed"))!.Version > old, "A new write has an old version.");
             await Eventually.HoldsAsync(
-                () => Task.FromResult(app.Paxos.DecisionBoard is { HasStore: true, Known.Marked: > 0 }),
+                () => Task.FromResult(app.Paxos.DecisionBoard is { IsMigrating: false, Known.Marked: > 0 }),
                 () => "the decisions do not migrate");
         }
 
