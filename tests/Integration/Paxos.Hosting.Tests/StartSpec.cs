@@ -160,7 +160,7 @@ public sealed class StartSpec : IDisposable
         Execute("DELETE FROM journal");
         var refusal = (await Assert.ThrowsAnyAsync<Exception>(RunAsync)).GetBaseException();
         var incarnation = Assert.IsType<PaxosConfigurationException>(refusal).Message.Split("contains '")[1].Split('\'')[0];
-        var manual = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/operations/earlier-builds.md"), Ct);
+        var manual = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/operations/upgrade.md"), Ct);
         Execute(manual.Split("```sql")[1].Split("```")[0].Replace("app.db", app).Replace("INCARNATION", incarnation));
         Assert.Equal("on", await RunAsync());
 

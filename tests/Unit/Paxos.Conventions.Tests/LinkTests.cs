@@ -54,7 +54,7 @@ public sealed partial class LinkTests
     [InlineData("docs/operations/upgrade.md", "assumed-settings")]
     [InlineData("docs/operations/upgrade.md", "newer log rules")]
     [InlineData("docs/operations/upgrade.md", "WithMachine")]
-    [InlineData("docs/operations/earlier-builds.md", "DataOptionsSetup")]
+    [InlineData("docs/operations/upgrade.md", "DataOptionsSetup")]
     [InlineData("docs/guide/changes.md", "skip-undecodable")]
     [InlineData("docs/guide/changes.md", "Replicas that differ")]
     public void A_page_that_a_released_message_names_leads_to_its_topic(string page, string topic) => Assert.Contains(topic, Read(page));

@@ -29,7 +29,7 @@ internal static class Codecs
         JsonCodec<T> { TypeProblem: { } problem } =>
             throw new ArgumentException(
                 $"The results and notifications of machine '{machine}' would lose data in JSON serialization. {problem} "
-                + "If the machine has data already, read docs/operations/earlier-builds.md first, "
+                + "If the machine has data already, read docs/operations/upgrade.md first, "
                 + "because all nodes must encode results alike.",
                 nameof(results)),
         JsonCodec<T> json => json.Unchecked(),

@@ -55,7 +55,7 @@ internal static class AppDataOptions
             $"The journal {directory.JournalFile} is empty. An earlier version has probably followed the app's DataOptionsSetup, and "
             + "written the records into the table 'journal' of the app's database. Delete nothing. Copy the rows whose persistence_id "
             + $"contains '{directory.Identity.Incarnation}' into the same table of this file, and start the node again. "
-            + "docs/operations/earlier-builds.md has the statement.");
+            + "docs/operations/upgrade.md has the statement.");
     }
 
     /// <summary>Returns true if the plugin takes its connection from the app's setup, and not from its section.</summary>
