@@ -25,7 +25,7 @@ namespace Paxos.Actors.Migrations;
 /// the list of names may lack them. The new epoch of <see cref="StoreSwitchActor"/> makes them void.
 /// </para>
 /// </remarks>
-internal sealed class ImportActor(GroupContext group) : JournaledActor(group.Node, group.PersistenceId(RoleNames.Import, ""))
+internal sealed class ImportActor(GroupContext group) : JournaledActor(group.Node, group.PersistenceId(RoleNames.Import))
 {
     // A journal on another machine needs several reads at a time.
     private const int MaxReaders = 16;
@@ -113,7 +113,7 @@ internal sealed class ImportActor(GroupContext group) : JournaledActor(group.Nod
     private void Continue()
     {
         while (readers.Count < MaxReaders && unread.TryDequeue(out var name))
-            Read(name, OldRecordReader.Props(Node, group.PersistenceId(RoleNames.Acceptor, name), first: 1, long.MaxValue));
+            Read(name, OldIds.WithName(group.PersistenceId(RoleNames.Acceptor), name), first: 1, long.MaxValue);
         if (readers.Count > 0)
             return;
         foreach (var copies in found.GroupBy(copy => copy.Chosen is null ? Role.Acceptor : Role.Learner))
@@ -127,10 +127,11 @@ internal sealed class ImportActor(GroupContext group) : JournaledActor(group.Nod
         if (isLastPage)
             End();
         else
-            Read("", OldRecordReader.Props(Node, group.PersistenceId(RoleNames.Names, ""), lastName, Node.Settings.PageNames + 1L));
+            Read("", group.PersistenceId(OldIds.NamesRole), lastName, Node.Settings.PageNames + 1L);
     }
 
-    private void Read(string name, Props reader) => readers.Add(Context.ActorOf(reader), name);
+    private void Read(string name, string persistenceId, long first, long max) =>
+        readers.Add(Context.ActorOf(OldRecordReader.Props(Node, persistenceId, first, max)), name);
 
     private void End()
     {

@@ -20,8 +20,8 @@ internal sealed class OldFormatDecisions
             .Select(id => id.Key).ToHashSet(StringComparer.Ordinal);
         var names = unread.Select(id => ids[id].Name).Where(name => name[0] != '~').ToHashSet(StringComparer.Ordinal);
         // Long names are hashed in the ids, and only this actor knows them.
-        unread.Add(Id(RoleNames.Names, ""));
-        TryRead(RoleNames.Names, "", @event => names.Add(((InstanceNamed)@event).Name));
+        unread.Add(Id(OldIds.NamesRole, ""));
+        TryRead(OldIds.NamesRole, "", @event => names.Add(((InstanceNamed)@event).Name));
         foreach (var name in names)
         {
             var acceptor = new Acceptor();
@@ -50,7 +50,7 @@ internal sealed class OldFormatDecisions
 
         string Id(string role, string name) =>
             PersistenceId.Of(owner.Cluster, GroupId.Default.ToString(), owner.Member, role) is var id && name.Length > 0
-                ? PersistenceId.WithName(id, name)
+                ? OldIds.WithName(id, name)
                 : id;
     }
 

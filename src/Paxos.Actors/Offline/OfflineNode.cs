@@ -38,8 +38,6 @@ internal sealed class OfflineNode : IDisposable
     public bool HasSegments { get; private set; }
 
     /// <summary>True if the node has begun to keep its decisions in a store.</summary>
-    public bool HasStore => File.Exists(StoreFile) || Members?.HasStore == true;
-
     public long JournalBytes { get; private set; }
 
     public long Records { get; private set; }

@@ -47,19 +47,12 @@ public sealed record Copies(
 
 /// <summary>The host must read this page, and then call <see cref="Epochs.OnPage"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PageWanted(NodeId To, uint Epoch, Configuration? Opened, ulong After) : Effect.Told
-{
-    /// <inheritdoc cref="Configuration.HasStore"/>
-    internal bool HasStore { get; init; }
-}
+public sealed record PageWanted(NodeId To, uint Epoch, Configuration? Opened, ulong After) : Effect.Told;
 
 /// <summary>The host must pass these to the acceptors. When they are durable, it must call <see cref="Epochs.OnTaken"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CopiesArrived(uint Epoch, Member Source, ulong After, EquatableArray<InstanceCopy> Items) : Effect.Told
 {
-    /// <inheritdoc cref="Configuration.HasStore"/>
-    internal bool HasStore { get; init; }
-
     /// <inheritdoc cref="Copies.StoredThrough"/>
     internal ulong StoredThrough { get; init; }
 

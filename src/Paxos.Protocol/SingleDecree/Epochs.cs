@@ -172,7 +172,7 @@ internal sealed class Epochs
             Seal(copy.Epoch, effects);
             Advance(effects);
         }
-        effects.Tell(new PageWanted(from, copy.Epoch, opened, copy.After) { HasStore = copy.HasStore });
+        effects.Tell(new PageWanted(from, copy.Epoch, opened, copy.After));
     }
 
     private void Seal(uint next, Effects effects)
@@ -218,7 +218,6 @@ internal sealed class Epochs
         }
         effects.Tell(new CopiesArrived(copies.Epoch, copies.Source, copies.After, copies.Items)
         {
-            HasStore = next.HasStore,
             StoredThrough = copies.StoredThrough,
             Extent = source.Extent,
         });

@@ -32,9 +32,6 @@ internal sealed class VoteGate
     /// <summary>The acceptor has dropped its votes for the values in the store, so it must not run with an unchecked store.</summary>
     public bool MayStartAcceptor => IsStoreChecked;
 
-    /// <summary>The epoch that is open, in either format, or 0.</summary>
-    public uint OpenEpoch => open.Epoch;
-
     /// <summary>The epoch in which the acceptor votes, or 0.</summary>
     public uint VotingEpoch => open.HasStore && !HasOldRecords && IsStoreChecked ? open.Epoch : 0;
 
@@ -46,10 +43,6 @@ internal sealed class VoteGate
         Query m => Epoch.Of(m.Ballot),
         _ => null,
     };
-
-    /// <summary>Turns a request for a vote in another epoch into a <see cref="Learn"/>.</summary>
-    public static Message Admit(Message message, uint votingEpoch) =>
-        EpochOf(message) is { } epoch && (epoch != votingEpoch || epoch == 0) ? new Learn() : message;
 
     /// <param name="epoch">The epoch of the request.</param>
     /// <param name="newestEpoch">The newest epoch that the node knows of.</param>

@@ -1,3 +1,4 @@
+using Paxos.Actors.Migrations;
 using Paxos.Actors.Offline;
 using Paxos.Actors.Roles;
 using Paxos.Actors.Settings;
@@ -71,9 +72,9 @@ internal sealed class OldCluster(string protocol, KeyLayout groups)
             PersistenceId.Of(Name, "_", self.Member, RoleNames.Formation), [new Born(self), new GenesisAgreed(genesis), new Opened()]);
         journal.Write(IdOf(RoleNames.OfLog(log.Storing)), log.Begin(slot: 0, Ballot.None, genesis, Entries(genesis)));
         var byName = votes.Where(vote => vote.Node == self.Node.ToString()).ToLookup(vote => vote.Name, vote => vote.Event);
-        journal.Write(IdOf(RoleNames.Names), byName.Select(events => new InstanceNamed(events.Key)));
+        journal.Write(IdOf(OldIds.NamesRole), byName.Select(events => new InstanceNamed(events.Key)));
         foreach (var events in byName)
-            journal.Write(PersistenceId.WithName(IdOf(RoleNames.Acceptor), events.Key), events);
+            journal.Write(OldIds.WithName(IdOf(RoleNames.Acceptor), events.Key), events);
 
         string IdOf(string role) => PersistenceId.Of(Name, GroupId.Default.ToString(), self.Member, role);
     }

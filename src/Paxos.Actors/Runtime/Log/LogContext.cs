@@ -99,7 +99,7 @@ internal sealed class LogContext(GroupContext group, GroupStart start, LogGroup 
     /// <summary>Creates the core of a role, in the same way as the simulator and the model checker.</summary>
     public IJournaledRole Create(Role role) => Protocol.Create(role, Group.Node.Self.Id, First, Options);
 
-    public string PersistenceIdOf(Role role) => Group.PersistenceId(RoleNames.OfLog(role), "");
+    public string PersistenceIdOf(Role role) => Group.PersistenceId(RoleNames.OfLog(role));
 
     /// <summary>Sends a message of a journaled role to a node, which may be this one.</summary>
     public void Send(NodeId to, Message message, IActorRef supervisor, string? traceParent = null)

@@ -79,8 +79,7 @@ internal sealed class GroupContext
 
     public bool Names(NodeId node) => known.Incarnations.ContainsKey(node);
 
-    public string PersistenceId(string role, string name) =>
-        Node.PersistenceId(Group.ToString(), role) is var id && name.Length == 0 ? id : Roles.PersistenceId.WithName(id, name);
+    public string PersistenceId(string role) => Node.PersistenceId(Group.ToString(), role);
 
     // A log that is behind may still need members that the newest configuration has removed.
     private sealed class Known(Configuration newest, Configuration inLog)

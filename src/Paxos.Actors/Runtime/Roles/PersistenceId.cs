@@ -1,16 +1,11 @@
-using System.Security.Cryptography;
-using System.Text;
 using Paxos.Protocol;
 
 namespace Paxos.Actors.Roles;
 
 /// <summary>The key of an actor's records in the journal. The format must never change.</summary>
-/// <param name="Name">The name of a decision, possibly hashed. Empty for all other roles.</param>
+/// <param name="Name">In the old format of the decisions, a name, possibly hashed. Otherwise empty.</param>
 internal sealed record PersistenceId(string Cluster, string Group, Member Member, string Role, string Name)
 {
-    // The column has this length in SQL journals.
-    private const int MaxLength = 255;
-
     public bool IsOfLog => Role.StartsWith(RoleNames.LogPrefix, StringComparison.Ordinal);
 
     /// <summary>True for the roles that append much and delete their old records. They can use segments.</summary>
@@ -18,13 +13,6 @@ internal sealed record PersistenceId(string Cluster, string Group, Member Member
 
     public static string Of(string cluster, string group, Member member, string role) =>
         $"paxos/{cluster}/{group}/{member.Id}/{member.Incarnation}/{role}";
-
-    /// <summary>Returns the key of a role that exists once for each decision.</summary>
-    public static string WithName(string id, string name) =>
-        // Names that are too long are hashed, and also names that begin with ~, so that no name looks like a hash.
-        id.Length + 1 + name.Length <= MaxLength && name[0] != '~'
-            ? $"{id}/{name}"
-            : $"{id}/~{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)))}";
 
     /// <summary>Returns null if another program has written the records.</summary>
     public static PersistenceId? Parse(string id) =>
@@ -42,7 +30,6 @@ internal static class RoleNames
     public const string Acceptor = "acceptor";
     public const string Learner = "learner";
     public const string Epochs = "epochs";
-    public const string Names = "names";
     public const string Import = "import";
     public const string Roster = "roster";
     public const string WriteTest = "write-test";

@@ -37,7 +37,7 @@ internal sealed class AcceptorActor : JournaledActor
     private readonly Outbox outbox = new();
 
     public AcceptorActor(GroupContext group, KnownValues known)
-        : base(group.Node, group.PersistenceId(RoleNames.Acceptor, ""))
+        : base(group.Node, group.PersistenceId(RoleNames.Acceptor))
     {
         (this.group, this.known) = (group, known);
         instances = new OpenInstances(known, PromiseBlocks.Default);

@@ -12,7 +12,7 @@ namespace Paxos.Actors.SingleDecree;
 /// its journal.
 /// </remarks>
 internal sealed class EpochsActor(GroupContext group)
-    : RoleActor(group.Node, group.PersistenceId(RoleNames.Epochs, "")), IHost
+    : RoleActor(group.Node, group.PersistenceId(RoleNames.Epochs)), IHost
 {
     private readonly Epochs epochs = new(group.Node.Self, group.Configuration, group.Node.Settings.Retry);
 

@@ -37,7 +37,7 @@ internal sealed class LearnerActor : JournaledActor, IHost
     private bool isRenewing;
 
     public LearnerActor(GroupContext group, DataDirectory directory, ChosenStore store, KnownValues known)
-        : base(group.Node, group.PersistenceId(RoleNames.Learner, ""))
+        : base(group.Node, group.PersistenceId(RoleNames.Learner))
     {
         (this.group, this.known) = (group, known);
         learner = new StoreLearner(Node.Self, store, Node.Settings.DecisionPageBytes, Node.Board.Peers.HasRecentHeartbeat, Node.BurstPages)

@@ -26,7 +26,7 @@ internal sealed class ProposerActor : JournaledActor
     private readonly Outbox outbox = new();
 
     public ProposerActor(GroupContext group)
-        : base(group.Node, group.PersistenceId(RoleNames.Proposer, ""))
+        : base(group.Node, group.PersistenceId(RoleNames.Proposer))
     {
         this.group = group;
         rounds = new Rounds(Node.Settings.RoundsABlock);

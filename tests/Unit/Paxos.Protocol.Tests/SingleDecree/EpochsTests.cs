@@ -41,19 +41,12 @@ public sealed class EpochsTests
     }
 
     [Fact]
-    public void A_vote_is_given_in_the_open_epoch_and_elsewhere_only_what_is_chosen_is_said()
+    public void A_sender_that_ignores_the_store_gets_no_page_but_learns_of_a_later_epoch()
     {
-        var ofOne = new Prepare(new Ballot(1, Three.A));
-        var ofTwo = new Accept(new Ballot(Epoch.Floor(2) + 1, D), Three.Blue);
-        Assert.Equal(ofOne, VoteGate.Admit(ofOne, 1));
-        Assert.Equal(new Learn(), VoteGate.Admit(ofOne, 2));
-        Assert.Equal(new Learn(), VoteGate.Admit(ofOne, 0));
-        Assert.Equal(ofTwo, VoteGate.Admit(ofTwo, 2));
-        Assert.Equal(new Learn(), VoteGate.Admit(ofTwo, 1));
-        var question = new Query(new Ballot(Epoch.Floor(2) + 1, D));
-        Assert.Equal(question, VoteGate.Admit(question, 2));
-        Assert.Equal(new Learn(), VoteGate.Admit(question, 1));
-        Assert.Equal(new Chosen(Three.Blue), VoteGate.Admit(new Chosen(Three.Blue), 0));
+        var a = At(Three.A);
+        Assert.Empty(On(a, D, new Copy(2, 0, false) { IgnoresStore = true }));
+        a.Recover(new EpochOpened(Next.UseStore()));
+        Assert.Equal(["send Copies(epoch 2, open in 3, after 0, next 0) to d"], On(a, D, new Copy(2, 0, false) { IgnoresStore = true }));
     }
 
     [Fact]

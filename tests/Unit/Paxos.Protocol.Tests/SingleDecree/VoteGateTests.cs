@@ -10,6 +10,7 @@ public sealed class VoteGateTests
     [InlineData("imported checked", 2, "Refuse Hold Hold")]
     [InlineData("imported open", 1, "Refuse Hold Hold")]
     [InlineData("checked open", 2, "Refuse Hold Hold")]
+    [InlineData("imported checked passed", 2, "Refuse Hold Hold")]
     [InlineData("imported checked open closed", 2, "Refuse Hold Hold")]
     [InlineData("imported checked open closed", 3, "Refuse Refuse Hold")]
     public void A_node_votes_only_in_its_open_epoch_and_with_all_its_earlier_votes(string steps, uint newest, string ofEpochs1To3)
@@ -20,6 +21,7 @@ public sealed class VoteGateTests
             ["imported"] = gate.OnImported,
             ["checked"] = gate.OnStoreChecked,
             ["open"] = () => gate.Open(2, hasStore: true),
+            ["passed"] = () => gate.Open(2, hasStore: false),
             ["closed"] = gate.Close,
         };
 
@@ -43,6 +45,5 @@ public sealed class VoteGateTests
 
         gate.AssertClosedBelow(3);
         Assert.Throws<InvariantException>(() => gate.Open(1, hasStore: true));
-        Assert.Throws<InvariantException>(() => gate.Open(3, hasStore: false));
     }
 }
