@@ -36,7 +36,7 @@ internal sealed class ImportActor(GroupContext group) : JournaledActor(group.Nod
     private readonly List<InstanceCopy> found = [];
     private readonly List<TakeInstances> untaken = [];
     private long lastName = 1;
-    private bool isLastPage;
+    private long? laterNames;
     private bool isImported;
 
     private DecisionBoard Board => Node.Board.Decisions;
@@ -44,7 +44,7 @@ internal sealed class ImportActor(GroupContext group) : JournaledActor(group.Nod
     // Release 0.4.0 takes the record of the end to mean that the node has left the epochs without a store. After a rollback it would
     // otherwise add old records, which no later import would read.
     private bool HasLeftOldEpochs => group.Configuration is { HasStore: true } current
-        && (current.IndexOfVoter(Node.Self.Id) < 0 || Board.OpenEpoch >= current.VoterEpoch);
+        && (Board.OpenEpoch >= current.VoterEpoch || (Board.OpenEpoch == 0 && current.IndexOfVoter(Node.Self.Id) < 0));
 
     /// <summary>Returns null if the node has had a store from its first epoch on.</summary>
     public static Props? PropsIfNeeded(GroupContext group) =>
@@ -97,7 +97,7 @@ internal sealed class ImportActor(GroupContext group) : JournaledActor(group.Nod
     {
         if (name is "")
         {
-            (lastName, isLastPage) = (records.Last, records.IsEnd);
+            (lastName, laterNames) = (records.Last, records.Later);
             // Pages overlap by one name, and a name may be in the list more than once. It does no harm to import it again.
             foreach (var named in records.Events.OfType<InstanceNamed>().Distinct().Where(named => !Board.Known!.IsMarked(named.Name)))
                 unread.Enqueue(named.Name);
@@ -118,13 +118,13 @@ internal sealed class ImportActor(GroupContext group) : JournaledActor(group.Nod
             return;
         foreach (var copies in found.GroupBy(copy => copy.Chosen is null ? Role.Acceptor : Role.Learner))
         {
-            untaken.Add(new TakeInstances(copies.Key, [.. copies]));
+            untaken.Add(new TakeInstances(copies.Key, [.. copies], laterNames ?? 0));
             Context.Parent.Tell(untaken[^1]);
         }
         found.Clear();
         if (untaken.Count > 0)
             return;
-        if (isLastPage)
+        if (laterNames == 0)
             End();
         else
             Read("", group.PersistenceId(OldIds.NamesRole), lastName, Node.Settings.PageNames + 1L);

@@ -9,8 +9,8 @@ using Paxos.Remoting;
 namespace Paxos.Actors.Migrations;
 
 /// <param name="Last">The number of the last record that was read.</param>
-/// <param name="IsEnd">True if the journal has no later record of this persistence id.</param>
-internal sealed record OldRecords(IReadOnlyList<Event> Events, long Last, bool IsEnd) : INoSerializationVerificationNeeded;
+/// <param name="Later">The number of later records of this persistence id.</param>
+internal sealed record OldRecords(IReadOnlyList<Event> Events, long Last, long Later) : INoSerializationVerificationNeeded;
 
 /// <summary>
 /// Reads records of the old format for its parent, and stops. It reads through Akka.Persistence, because any plugin may hold them.
@@ -83,11 +83,10 @@ internal sealed class OldRecordReader(NodeContext node, string persistenceId, lo
 
     private OldRecords Check(long highest)
     {
-        var isEnd = events.Count < max;
-        if (records.End(isEnd ? highest : records.Last) is { } damage)
+        if (records.End(events.Count < max ? highest : records.Last) is { } damage)
             throw damage;
         node.Suspected.Clear(Part);
-        return new OldRecords(events, records.Last, isEnd);
+        return new OldRecords(events, records.Last, Math.Max(0, highest - records.Last));
     }
 
     private void End(object outcome)

@@ -56,9 +56,9 @@ internal static class EpochFormat
     {
         ValueCopied e => ("value-copied", new Proto.ValueCopied { Ballot = e.Ballot.ToProto(), Value = e.Value.ToProto() }),
         EpochSealed e => ("epoch-sealed", new Proto.EpochSealed { Epoch = e.Epoch }),
-        // A release that would vote in this epoch without the store stops at the unknown manifest. It would lack the copied votes.
+        // An earlier version stops at the unknown manifest. So it does not vote even if somebody puts back the old identity file.
         EpochOpened e => (
-            e.Configuration.HasStore ? "store-epoch-opened" : "epoch-passed",
+            e.Configuration.HasStore ? "store-epoch-opened" : "epoch-opened",
             new Proto.EpochOpened { Configuration = e.Configuration.Encode().ToProto() }),
         InstanceNamed e => ("instance-named", new Proto.InstanceNamed { Name = e.Name }),
         _ => throw new ArgumentException($"{@event.GetType()} is no event of a change of voters.", nameof(@event)),
@@ -73,7 +73,7 @@ internal static class EpochFormat
                 return new ValueCopied(copied.Ballot.FromProto(), copied.Value.FromProto());
             case "epoch-sealed":
                 return new EpochSealed(Proto.EpochSealed.Parser.ParseFrom(bytes).Epoch);
-            case "epoch-opened" or "epoch-passed" or "store-epoch-opened":
+            case "epoch-opened" or "store-epoch-opened":
                 return new EpochOpened(Configuration.Decode(Proto.EpochOpened.Parser.ParseFrom(bytes).Configuration.FromProto()));
             default:
                 return Proto.InstanceNamed.Parser.ParseFrom(bytes).Name is { Length: > 0 } name

@@ -23,6 +23,7 @@ internal static class EventFormat
             AcceptorBatch e => ("acceptor-batch", StoreFormat.ToProto(e)),
             StoreMarked e => ("store-marked", new Proto.StoreMarked { Through = e.Through }),
             ImportEnded => ("import-ended", new Proto.ImportEnded()),
+            OldMoveJoined => ("old-move-joined", new Proto.OldMoveJoined()),
             RoundsReserved e => ("rounds-reserved", new Proto.RoundsReserved { Through = e.Through }),
             Born e => ("born", FormationFormat.ToProto(e)),
             GenesisAgreed e => ("genesis-agreed", new Proto.GenesisAgreed { Genesis = FormationFormat.ToProto(e.Genesis) }),
@@ -48,11 +49,12 @@ internal static class EventFormat
                 "promised" => new Promised(Proto.Promised.Parser.ParseFrom(bytes).Ballot.FromProto()),
                 "value-accepted" => FromProto(Proto.ValueAccepted.Parser.ParseFrom(bytes)),
                 "value-chosen" => new ValueChosen(Proto.ValueChosen.Parser.ParseFrom(bytes).Value.FromProto()),
-                "value-copied" or "epoch-sealed" or "epoch-opened" or "epoch-passed" or "store-epoch-opened" or "instance-named" =>
+                "value-copied" or "epoch-sealed" or "epoch-opened" or "store-epoch-opened" or "instance-named" =>
                     EpochFormat.FromProto(stored.Manifest, bytes),
                 "acceptor-batch" => StoreFormat.FromProto(Proto.AcceptorBatch.Parser.ParseFrom(bytes)),
                 "store-marked" => new StoreMarked(Proto.StoreMarked.Parser.ParseFrom(bytes).Through),
                 "import-ended" => new ImportEnded(),
+                "old-move-joined" => new OldMoveJoined(),
                 "rounds-reserved" => new RoundsReserved(Proto.RoundsReserved.Parser.ParseFrom(bytes).Through),
                 "born" => FormationFormat.FromProto(Proto.Born.Parser.ParseFrom(bytes)),
                 "genesis-agreed" => new GenesisAgreed(FormationFormat.FromProto(Proto.GenesisAgreed.Parser.ParseFrom(bytes).Genesis)),

@@ -11,6 +11,12 @@ internal sealed record AcceptorBatch(EquatableArray<Event> Events) : Event;
 /// <summary>The store and the acceptor have everything that this node's records of the old format have.</summary>
 internal sealed record ImportEnded : Event;
 
+/// <summary>
+/// The node exchanges pages of its store for an epoch without a store. Earlier releases stop at this record, because they would take such
+/// pages for all decisions, and would vote in that epoch without the copies.
+/// </summary>
+internal sealed record OldMoveJoined : Event;
+
 /// <summary>Converts the messages and events of <see cref="StoreLearner"/> and <see cref="OpenInstances"/>.</summary>
 internal static class StoreFormat
 {

@@ -22,6 +22,14 @@ internal abstract class RoleActor(NodeContext node, string persistenceId) : Jour
         Effects.Clear();
     }
 
+    /// <summary>Writes an event of the host. The <see cref="Effects"/> that are not carried out yet wait until it is durable.</summary>
+    protected void WriteFirst(Event @event, IHost host)
+    {
+        var first = new Effects();
+        first.Persist(@event);
+        outbox.Add(first, host);
+    }
+
     protected sealed override void Written(Event @event)
     {
         // The host has written a JournalKept, so no effect of the role waits for it.

@@ -21,7 +21,8 @@ internal sealed record RetryNow : INoSerializationVerificationNeeded;
 internal sealed record Relayed(Effect.Told Told) : INoSerializationVerificationNeeded;
 
 /// <summary>Gives instances to the acceptor, or chosen ones to the learner. The sender gets it back when they are durable.</summary>
-internal sealed record TakeInstances(Role By, IReadOnlyList<InstanceCopy> Items) : INoSerializationVerificationNeeded;
+/// <param name="Later">At most this many instances follow in later messages.</param>
+internal sealed record TakeInstances(Role By, IReadOnlyList<InstanceCopy> Items, long Later = 0) : INoSerializationVerificationNeeded;
 
 /// <summary>The acceptor and the learner have all decisions that an earlier release has left on this node.</summary>
 internal sealed record Imported : INoSerializationVerificationNeeded;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Paxos.Actors.Roles;
+using Paxos.Actors.Wire;
 using Paxos.Protocol;
 using Paxos.Protocol.SingleDecree;
 
@@ -19,10 +20,12 @@ internal sealed class EpochsActor(GroupContext group)
     // The page of each source that the other roles are taking over.
     private readonly Dictionary<NodeId, CopiesArrived> taking = [];
     private uint told;
+    private bool hasJoinedOldMove;
 
     protected override void Recover(Event @event)
     {
         epochs.Recover(@event);
+        hasJoinedOldMove |= @event is OldMoveJoined;
         if (@event is EpochOpened opened)
             group.Remember(opened.Configuration);
     }
@@ -45,6 +48,8 @@ internal sealed class EpochsActor(GroupContext group)
                 if (delivery.Message is Copies { Opened: { } opened })
                     group.Remember(opened);
                 epochs.On(delivery.From, delivery.Message, Effects);
+                if (delivery.Message is Copy { HasStore: false } && Effects.OfType<PageWanted>().Any())
+                    JoinOldMove();
                 break;
             case ConfigurationInForce next:
                 epochs.Move(next.Configuration, Effects);
@@ -71,7 +76,17 @@ internal sealed class EpochsActor(GroupContext group)
         // Does not wait for the write, because a node that seals its epoch must not vote in it any more.
         if (epochs.VotingEpoch == 0)
             Tell(0);
+        if (Effects.Any(effect => effect is Effect.Send { Message: Copy { HasStore: false } }))
+            JoinOldMove();
         CarryOut(this);
+    }
+
+    // Before the first request or page, because a rollback must not continue the move with the other kind of pages.
+    private void JoinOldMove()
+    {
+        if (!hasJoinedOldMove)
+            WriteFirst(new OldMoveJoined(), this);
+        hasJoinedOldMove = true;
     }
 
     private void Tell(uint epoch)

@@ -99,7 +99,7 @@ internal sealed class LearnerActor : JournaledActor, IHost
                 learner.Await(taken.Page, effects);
                 break;
             case TakeInstances imported:
-                if (intake.TryImport([.. imported.Items.Select(copy => new ChosenRow(copy.Name, copy.Chosen!.Value))], effects))
+                if (intake.TryImport(imported, effects))
                     effects.Tell(new Answered(Sender, imported));
                 break;
             case RenewRecords:

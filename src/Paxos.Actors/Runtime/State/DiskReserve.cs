@@ -13,8 +13,9 @@ namespace Paxos.Actors.State;
 /// <param name="measure">Returns null if the space is unknown. Then there is no limit.</param>
 internal sealed class DiskReserve(NodeId self, long? setBytes, Func<DiskSpace?> measure, Notices notices)
 {
-    public const string WayOut =
-        "Enlarge the volume, free some space, or lower paxos.decisions.disk-reserve-bytes. 'paxos retire' deletes old decisions.";
+    public const string MoreRoom = "Enlarge the volume, free some space, or lower paxos.decisions.disk-reserve-bytes.";
+
+    public const string WayOut = $"{MoreRoom} 'paxos retire' deletes old decisions.";
 
     private const long MinAutoBytes = 256L * 1024 * 1024;
     private const long MaxAutoBytes = 1024L * 1024 * 1024;

@@ -15,7 +15,7 @@ namespace Paxos.Actors.Tests;
 public sealed class MigrationSpec
 {
     private const string SmallPages = "paxos.decisions.page-names = 4";
-    private const string NoRoom = "because its disk has no room";
+    private const string NoRoom = "The migration of the decisions waits";
 
     // Such names are hashed in the ids of their journals.
     private static readonly string Long = new('n', 400);
@@ -41,7 +41,7 @@ public sealed class MigrationSpec
 
         await cluster.RestartTogetherAsync();
         await cluster.AssertDecidedAsync("b", names);
-        Assert.All(cluster.Names, node => Assert.Equal(1, Imports(cluster, node)));
+        Assert.All(cluster.Names, node => Assert.Equal((1, false), (Imports(cluster, node), HasEndedWayBack(cluster, node))));
         Assert.Equal(0, oldVotes.Fired);
     });
 
@@ -158,10 +158,13 @@ public sealed class MigrationSpec
             Change = first => change is "promote" ? first.Promote(new("d")) : first.Remove(new("a")),
         });
         var oldVotes = Votes(cluster, epoch: 2);
+        var unguarded = cluster.Network.Watch(it =>
+            it.Message is Copy { Epoch: 2 } or Copies { Epoch: 2 } && !HasEndedWayBack(cluster, $"{it.From.Id}"));
         cluster.Others("a").ToList().ForEach(node => cluster.Start(node));
         await cluster.ReadyAsync(except: "a");
         await cluster.AssertDecidedAsync("d", names);
-        Assert.Equal((3U, 0), (cluster["b"].DecisionBoard.OpenEpoch, oldVotes.Fired));
+        Assert.Equal((3U, 0, 0), (cluster["b"].DecisionBoard.OpenEpoch, oldVotes.Fired, unguarded.Fired));
+        Assert.True(HasEndedWayBack(cluster, "b"));
     });
 
     [Theory]
@@ -214,6 +217,8 @@ public sealed class MigrationSpec
         await using var cluster = Simulated.Create($"{SmallPages}\n{StoredDecisions.SmallReserve}", nodes: 1);
         var names = await StartWithFullNodeAsync(cluster, "a");
         await cluster["a"].Register<int>("count").WriteAsync(1);
+        // Otherwise, each start would take another part of the reserve.
+        Assert.Equal(0UL, cluster["a"].DecisionBoard.Known!.Marked);
         await VirtualTime.DelayAsync(TimeSpan.FromSeconds(5));
         Assert.Equal((Configuration.FirstEpoch, 1), (cluster["a"].Status.Groups[0].Epoch, cluster.CountLines("a", "cannot begin yet")));
         await Assert.ThrowsAsync<NotAppliedException>(() => cluster["a"].ReadDecisionAsync(names[^1]));
@@ -293,6 +298,9 @@ public sealed class MigrationSpec
         (from is null || $"{envelope.From.Id}" == from)
         && ((envelope.Message as Promise)?.Ballot ?? (envelope.Message as Accepted)?.Ballot ?? (envelope.Message as Report)?.Ballot) is { } at
         && Epoch.Of(at) == epoch);
+
+    private static bool HasEndedWayBack(SimulatedCluster cluster, string node) =>
+        cluster.RunSql(node, "SELECT 1 FROM journal WHERE manifest = 'event/old-move-joined'") is not null;
 
     private static int Imports(SimulatedCluster cluster, string node) => cluster.CountLines(node, "the migration has ended");
 }

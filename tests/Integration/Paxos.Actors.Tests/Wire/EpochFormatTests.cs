@@ -38,6 +38,7 @@ public sealed class EpochFormatTests
         new EpochOpened(Two.UseStore()),
         new StoreMarked(7),
         new ImportEnded(),
+        new OldMoveJoined(),
         new AcceptorBatch(new(
         [
             new FloorRaised(Ballot.None),
@@ -64,11 +65,6 @@ public sealed class EpochFormatTests
     [InlineData(true)]
     public void A_request_of_the_previous_release_ignores_the_store_unless_its_epoch_has_one(bool hasStore) =>
         Assert.Equal(!hasStore, EpochFormat.FromProto(new WireProto.Copy { Epoch = 2, HasStore = hasStore }).IgnoresStore);
-
-    [Fact]
-    public void The_previous_release_can_read_only_the_opening_of_an_epoch_with_a_store() => Assert.Equal(
-        ["epoch-passed", "store-epoch-opened"],
-        new[] { Two, Two.UseStore() }.Select(opened => EventFormat.Encode("id", new EpochOpened(opened)).Manifest));
 
     [Fact]
     public void Every_event_comes_back_as_it_was()

@@ -13,6 +13,9 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
 {
     private const string NoRoom = $"Copying decisions to this node is paused, because its disk has no room. {DiskReserve.WayOut}";
 
+    // No decision can be retired before the migration has ended.
+    private const string NoRoomToMigrate = $"The migration of the decisions waits, because the disk has no room. {DiskReserve.MoreRoom}";
+
     private long excessBytes;
 
     /// <summary>Beyond its limit, a voter still takes a small rest, because each change of the members needs that.</summary>
@@ -34,13 +37,13 @@ internal sealed class CopyLimit(GroupContext group, ILoggingAdapter log)
     public bool AdmitsPage(Rows page, ulong count) => Admits(MissingBytes(page, count));
 
     /// <summary>Returns true if more rows may be stored. If not, the log and the status say so.</summary>
-    /// <param name="missingBytes">The size of all rows that the store is known to lack.</param>
+    /// <param name="missingBytes">The estimated size of all rows that the store lacks.</param>
     public bool Admits(double missingBytes)
     {
         Disk.Measure(log);
         // The count of the excess begins anew at each start, so a node that is far behind must not use it.
         var fits = HasRoom && (!IsReached || missingBytes <= Disk.RestBytes);
-        Wait = fits ? null : NoRoom;
+        Wait = fits ? null : group.Node.Board.Decisions.IsMigrating ? NoRoomToMigrate : NoRoom;
         Disk.SetCopyWait(Wait, log);
         return fits;
     }

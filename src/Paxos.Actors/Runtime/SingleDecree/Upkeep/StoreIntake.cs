@@ -37,9 +37,10 @@ internal sealed class StoreIntake(
     }
 
     /// <summary>Stores values from this node's own records. Returns false if they must be offered again.</summary>
-    public bool TryImport(List<ChosenRow> rows, Effects effects)
+    public bool TryImport(TakeInstances chosen, Effects effects)
     {
-        if (store.Damage is not null || !limit.Admits(missingBytes: 0))
+        List<ChosenRow> rows = [.. chosen.Items.Select(copy => new ChosenRow(copy.Name, copy.Chosen!.Value))];
+        if (store.Damage is not null || !limit.Admits(missingBytes: (rows.Count + chosen.Later) * rows.Average(row => row.Bytes)))
             return false;
         learner.Learn(rows, effects);
         limit.Count(rows.Sum(row => row.Bytes));
