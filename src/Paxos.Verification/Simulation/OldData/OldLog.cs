@@ -2,7 +2,6 @@ using System.Globalization;
 using Paxos.Protocol;
 using Paxos.Protocol.Log;
 using Paxos.Protocol.Registers;
-using Paxos.TestKit.Protocols;
 
 namespace Paxos.TestKit.Simulation;
 
