@@ -12,13 +12,20 @@ internal static class DataPath
 
     public static bool HoldsNode(string path) => File.Exists(Path.Combine(path, IdentityName)) || File.Exists(Path.Combine(path, JournalName));
 
-    /// <summary>Returns the directory that was meant, unless the literal one holds a node, which must not lose its votes.</summary>
+    /// <summary>Returns the directory that was meant. Refuses it if the literal one holds a node, which must not lose its votes.</summary>
     public static string Read(SettingReader paxos, Action<string> warn)
     {
         var typed = paxos.Literal(Setting);
-        if (typed.Any(char.IsControl) && !HoldsNode(typed))
-            throw paxos.Wrong(Setting, @"has a control character. In quotes, a backslash begins an escape such as \t or \n. Write / or \\ in a path");
-        var path = TypedPath.Resolve(typed, HoldsNode, warning => warn($"The setting paxos.{Setting}: {warning}"));
+        if (typed.Any(char.IsControl))
+        {
+            const string escape = @"has a control character. In quotes, a backslash begins an escape such as \t or \n. "
+                + @"Write / or \\ in a path";
+            const string rename = ". The directory with that character in its name holds a node, so first rename it to the corrected path";
+            throw paxos.Wrong(Setting, HoldsNode(typed) ? escape + rename : escape);
+        }
+        if (TypedPath.WhyAmbiguous(typed, HoldsNode) is { } ambiguity)
+            throw paxos.Wrong(Setting, $"is ambiguous: {ambiguity}");
+        var path = SettingText.Path(typed);
         if (string.IsNullOrWhiteSpace(path))
             throw paxos.Wrong(Setting, "is empty. Set it to a directory");
         if (path[0] is '$' or '%' or '~' && path == SettingText.Path(path))
@@ -27,17 +34,13 @@ internal static class DataPath
     }
 }
 
-/// <summary>Reads a path as a shell would have, for the places where no shell has seen it: files, variables and <c>--option=~/x</c>.</summary>
+/// <summary>Checks a path that no shell has seen, as in a file, a variable or <c>--option=~/x</c>.</summary>
 internal static class TypedPath
 {
-    /// <summary>Returns <see cref="SettingText.Path"/>, unless the literal path is in use. Earlier versions took every path literally.</summary>
+    /// <summary>Returns why <see cref="SettingText.Path"/> must not be used and what to do, or null.</summary>
     /// <param name="isInUse">Returns true if the literal path has data that must not be left behind.</param>
-    public static string Resolve(string typed, Func<string, bool> isInUse, Action<string> warn)
-    {
-        var meant = SettingText.Path(typed);
-        if (meant == typed || !isInUse(typed))
-            return meant;
-        warn($"{typed} is taken literally, because {Path.GetFullPath(typed)} is in use. If you mean {meant}, move the data there.");
-        return typed;
-    }
+    public static string? WhyAmbiguous(string typed, Func<string, bool> isInUse) =>
+        SettingText.Path(typed) is var meant && meant != typed && isInUse(typed) && Path.GetFullPath(typed) is var literal
+            ? $"{typed} means {meant}, but {literal} is in use. To keep using it, write {literal}, or move it to {meant}"
+            : null;
 }

@@ -58,7 +58,6 @@ public sealed class TypedSettingsTests : IDisposable
     [InlineData("PAXOS_PROTOCOL", "Did you mean PAXOS__PROTOCOL?")]
     [InlineData("PAXOS_ID", "Did you mean PAXOS__NODE?")]
     [InlineData("PAXOS_CERTIFICATE", "A node takes --certificate.")]
-    [InlineData("Paxos__Insecure", "The variable Paxos__Insecure is ignored. ")]
     [InlineData("Paxos__DataDri", "Did you mean 'data-dir'?")]
     [InlineData("Paxos__Members__A", "paxos.members has A and a")]
     public void A_variable_that_is_probably_a_mistake_is_warned_of(string name, string warning) =>
@@ -82,30 +81,40 @@ public sealed class TypedSettingsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("Paxos__DataDir")]
-    [InlineData("Paxos__Cluster")]
-    public void A_variable_that_older_versions_ignore_does_not_separate_a_node_from_its_data(string name)
+    [InlineData("Paxos__DataDir", "PAXOS__DATA_DIR")]
+    [InlineData("Paxos__Cluster", "PAXOS__CLUSTER")]
+    public void A_variable_in_the_spelling_of_dotnet_that_would_leave_an_existing_node_stops_the_start(string name, string standard)
     {
         var data = root["data"];
         DataDirectory.Open(data, "paxos", new NodeId("a"), bootstrap: true).Dispose();
 
-        var node = Compose("", (name, "other"));
+        var refusal = Assert.Throws<UsageException>(() => Compose("", (name, "other")));
 
-        Assert.Equal((data, "paxos"), (node.Settings.DataDirectory, node.Settings.Cluster));
-        Assert.StartsWith($"The variable {name} is ignored", Assert.Single(node.InputWarnings));
+        Assert.Contains($"To start that node, remove {name}. If you mean the other one, write {standard} instead.", refusal.Message);
+        Assert.Equal(data, Compose("").Settings.DataDirectory);
+        var other = Compose("", (standard, "other")).Settings;
+        Assert.Contains("other", (string[])[other.DataDirectory, other.Cluster]);
     }
 
     [Fact]
-    public void A_literal_directory_that_holds_a_node_stays_in_use()
+    public void A_wrong_value_stops_the_start_in_any_spelling() =>
+        Assert.Contains("paxos.insecure", Assert.Throws<UsageException>(() => Compose("", ("Paxos__Insecure", "127.0.0.1:1"))).Message);
+
+    [Fact]
+    public void Log_rules_below_the_oldest_stop_the_start() =>
+        Assert.Contains("Remove the setting", Assert.Throws<UsageException>(() => Compose("paxos.log.newest-rules = 11")).Message);
+
+    [Fact]
+    public void A_literal_directory_that_holds_a_node_needs_its_full_path()
     {
         var literal = $"'{Guid.NewGuid():N}'";
         DataDirectory.Open(literal, "paxos", new NodeId("a"), bootstrap: true).Dispose();
         try
         {
-            var settings = Compose("", ("PAXOS__DATA_DIR", literal)).Settings;
+            var full = Path.GetFullPath(literal);
 
-            Assert.Equal(literal, settings.DataDirectory);
-            Assert.Contains("is taken literally", Assert.Single(settings.Warnings));
+            Assert.Contains($"write {full}, or", Assert.Throws<UsageException>(() => Compose("", ("PAXOS__DATA_DIR", literal))).Message);
+            Assert.Equal(full, Compose("", ("PAXOS__DATA_DIR", full)).Settings.DataDirectory);
         }
         finally
         {

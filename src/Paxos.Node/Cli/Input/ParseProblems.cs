@@ -63,7 +63,7 @@ internal static class ParseProblems
         foreach (var result in parsed.CommandResult.Children.Where(child => child is OptionResult { Option: PathOption } or ArgumentResult { Argument: PathArgument }))
         {
             if (result.Tokens is [var path])
-                Paths.Resolve(path.Value, warn);
+                Paths.WarnOfDash(path.Value, warn);
         }
     }
 

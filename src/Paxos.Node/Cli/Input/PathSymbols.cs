@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Paxos.Actors.Settings;
+using Paxos.Remoting;
 
 namespace Paxos.Node.Commands;
 
@@ -34,11 +35,17 @@ internal static class Paths
 {
     public const string StandardStream = "-";
 
+    /// <exception cref="UsageException">The path has two meanings.</exception>
     public static string Resolve(string typed, Action<string> warn)
+    {
+        WarnOfDash(typed, warn);
+        return TypedPath.WhyAmbiguous(typed, Path.Exists) is { } why ? throw new UsageException($"{why}.") : SettingText.Path(typed);
+    }
+
+    public static void WarnOfDash(string typed, Action<string> warn)
     {
         if (typed == StandardStream)
             warn("'-' is taken as the name of a file, and not as the standard input or output.");
-        return TypedPath.Resolve(typed, Path.Exists, warn);
     }
 
     /// <summary>Checks the directory of a new file, before the command does work whose result it could not save.</summary>
@@ -53,11 +60,14 @@ internal static class Paths
             throw new UsageException($"{source}: there is no directory '{directory}'.");
     }
 
-    // A parser has no output, so ParseProblems.Warnings repeats the call for its warnings.
+    // A parser has no output, so ParseProblems.Warnings warns of a dash.
     internal static string Parse(string name, ArgumentResult result)
     {
-        var path = Resolve(result.Tokens[0].Value, _ => { });
-        if (string.IsNullOrWhiteSpace(path))
+        var typed = result.Tokens[0].Value;
+        var path = SettingText.Path(typed);
+        if (TypedPath.WhyAmbiguous(typed, Path.Exists) is { } why)
+            result.AddError($"{name}: {why}.");
+        else if (string.IsNullOrWhiteSpace(path))
             result.AddError($"{name}: the path is empty.");
         else if (path.Contains('\0'))
             result.AddError($"{name}: the path has a null character.");

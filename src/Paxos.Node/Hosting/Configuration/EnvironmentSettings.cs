@@ -75,7 +75,7 @@ internal sealed record EnvironmentSettings(IReadOnlyList<EnvironmentSettings.Var
         // The levels of Microsoft.Extensions.Logging.
         if (name.Setting == "akka.loglevel")
             return unquoted.ToUpperInvariant() switch { "TRACE" => "DEBUG", "INFORMATION" => "INFO", "WARN" => "WARNING", "CRITICAL" => "ERROR", "NONE" => "OFF", var level => level };
-        // The reader of a path removes the quotes, unless the literal path is in use.
+        // The reader of a path removes the quotes, after it has checked that the literal path is not in use.
         return name.Setting is "paxos.data-dir" or "paxos.tls.authority" or "akka.remote.dot-netty.tcp.ssl.certificate.path" ? trimmed : unquoted;
     }
 

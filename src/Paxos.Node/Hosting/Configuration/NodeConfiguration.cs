@@ -118,39 +118,6 @@ internal sealed class NodeConfiguration
     /// <exception cref="UsageException">An option or a setting is missing or wrong.</exception>
     public static NodeConfiguration Compose(NodeOptions options)
     {
-        try
-        {
-            return ComposeExactly(options);
-        }
-        catch (UsageException wrong)
-        {
-            // Older versions ignore these spellings, so a wrong value in one must not stop a node after an upgrade.
-            var all = options.Environment;
-            foreach (var variable in all.Variables.Where(variable => !variable.Name.IsStandard))
-            {
-                var others = new EnvironmentSettings(
-                    [.. all.Variables.Except([variable])], [.. all.Warnings, $"The variable {variable.Name.Name} is ignored. {wrong.Message}"]);
-                if (TryCompose(options with { Environment = others }) is { } without)
-                    return without;
-            }
-            throw;
-        }
-    }
-
-    private static NodeConfiguration? TryCompose(NodeOptions options)
-    {
-        try
-        {
-            return ComposeExactly(options);
-        }
-        catch (UsageException)
-        {
-            return null;
-        }
-    }
-
-    private static NodeConfiguration ComposeExactly(NodeOptions options)
-    {
         var members = options.Members is null ? null : MemberList.Parse(options.Members);
         var bind = options.Bind is null ? (HostPort?)null : HostPort.Parse(options.Bind, "--bind");
         var http = options.Http is null ? (HostPort?)null : HostPort.Parse(WithoutScheme(options.Http), "--http", HostPort.UsualHttpPort);
@@ -160,10 +127,10 @@ internal sealed class NodeConfiguration
         // All are one text, so that a later list of members replaces an earlier one. Akka would merge a fallback's list.
         Config With(EnvironmentSettings variables) =>
             NodeFile.Parse(options.ConfigFile ?? "the options", $"{file}\n{variables.ToHocon()}\n{ToHocon(options, members, bind)}");
-        var environment = ExistingNode.Protect(options.Environment, variables => TryReadSettings(With(variables)));
-        var given = With(environment);
+        var given = With(options.Environment);
         var settings = ReadSettings(options.ConfigFile, given, bind);
-        List<string> warnings = [.. environment.Warnings, .. SimilarMembers(settings)];
+        ExistingNode.Check(settings, options.Environment, variables => TryReadSettings(With(variables)));
+        List<string> warnings = [.. options.Environment.Warnings, .. SimilarMembers(settings)];
         CheckRemoting(given, settings);
         var self = HostPort.Parse(WithoutSystem(settings.Self.Address), MembersSource(options, settings));
         if (options.Membership.Address is { } address && HostPort.Parse(address, "--address") != self)

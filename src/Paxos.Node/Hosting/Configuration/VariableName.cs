@@ -9,7 +9,7 @@ namespace Paxos.Node.Configuration;
 /// <param name="Default">The default of the setting. Null: it has none.</param>
 internal sealed record VariableName(string Name, string Setting, int? Index, HoconValue? Default)
 {
-    /// <summary>True if all versions read this variable. Older ones ignore the spellings that do not begin with a prefix in capitals.</summary>
+    /// <summary>True if the name begins with a prefix in capitals, and false for the spellings of .NET.</summary>
     public bool IsStandard => HasStandardPrefix(Name);
 
     public static string[] Words(string name) =>
